@@ -4,10 +4,9 @@ from __future__ import annotations
 
 import json
 import random
-from collections.abc import Callable, Iterable
+from collections.abc import Iterable
 from typing import Any
 
-from comitia.checker.conformance.report import text_report
 from comitia.checker.conformance.validation import Validator, Verdict
 
 from .harness import SPECS, numbered, replay
@@ -21,23 +20,6 @@ from .kill_table import (
     simulate,
     specification_objects,
 )
-
-
-def all_conform(validator: Validator, run_campaign: Callable[..., Any], runs: int) -> tuple[Any, set[str]]:
-    """Attack that often: no oracle objects, and every trace conforms. The result is what was done, and with which
-    actions."""
-    attacked: list[Any] = []
-    campaign = run_campaign(runs, finished=attacked.append)
-    assert not campaign.violations, campaign.violations[0]
-    assert campaign.runs == runs
-    actions: set[str] = set()
-    # A validator compiles the specification anew whenever the constants change.
-    for run in sorted(attacked, key=lambda run: run.faulty):
-        result = replay(validator, run.trace_lines, f"{run.scenario.name}-{run.seed}")
-        assert result.verdict is Verdict.CONFORMS, text_report(result)
-        assert not result.warnings
-        actions.update(event.action for event in run.recorder.events)
-    return campaign, actions
 
 
 def seeds_show(protocol: str, guard: str) -> None:

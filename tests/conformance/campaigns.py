@@ -6,7 +6,7 @@ import argparse
 import sys
 import time
 from collections import Counter
-from collections.abc import Callable, Iterable
+from collections.abc import Callable
 from concurrent.futures import ProcessPoolExecutor
 from dataclasses import dataclass, field
 
@@ -41,7 +41,7 @@ def add_options(parser: argparse.ArgumentParser) -> None:
     parser.add_argument("--workers", type=int, default=1, metavar="N", help="processes (1)")
 
 
-def run_command(arguments: argparse.Namespace, run_campaign: Callable[[Iterable[int]], Campaign]) -> None:
+def run_command(arguments: argparse.Namespace, run_campaign: Callable[[range], Campaign]) -> None:
     """Run the seeds that are asked for, and end with 1 if a guarantee was broken or a trace does not conform."""
     start = time.perf_counter()
     end = arguments.seed + arguments.runs

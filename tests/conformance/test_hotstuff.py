@@ -4,10 +4,10 @@ from __future__ import annotations
 
 import pytest
 from comitia.impl.simulator.hotstuff import simulate
-from comitia.impl.simulator.hotstuff.campaign import run_basic_campaign, run_campaign
 
 from ..impl.hotstuff.seeded import SEEDED_BUGS
-from .attacks import all_conform, changes_are_refused, seeds_show
+from .attack_campaign import actions_in, assert_all_conform
+from .attacks import changes_are_refused, seeds_show
 from .harness import hotstuff_validator
 
 RUNS, BASIC_RUNS = 78, 22
@@ -15,13 +15,13 @@ ACTIONS = {"EnterView", "Propose", "SendVote", "SendTimeout", "Learn", "Commit",
 
 
 def test_under_every_attack_correct_replicas_agree_progress_and_conform() -> None:
-    campaign, actions = all_conform(hotstuff_validator(), run_campaign, RUNS)
-    assert campaign.decided > 3 * RUNS
-    assert actions == ACTIONS
+    figures = assert_all_conform("hotstuff", range(RUNS))
+    assert figures["decisions"] > 3 * RUNS
+    assert actions_in(figures) == ACTIONS
 
 
 def test_basic_hotstuff_conforms_under_every_attack_too() -> None:
-    assert all_conform(hotstuff_validator(), run_basic_campaign, BASIC_RUNS)[1] == ACTIONS | {"Confirm"}
+    assert actions_in(assert_all_conform("basic-hotstuff", range(BASIC_RUNS))) == ACTIONS | {"Confirm"}
 
 
 @pytest.mark.parametrize("guard", SEEDED_BUGS)

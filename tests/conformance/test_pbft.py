@@ -10,8 +10,8 @@ from comitia.impl.simulator.pbft.scenarios import SCENARIOS
 from comitia.model.diagnostics import TraceError
 
 from ..impl.pbft.seeded import SEEDED_BUGS
+from .attack_campaign import assert_all_conform, unexpected_warnings
 from .attacks import changes_are_refused, seeds_show
-from .campaign import conforming_campaign, unexpected_warnings
 from .harness import PBFT, pbft_validator, replay
 from .kill_table import published
 
@@ -26,12 +26,10 @@ ACTIONS = {
 
 @pytest.mark.parametrize("chunk", range(CHUNKS))
 def test_under_every_attack_correct_replicas_agree_progress_and_conform(chunk: int) -> None:
-    campaign, reports = conforming_campaign(RUNS // CHUNKS, chunk * RUNS // CHUNKS)
-    assert not campaign.violations
-    assert not reports, reports[0]
-    assert campaign.runs == RUNS // CHUNKS
-    assert campaign.views > campaign.runs, "views do change"
-    assert campaign.refusals.total() > campaign.runs
+    seeds = range(chunk * RUNS // CHUNKS, (chunk + 1) * RUNS // CHUNKS)
+    figures = assert_all_conform("pbft", seeds)
+    assert figures["AcceptNewView"] > 0, "views do change"
+    assert figures["refused messages"] > len(seeds)
 
 
 def test_every_step_is_in_the_traces_and_every_event_is_explained() -> None:

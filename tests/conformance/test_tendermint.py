@@ -4,10 +4,10 @@ from __future__ import annotations
 
 import pytest
 from comitia.impl.simulator.tendermint import simulate
-from comitia.impl.simulator.tendermint.campaign import run_campaign
 
 from ..impl.tendermint.seeded import SEEDED_BUGS
-from .attacks import all_conform, changes_are_refused, seeds_show
+from .attack_campaign import actions_in, assert_all_conform
+from .attacks import changes_are_refused, seeds_show
 from .harness import tendermint_validator
 
 RUNS = 100
@@ -15,9 +15,9 @@ ACTIONS = {"StartRound", "SendProposal", "SendPrevote", "SendPrecommit", "LearnP
 
 
 def test_under_every_attack_correct_replicas_agree_progress_and_conform() -> None:
-    campaign, actions = all_conform(tendermint_validator(), run_campaign, RUNS)
-    assert campaign.decided > 3 * RUNS
-    assert actions == ACTIONS
+    figures = assert_all_conform("tendermint", range(RUNS))
+    assert figures["decisions"] > 3 * RUNS
+    assert actions_in(figures) == ACTIONS
 
 
 @pytest.mark.parametrize("guard", SEEDED_BUGS)

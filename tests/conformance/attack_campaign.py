@@ -1,0 +1,76 @@
+"""Runs of a Byzantine protocol under every attack in turn: oracles judge each, and its trace has to conform.
+
+python -m tests.conformance.attack_campaign tendermint --runs 10000 --workers 2
+"""
+
+from __future__ import annotations
+
+import argparse
+from collections import Counter
+from dataclasses import replace
+from functools import partial
+from typing import Any
+
+from comitia.checker.conformance.validation import Result
+from comitia.impl.simulator.hotstuff import campaign as hotstuff
+from comitia.impl.simulator.pbft import campaign as pbft
+from comitia.impl.simulator.tendermint import campaign as tendermint
+
+from .campaigns import Campaign, add_options, run_command
+from .harness import hotstuff_validator, pbft_validator, replay, tendermint_validator
+
+PROTOCOLS = {
+    "pbft": (pbft.run_campaign, pbft_validator),
+    "tendermint": (tendermint.run_campaign, tendermint_validator),
+    "hotstuff": (hotstuff.run_campaign, hotstuff_validator),
+    "basic-hotstuff": (hotstuff.run_basic_campaign, hotstuff_validator),
+}
+
+
+def run_campaign(protocol: str, seeds: range) -> Campaign:
+    """One run for each seed. The figures count decisions, refused messages and the events of each action."""
+    attack, load_validator = PROTOCOLS[protocol]
+    runs: list[Any] = []
+    attacked = attack(len(seeds), seeds.start, finished=runs.append)
+    campaign = Campaign(attacked.runs, faults=list(map(str, attacked.violations)))
+    campaign.figures.update({"decisions": attacked.decided, "refused messages": attacked.refusals.total()})
+    validator = load_validator()
+    # A validator compiles the specification again whenever the constants change.
+    for run in sorted(runs, key=lambda run: sorted(run.faulty)):
+        result = replay(validator, run.trace_lines, f"{run.scenario.name}-{run.seed}")
+        campaign.judge(replace(result, warnings=unexpected_warnings(run, result)))
+        campaign.figures.update(event.action for event in run.recorder.events)
+    return campaign
+
+
+def unexpected_warnings(run: Any, result: Result) -> tuple[str, ...]:
+    """All warnings except the one about PBFT's clients, whose events observe nothing."""
+    count = sum(event.action in ("SendRequest", "AcceptReply") for event in run.recorder.events)
+    return tuple(warning for warning in result.warnings if not warning.startswith(f"{count} events observe nothing"))
+
+
+def assert_all_conform(protocol: str, seeds: range) -> Counter[str]:
+    """No oracle objects to any run, and every trace conforms. Returns the figures of the campaign."""
+    campaign = run_campaign(protocol, seeds)
+    assert not campaign.faults, campaign.faults[0]
+    assert campaign.runs == len(seeds)
+    return campaign.figures
+
+
+def actions_in(figures: Counter[str]) -> set[str]:
+    return set(figures) - {"decisions", "refused messages"}
+
+
+def main() -> None:
+    """The command: it ends with 1 if a guarantee was broken or a trace does not conform."""
+    parser = argparse.ArgumentParser(
+        prog="python -m tests.conformance.attack_campaign", description="Attack a protocol in the simulator."
+    )
+    parser.add_argument("protocol", choices=PROTOCOLS)
+    add_options(parser)
+    arguments = parser.parse_args()
+    run_command(arguments, partial(run_campaign, arguments.protocol))
+
+
+if __name__ == "__main__":
+    main()
