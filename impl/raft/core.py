@@ -266,9 +266,14 @@ class RaftCore(Elections):
         if self.transferring_to is not None:
             return Refusal.TRANSFERRING
         first = Position(self.log.last_index + 1, self.current_term)
-        for command in commands:
-            self.log.append((Entry(self.current_term, command),))
-            self._act("ClientRequest", v=command)
+        entries = [Entry(first.term, command) for command in commands]
+        if self.observer is None:
+            self.log.append(entries)
+        else:
+            # The observer sees the log after each step of the specification.
+            for command, entry in zip(commands, entries, strict=True):
+                self.log.append((entry,))
+                self._act("ClientRequest", v=command)
         self._count_own_copy()
         return first
 

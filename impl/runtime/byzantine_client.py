@@ -109,8 +109,8 @@ class ByzantineClient:
 
     async def find_leader(self, timeout: float | None = None) -> str:
         """The primary, once a replica knows it."""
-        deadline = asyncio.get_running_loop().time() + (self.timeout if timeout is None else timeout)
-        while asyncio.get_running_loop().time() < deadline:
+        deadline = time.monotonic() + (self.timeout if timeout is None else timeout)
+        while time.monotonic() < deadline:
             for name in self.nodes:
                 try:
                     leader = (await self.status(name, CONNECT_SECONDS))["leader"]
@@ -124,9 +124,9 @@ class ByzantineClient:
     async def status(self, name: str, timeout: float | None = None) -> dict[str, Any]:
         """Where the replica `name` is, as it says. Raises ServiceError if it does not answer."""
         link = self._connect()[name]
-        deadline = asyncio.get_running_loop().time() + (self.timeout if timeout is None else timeout)
+        deadline = time.monotonic() + (self.timeout if timeout is None else timeout)
         try:
-            async with asyncio.timeout_at(deadline):
+            async with asyncio.timeout(deadline - time.monotonic()):
                 await link.ready.wait()
                 assert link.connection is not None
                 _, body = await link.connection.call(Kind.STATUS, b"", deadline)

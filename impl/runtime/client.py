@@ -5,6 +5,7 @@ from __future__ import annotations
 import asyncio
 import math
 import random
+import time
 import uuid
 from collections.abc import Awaitable, Callable, Mapping
 from types import TracebackType
@@ -46,7 +47,7 @@ class Caller(Dialled):
 
     def call(self, kind: Kind, body: bytes, deadline: float) -> asyncio.Future[Reply]:
         """Ask the member; the future raises ConnectionError if the connection ends first, and TimeoutError if there is
-        no answer by `deadline`, in the time of the event loop."""
+        no answer by `deadline`, by `time.monotonic`."""
         self._number += 1
         reply = self._loop.create_future()
         self._waiting[self._number] = reply, deadline
@@ -59,7 +60,7 @@ class Caller(Dialled):
 
     def _expire(self) -> None:
         """Give up the calls whose time is over, and wait for the next one."""
-        now = self._loop.time()
+        now = time.monotonic()
         for number, (reply, deadline) in list(self._waiting.items()):
             if deadline <= now:
                 del self._waiting[number]
@@ -74,7 +75,7 @@ class Caller(Dialled):
         if self._timer is not None:
             self._timer.cancel()
         self._next_deadline = deadline
-        self._timer = self._loop.call_at(deadline, self._expire)
+        self._timer = self._loop.call_later(deadline - time.monotonic(), self._expire)
 
     def tell(self, kind: Kind, body: bytes) -> None:
         """Send what has no answer of its own."""
@@ -213,7 +214,7 @@ class Client:
         deadline = self._deadline(timeout)
         await self._change(ChangeRequest(name, address, is_voter=False), deadline)
         while not await self._has_caught_up(name, deadline):
-            if asyncio.get_running_loop().time() > deadline:
+            if time.monotonic() > deadline:
                 raise OutcomeUnknown(f"{name} gets the log, and does not vote before it has caught up: add it again")
             await asyncio.sleep(PAUSE_SECONDS)
         await self._change(ChangeRequest(name, address), deadline)
@@ -252,7 +253,7 @@ class Client:
     # How it reaches the leader ---------------------------------------------------------------------------------------
 
     def _deadline(self, timeout: float | None) -> float:
-        return asyncio.get_running_loop().time() + (self.timeout if timeout is None else timeout)
+        return time.monotonic() + (self.timeout if timeout is None else timeout)
 
     async def _open_session(self, deadline: float) -> _Session:
         async with self._opening:
@@ -280,7 +281,7 @@ class Client:
             target = self.leader or random.choice(list(self.nodes))
             was_sent = False
             try:
-                limit = min(deadline, asyncio.get_running_loop().time() + ATTEMPT_SECONDS)
+                limit = min(deadline, time.monotonic() + ATTEMPT_SECONDS)
                 call = self._open_caller(target) or await self._caller(target, limit)
                 was_sent = True
                 status, answer = await call(kind, body, limit)
@@ -302,7 +303,7 @@ class Client:
                         is_led = True
                         continue
             is_led = False
-            if asyncio.get_running_loop().time() + pause > deadline:
+            if time.monotonic() + pause > deadline:
                 answers = ", ".join(f"{name}: {reason}" for name, reason in sorted(tried.items()))
                 if may_be_taken:
                     raise OutcomeUnknown(f"no answer in time ({answers})")
@@ -328,7 +329,7 @@ class Client:
 
     async def _caller(self, name: str, deadline: float) -> Call:
         """The same once there is one. Raises OSError or ServiceError if the member cannot be reached."""
-        async with asyncio.timeout_at(deadline), self._dialling[name]:
+        async with asyncio.timeout(deadline - time.monotonic()), self._dialling[name]:
             caller = self._callers.get(name)
             if caller is None or not caller.is_open:
                 caller = Caller(self._identity, name)
@@ -344,7 +345,7 @@ class Client:
             if not reply.done():
                 reply.set_result((status, result))
 
-        async with asyncio.timeout_at(deadline):
+        async with asyncio.timeout(deadline - time.monotonic()):
             self._local[1](self._identity.name, kind, body, answer)
             return await reply
 

@@ -12,6 +12,7 @@ from abc import abstractmethod
 from typing import cast
 
 _LENGTH = struct.Struct(">I")
+_LENGTH_BYTES = _LENGTH.size
 
 
 class FrameTooLarge(ValueError):
@@ -85,15 +86,15 @@ class Connection(asyncio.Protocol):
             buffer = self._received
         at, size = 0, len(buffer)
         try:
-            while size - at >= _LENGTH.size and self.is_open:
+            while size - at >= _LENGTH_BYTES and self.is_open:
                 (length,) = _LENGTH.unpack_from(buffer, at)
                 if length > self.frame_limit:
                     raise FrameTooLarge(f"a frame of {length} bytes, where {self.frame_limit} are the limit")
-                begin = at + _LENGTH.size
+                begin = at + _LENGTH_BYTES
                 if begin + length > size:
                     break
                 at = begin + length
-                self.frame_received(bytes(buffer[begin:at]))
+                self.frame_received(data[begin:at] if buffer is data else bytes(buffer[begin:at]))
         except ValueError as error:
             self.close(error)
         if buffer is not data:

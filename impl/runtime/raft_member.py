@@ -20,7 +20,7 @@ from .handshake import parse_address
 from .machine import Readable, StateMachine
 from .member import Letter, Member, Round
 from .requests import Answer, ChangeRequest, Kind, Status
-from .sessions import STATUS_OF, Applied, Sessions, Verdict, check_envelope, read_machine
+from .sessions import STATUS_OF, Sessions, check_envelope, read_machine
 from .storage import Recovered
 from .trace_file import TraceFile
 
@@ -63,7 +63,8 @@ _decode_addresses = msgspec.msgpack.Decoder(dict[str, str]).decode
 _CODEC: Codec[Message] = Codec(MESSAGE_TYPES)
 encode_message, decode_message = _CODEC.encode, _CODEC.decode
 
-_NOTHING = Applied(Verdict.APPLIED)
+# Every command reads these, and Python 3.11 is slow to look up a member of an enumeration.
+_LEADER, _SUBMIT = Role.LEADER, Kind.SUBMIT
 _Reading: TypeAlias = tuple[Answer, bytes]
 
 
@@ -140,24 +141,36 @@ class RaftMember(Member):
         self._inputs.append((Receipt(message), None))
 
     def request_received(self, client: str, kind: Kind, body: bytes, answer: Answer) -> None:
-        if self.core.role is not Role.LEADER:
+        if self.core.role is not _LEADER:
             answer(Status.NOT_LEADER, self._place_of(self.core.leader))
+        elif kind is _SUBMIT:
+            self._submit(body, answer)
         elif kind is Kind.LEADER_STATUS:
             answer(Status.DONE, msgspec.json.encode(self.status()))
         elif kind is Kind.TRANSFER and body.decode() in (self.core.node_id, self.core.transferring_to):
             # Whoever asks again until it is done learns it from the new leader.
             answer(Status.DONE if body.decode() == self.core.node_id else Status.BUSY, b"")
-        elif self.waiting + len(self._proposed) >= MAX_WAITING:
+        elif self._is_full():
             answer(Status.BUSY, b"")
         else:
             try:
-                if kind is Kind.SUBMIT:
-                    check_envelope(body)
-                    self._commands.append((body, answer))
-                else:
-                    self._inputs.append((self._input_of(kind, body, answer), answer))
+                self._inputs.append((self._input_of(kind, body, answer), answer))
             except ValueError as error:
                 answer(Status.REFUSED, str(error).encode())
+
+    def _submit(self, body: bytes, answer: Answer) -> None:
+        if self._is_full():
+            answer(Status.BUSY, b"")
+            return
+        try:
+            check_envelope(body)
+        except ValueError as error:
+            answer(Status.REFUSED, str(error).encode())
+        else:
+            self._commands.append((body, answer))
+
+    def _is_full(self) -> bool:
+        return len(self._inputs) + len(self._commands) + len(self._proposed) >= MAX_WAITING
 
     def _input_of(self, kind: Kind, body: bytes, answer: Answer) -> Input:
         match kind:
@@ -276,12 +289,11 @@ class RaftMember(Member):
     def apply(self) -> None:
         effects, self._effects = self._effects, Effects()
         if effects.persist is not None and effects.persist.truncate_from is not None:
-            self._give_up(effects.persist.truncate_from, Status.LOST)
+            # Another member may still have these entries, and commit them as a later leader.
+            self._give_up(effects.persist.truncate_from)
         if effects.restore is not None:
             self.sessions.load(effects.restore.data)
-        first, entries = effects.committed
-        for index, entry in enumerate(entries, first):
-            self._apply_entry(index, entry)
+        self._apply_entries(*effects.committed)
         for context in effects.reads:
             answer, query = cast(_Reading, context)
             applied = read_machine(self.sessions.machine, query)
@@ -291,34 +303,35 @@ class RaftMember(Member):
             answer(Status.NOT_LEADER, self._place_of(self.core.leader))
         if self.core.role is not Role.LEADER:
             # Another leader may still commit them, and will tell whoever asks in the same session.
-            self._give_up(0, Status.UNDECIDED)
+            self._give_up(0)
 
-    def _apply_entry(self, index: int, entry: Entry) -> None:
-        value = entry.value
-        applied = self.sessions.apply(index, value) if isinstance(value, bytes) else _NOTHING
-        term, answer = self._proposed.pop(index, (0, None))
-        if isinstance(value, Membership):
-            if answer is not None:
-                self._changing.append(answer)
-            if not value.is_joint:
-                for waiting in self._changing:
-                    waiting(Status.DONE, b"")
-                self._changing.clear()
-        elif answer is not None:
-            if term == entry.term:
-                answer(STATUS_OF[applied.verdict], applied.result)
-            else:
-                answer(Status.LOST, b"")
+    def _apply_entries(self, first: int, entries: Sequence[Entry]) -> None:
+        apply, proposed = self.sessions.apply, self._proposed
+        for index, entry in enumerate(entries, first):
+            value = entry.value
+            applied = apply(index, value) if isinstance(value, bytes) else None
+            if index in proposed:
+                term, answer = proposed.pop(index)
+                if term != entry.term:
+                    answer(Status.LOST, b"")
+                elif applied is None:
+                    self._changing.append(answer)
+                else:
+                    answer(STATUS_OF[applied.verdict], applied.result)
+            if applied is None and isinstance(value, Membership) and not value.is_joint:
+                self._end_change(Status.DONE)
 
-    def _give_up(self, first: int, status: Status) -> None:
-        """Answer whoever waits for an entry at `first` or after it."""
+    def _give_up(self, first: int) -> None:
+        """Tell the clients that wait for an entry at `first` or later that this member will not learn the outcome."""
         for index in [index for index in self._proposed if index >= first]:
             _, answer = self._proposed.pop(index)
+            answer(Status.UNDECIDED, b"")
+        self._end_change(Status.UNDECIDED)
+
+    def _end_change(self, status: Status) -> None:
+        for answer in self._changing:
             answer(status, b"")
-        if status is Status.UNDECIDED:
-            for answer in self._changing:
-                answer(status, b"")
-            self._changing.clear()
+        self._changing.clear()
 
     # Checkpoints -----------------------------------------------------------------------------------------------------
 
@@ -363,7 +376,7 @@ class RaftMember(Member):
         }
 
     def close(self, reason: str) -> None:
-        self._give_up(0, Status.UNDECIDED)
+        self._give_up(0)
         for _, answer in (*self._inputs, *self._commands):
             if answer is not None:
                 answer(Status.UNDECIDED, b"")

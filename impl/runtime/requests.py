@@ -17,6 +17,7 @@ class ChangeRequest(NamedTuple):
 
 
 _HEAD = struct.Struct(">QB")
+_HEAD_BYTES = _HEAD.size
 
 
 class Kind(IntEnum):
@@ -66,16 +67,15 @@ KINDS = {kind.value: kind for kind in Kind}
 STATUSES = {status.value: status for status in Status}
 
 
-def pack_head(number: int, code: Kind | Status) -> bytes:
-    """What a request or an answer begins with."""
-    return _HEAD.pack(number, code)
+pack_head: Callable[[int, Kind | Status], bytes] = _HEAD.pack
+"""The head of a request or an answer, from its number and its code."""
 
 
 def unpack(frame: bytes, codes: Mapping[int, Code]) -> tuple[int, Code, bytes]:
     """Number, code (one of `codes`, which are KINDS or STATUSES) and body. Raises ValueError."""
-    if len(frame) < _HEAD.size:
+    if len(frame) < _HEAD_BYTES:
         raise ValueError("a frame without a head")
     number, code = _HEAD.unpack_from(frame)
     if code not in codes:
         raise ValueError(f"a frame with the unknown code {code}")
-    return number, codes[code], frame[_HEAD.size :]
+    return number, codes[code], frame[_HEAD_BYTES:]

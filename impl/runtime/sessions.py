@@ -76,7 +76,9 @@ class _Session:
 
     def forget(self, answered: int) -> None:
         """The client has all results up to `answered`."""
-        if answered - self.answered > len(self.results):
+        if answered == self.answered + 1:
+            self.results.pop(answered, None)
+        elif answered - self.answered > len(self.results):
             self.results = {number: result for number, result in self.results.items() if number > answered}
         else:
             for number in range(self.answered + 1, answered + 1):
@@ -128,7 +130,7 @@ class Sessions:
             return Applied(Verdict.EXPIRED)
         if len(session.results) >= MAX_UNANSWERED:
             return Applied(Verdict.TOO_MANY)
-        result = session.results[number] = apply_command(self.machine, enveloped[ENVELOPE_BYTES:])
+        result = session.results[number] = _attempt(self.machine.apply, enveloped[ENVELOPE_BYTES:])
         return result
 
     def save(self) -> bytes:
