@@ -132,10 +132,12 @@ def _kind(module: ir.ResolvedModule, name: str) -> str | None:
 
 
 def _lookup(problem: Problem, name: str, span: Span, use: str, *, is_value: bool = False) -> ir.Definition:
-    """The definition of a name, or what replaces it; `is_value`: an operator of a standard module will do, too."""
+    """The definition of a name, or what replaces it; `is_value`: a built-in operator, TRUE or FALSE will do, too."""
     module = problem.module
     if name not in module.definitions:
-        row = module.operators.get(name)
+        if name in ("TRUE", "FALSE") and is_value:
+            return ir.Definition(name, (), span, "", ir.Literal(span, name == "TRUE"))
+        row = LANGUAGE_OPERATORS[name] if name in ("BOOLEAN", "STRING") else module.operators.get(name)
         if row is not None and is_value:
             return _row_definition(row, span)
         got = _kind(module, name)

@@ -1,0 +1,22 @@
+"""`<-` takes the names that TLC defines itself."""
+
+from __future__ import annotations
+
+import pytest
+from comitia.checker.result import Verdict
+
+from .models import problem
+
+
+@pytest.mark.parametrize("name", ["TRUE", "FALSE", "BOOLEAN", "STRING"])
+def test_a_built_in_name_replaces_a_constant_or_a_definition(tmp_path, engine, name):
+    lines = [
+        "CONSTANT C VARIABLE x",
+        "D == 0",
+        f"Init == x = (C = {name} /\\ D = {name})",
+        "Next == x' = x",
+        "Inv == x",
+    ]
+    config = f"CONSTANTS C <- {name} D <- {name} INIT Init NEXT Next INVARIANT Inv"
+    result = engine.check(problem(tmp_path, config, "\n".join(["---- MODULE M ----", *lines, "===="])))
+    assert (result.verdict, result.stats.distinct) == (Verdict.PASS, 1)
