@@ -98,6 +98,7 @@ MAX_FILE_LINES = 700
 TOP_LEVEL = frozenset(
     {".ci", ".github", ".gitignore", "CHANGELOG.md", "CONTRIBUTING.md", "LICENSE", "README.md", "pyproject.toml"}
 ) | {
+    "setup.py",
     "checker",
     "docs",
     "impl",

@@ -14,7 +14,7 @@ import shutil
 import signal
 import subprocess
 import sys
-from collections.abc import Sequence
+from collections.abc import Callable, Sequence
 from concurrent.futures import ThreadPoolExecutor
 from contextlib import suppress
 from functools import cache
@@ -24,12 +24,15 @@ from threading import Lock
 from ...model.caching import write_whole
 from ...model.structs import Struct, field, replace
 from ..workers import processors
-from .kept import PROGRAM, find_or_make
+from .kept import PROGRAM, Make, find_in, find_or_make, make_in
 from .translation import HEADERS, Translation
 
 RUNTIME = Path(__file__).parent / "runtime"
 RUNTIME_UNITS = tuple(sorted(RUNTIME.glob("unit_*.cpp")))
 """The part of the runtime that is the same for every specification, in units that compile side by side."""
+PREBUILT = Path(__file__).parent / "prebuilt"
+"""Holds these units as they were compiled when the package was built. Only the same compiler and flags use them."""
+RUNTIME_OBJECT = ".runtime.o"
 FLAGS = ("-std=c++17", "-pthread", "-fno-strict-aliasing", "-w", "-pipe")
 RUNTIME_OPTIMISATION = "-O2"
 SPECIFICATION_OPTIMISATION = "-O1 -finline-limit=20"
@@ -246,12 +249,26 @@ def _linker(compiler: Compiler) -> list[str]:
 
 
 def runtime_objects(compiler: Compiler) -> list[Path]:
-    """The units of the runtime, compiled."""
+    """The compiled units of the runtime: from the package, from the cache, or compiled now."""
+    return _runtime_units(
+        compiler, lambda key, make: find_in(PREBUILT, key, RUNTIME_OBJECT) or find_or_make(key, RUNTIME_OBJECT, make)
+    )
 
+
+def prebuild() -> None:
+    """Compile the runtime into the package. Without a working compiler, the first large check does it instead."""
+    shutil.rmtree(PREBUILT, ignore_errors=True)
+    PREBUILT.mkdir()
+    try:
+        _runtime_units(find_compiler(), lambda key, make: make_in(PREBUILT, key, RUNTIME_OBJECT, make))
+    except (CompilerMissing, CompilationFailed) as failure:
+        print(f"warning: the runtime is not precompiled: {told_in_a_line(failure)}", file=sys.stderr)
+
+
+def _runtime_units(compiler: Compiler, obtain: Callable[[str, Make], Path]) -> list[Path]:
     def compiled(unit: Path) -> Path:
-        return find_or_make(
+        return obtain(
             _digest(compiler, RUNTIME_OPTIMISATION, unit.name, runtime_text()),
-            ".runtime.o",
             lambda place, _folder: _compile(compiler, RUNTIME_OPTIMISATION, ["-c", str(unit), "-o", str(place)]),
         )
 

@@ -33,18 +33,19 @@ def find_or_make(key: str, ending: str, make: Make) -> Path:
     once: each writes its own, and moves it to its name when it is complete.
     """
     for folder in cache_folders():
-        found = _found(folder, key, ending)
+        found = find_in(folder, key, ending)
         if found is not None:
             return found
         if _holds_programs(folder):
-            return _made(folder, key, ending, make)
+            return make_in(folder, key, ending, make)
     raise OSError(
         "there is no folder where a program can be written and run: the cache and the folder for temporary files are "
         "read-only, full, or mounted noexec"
     )
 
 
-def _found(folder: Path, key: str, ending: str) -> Path | None:
+def find_in(folder: Path, key: str, ending: str) -> Path | None:
+    """The file of that key in one folder, if it is intact. A damaged one is removed."""
     for path in folder.glob(f"{key}-*{ending}"):
         with suppress(OSError):
             if path.name == _name(key, path, ending) and (ending != PROGRAM or os.access(path, os.X_OK)):
@@ -76,7 +77,8 @@ def _holds_programs(folder: Path) -> bool:
         os.unlink(name)
 
 
-def _made(folder: Path, key: str, ending: str, make: Make) -> Path:
+def make_in(folder: Path, key: str, ending: str, make: Make) -> Path:
+    """Make the file of that key in one folder."""
     with tempfile.TemporaryDirectory(dir=folder) as name:
         made = Path(name) / f"{key}{ending}"
         make(made, Path(name))

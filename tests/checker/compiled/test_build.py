@@ -5,6 +5,7 @@ from __future__ import annotations
 import os
 import platform
 import re
+import shutil
 import signal
 import subprocess
 import sys
@@ -264,3 +265,22 @@ def test_the_runtime_is_free_of_warnings(compiler: build.Compiler, tmp_path: Pat
     ]
     shown = subprocess.run(command, capture_output=True, text=True, check=False)
     assert shown.returncode == 0, shown.stderr
+
+
+def test_an_installed_package_brings_its_runtime(compiler: build.Compiler, tmp_path: Path) -> None:
+    root, source, site, cache = Path(__file__).parents[3], tmp_path / "source", tmp_path / "site", tmp_path / "cache"
+    shutil.copytree(root, source, ignore=shutil.ignore_patterns(".*", "tests", "build", "__pycache__", "*.egg-info"))
+    install = ["install", "--quiet", "--no-deps", "--no-build-isolation", "--no-compile", "--target", str(site)]
+    subprocess.run([sys.executable, "-m", "pip", *install, str(source)], check=True)
+    command = [sys.executable, str(site / "bin" / "comitia"), "check", str(write_model(tmp_path)), "--engine=compiled"]
+    subprocess.run(command, env={**os.environ, "PYTHONPATH": str(site), CACHE_VARIABLE: str(cache)}, check=True)
+    assert list(cache.glob("*.check"))
+    assert not list(cache.glob(f"*{build.RUNTIME_OBJECT}"))
+
+
+def test_a_package_is_built_although_the_compiler_fails(tmp_path: Path, monkeypatch, capsys) -> None:
+    monkeypatch.setattr(build, "PREBUILT", tmp_path / "prebuilt")
+    monkeypatch.setattr(build, "_compile", _failing)
+    build.prebuild()
+    assert "not precompiled" in capsys.readouterr().err
+    assert not list(build.PREBUILT.iterdir())
