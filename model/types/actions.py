@@ -7,7 +7,6 @@ Paths that part at a disjunction meet again behind it: a variable has then what 
 from __future__ import annotations
 
 from collections.abc import Sequence
-from dataclasses import replace
 from typing import Final
 
 from ..semantics import ir
@@ -136,9 +135,9 @@ def local(interpreter: Interpreter, node: ir.LocalRef, env: Env) -> Env | None:
 
 def _enter_lazy(interpreter: Interpreter, lazy: Lazy, env: Env) -> Env | None:
     """An action that is an argument, or defined in a LET."""
-    inner = replace(env, locals=lazy.env.locals, primed=env.primed or lazy.env.primed)
+    inner = env.changed(locals=lazy.env.locals, primed=env.primed or lazy.env.primed)
     found = interpreter.act(lazy.expr, inner)
-    return found and replace(found, locals=env.locals, primed=env.primed)
+    return found and found.changed(locals=env.locals, primed=env.primed)
 
 
 @actions(ir.FunctionApplication)
@@ -164,7 +163,7 @@ def application(interpreter: Interpreter, node: ir.FunctionApplication, env: Env
     if key is NEVER:
         return None
     found = interpreter.act(function.body, inner.bind({name: key}))
-    return found and replace(found, locals=env.locals)
+    return found and found.changed(locals=env.locals)
 
 
 def _not_followed(interpreter: Interpreter, node: ir.Expr, env: Env) -> Env:
@@ -287,7 +286,7 @@ def sequential(interpreter: Interpreter, node: ir.TemporalOperator, env: Env) ->
     if node.kind != r"\cdot":
         return interpreter.guard(node, env)[0]
     none: tuple[Type | None, ...] = (None,) * len(env.next)
-    between = interpreter.act(node.args[0], replace(env, next=none, unsure=frozenset()))
+    between = interpreter.act(node.args[0], env.changed(next=none, unsure=frozenset()))
     if between is None:
         return None
     states = tuple(
@@ -296,8 +295,8 @@ def sequential(interpreter: Interpreter, node: ir.TemporalOperator, env: Env) ->
             for index, t in enumerate(between.next)
         ]
     )
-    after = interpreter.act(node.args[1], replace(env, now=states, next=none, unsure=frozenset()))
-    return after and replace(env, next=after.next, unsure=after.unsure)
+    after = interpreter.act(node.args[1], env.changed(now=states, next=none, unsure=frozenset()))
+    return after and env.changed(next=after.next, unsure=after.unsure)
 
 
 @actions(ir.ActionSubscript)

@@ -3,7 +3,8 @@
 from __future__ import annotations
 
 from collections.abc import Iterable, Mapping
-from dataclasses import dataclass, field, replace
+from dataclasses import dataclass, field
+from typing import Any
 
 from ..semantics import ir
 from ..values.core import Value
@@ -51,7 +52,7 @@ class Scope:
 Binding = Type | Lazy | Closure | Scope
 
 
-@dataclass(frozen=True, eq=False, slots=True)
+@dataclass(eq=False, slots=True)
 class Env:
     """The bindings of names; the variables' types now and in the next state (None: no value yet).
 
@@ -67,45 +68,52 @@ class Env:
     primed: bool = False
     everywhere: Mapping[ir.Local, frozenset[Value]] = field(default_factory=dict)
 
+    def changed(self, **fields: Any) -> Env:
+        """A copy with other values in some fields. Inference makes so many that `dataclasses.replace` is too slow."""
+        copy = Env(self.locals, self.now, self.next, self.unsure, self.primed, self.everywhere)
+        for name, value in fields.items():
+            setattr(copy, name, value)
+        return copy
+
     def bind(self, bindings: Mapping[Name, Binding]) -> Env:
         """With more names."""
-        return replace(self, locals={**self.locals, **bindings})
+        return self.changed(locals={**self.locals, **bindings})
 
     def scoped(self, locals_: Mapping[Name, Binding]) -> Env:
         """With other names."""
-        return replace(self, locals=locals_)
+        return self.changed(locals=locals_)
 
     def leaving(self, inner: Env) -> Env:
         """What is known after `inner`, in the scope of this one."""
         names = {name: inner.locals[name] for name in self.locals}
-        return replace(inner, locals=names, primed=self.primed, everywhere=self.everywhere)
+        return inner.changed(locals=names, primed=self.primed, everywhere=self.everywhere)
 
     def with_now(self, index: int, t: Type) -> Env:
         """The variable has a value of this type now."""
-        return replace(self, now=(*self.now[:index], t, *self.now[index + 1 :]))
+        return self.changed(now=(*self.now[:index], t, *self.now[index + 1 :]))
 
     def with_next(self, index: int, t: Type) -> Env:
         """The variable has a next value of this type, on all paths."""
         following = (*self.next[:index], t, *self.next[index + 1 :])
-        return replace(self, next=following, unsure=self.unsure - {index})
+        return self.changed(next=following, unsure=self.unsure - {index})
 
     def with_next_of(self, path: Env) -> Env:
         """Where the variables have the next values that they have on a path."""
         if path.next is self.next and path.unsure is self.unsure:
             return self
-        return replace(self, next=path.next, unsure=path.unsure)
+        return self.changed(next=path.next, unsure=path.unsure)
 
     def under_prime(self) -> Env:
         """Where names of variables stand for their next values."""
-        return self if self.primed else replace(self, primed=True)
+        return self if self.primed else self.changed(primed=True)
 
     def everywhere_too(self, names: Mapping[ir.Local, frozenset[Value]]) -> Env:
         """With more variables that stand for each element of a set at once."""
-        return replace(self, everywhere={**self.everywhere, **names}) if names else self
+        return self.changed(everywhere={**self.everywhere, **names}) if names else self
 
     def anywhere(self) -> Env:
         """Where what holds need not hold of every element of a set at once."""
-        return replace(self, everywhere={}) if self.everywhere else self
+        return self.changed(everywhere={}) if self.everywhere else self
 
 
 def join_envs(envs: Iterable[Env | None]) -> Env | None:
@@ -129,7 +137,7 @@ def _join_two(a: Env, b: Env) -> Env:
     locals_ = a.locals
     if a.locals is not b.locals:
         locals_ = {name: _join_bindings(x, b.locals[name]) for name, x in a.locals.items() if name in b.locals}
-    return replace(a, locals=locals_, now=now, next=following, unsure=unsure)
+    return a.changed(locals=locals_, now=now, next=following, unsure=unsure)
 
 
 def _join_bindings(a: Binding, b: Binding) -> Binding:

@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 from collections.abc import Sequence
-from dataclasses import replace
 from typing import cast
 
 from ..semantics import ir
@@ -94,7 +93,7 @@ def step_or_behaviour(interpreter: Interpreter, node: ir.Expr, env: Env) -> Type
 def _before_step(interpreter: Interpreter, env: Env) -> Env:
     """The state that an expression is read in, and no next one."""
     now = tuple([interpreter.variable(index, env) for index in range(len(env.now))])
-    return replace(env, now=now, next=(None,) * len(now), unsure=frozenset(), primed=False)
+    return env.changed(now=now, next=(None,) * len(now), unsure=frozenset(), primed=False)
 
 
 @values(ir.UnboundedQuantifier)

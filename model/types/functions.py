@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Callable, Sequence
+from functools import lru_cache
 from typing import Final
 
 from ..values.core import Domain, Value, domain_of, sequence_domain
@@ -47,6 +48,7 @@ LONG_TUPLE: Final = 32
 # --- application and update ------------------------------------------------------------------------------------------
 
 
+@lru_cache(maxsize=1 << 14)
 def apply(function: Type, key: Type) -> Type:
     """`function[key]`: of the parts that have such a key, what they have there."""
     return join_all(_apply_part(part, key) for part in parts_of(function))

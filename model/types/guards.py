@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 from collections.abc import Callable, Sequence
-from dataclasses import replace
 from typing import Final
 
 from ..semantics import ir
@@ -37,7 +36,7 @@ def junction(interpreter: Interpreter, node: ir.Junction, env: Env) -> Outcome:
         decided.append(when_false if node.is_and else when_true)
         on = when_true if node.is_and else when_false
         if on is not None and node.is_and:
-            on = replace(on, everywhere=env.everywhere)
+            on = on.changed(everywhere=env.everywhere)
     return (on, join_envs(decided)) if node.is_and else (join_envs(decided), on)
 
 
@@ -77,7 +76,7 @@ def let(interpreter: Interpreter, node: ir.Let, env: Env) -> Outcome:
 @guards(ir.Prime)
 def primed(interpreter: Interpreter, node: ir.Prime, env: Env) -> Outcome:
     when_true, when_false = interpreter.guard(node.expr, env.under_prime())
-    return when_true and replace(when_true, primed=env.primed), when_false and replace(when_false, primed=env.primed)
+    return when_true and when_true.changed(primed=env.primed), when_false and when_false.changed(primed=env.primed)
 
 
 # --- quantifiers -----------------------------------------------------------------------------------------------------
@@ -179,7 +178,7 @@ def enter(interpreter: Interpreter, node: ir.Call, env: Env) -> Entered | None:
 
 def _enter_closure(interpreter: Interpreter, closure: Closure, args: Sequence[Binding], env: Env) -> Entered | None:
     operator = closure.operator
-    scope = replace(env.anywhere(), locals=closure.env.locals, primed=env.primed or closure.env.primed)
+    scope = env.anywhere().changed(locals=closure.env.locals, primed=env.primed or closure.env.primed)
     if isinstance(operator, ir.Lambda):
         return operator.body, operator.params, interpreter.enter_bound(operator.params, args, None, scope)
     target = operator.target
@@ -204,7 +203,7 @@ def leave(
     if is_same_scope:
         found: Env | None = env.leaving(after)
     else:
-        found = replace(after, locals=env.locals, primed=env.primed, everywhere=env.everywhere)
+        found = after.changed(locals=env.locals, primed=env.primed, everywhere=env.everywhere)
     for param, arg in zip(params, node.args, strict=True):
         before, bound = inner.locals[param], after.locals[param]
         if found is None or before is bound or isinstance(bound, Closure):

@@ -5,7 +5,7 @@ from __future__ import annotations
 import sys
 from collections.abc import Iterable, Iterator, Mapping, Sequence
 from contextlib import contextmanager
-from dataclasses import dataclass, field, replace
+from dataclasses import dataclass, field
 from typing import Final, Protocol
 
 from ..semantics import ir
@@ -222,9 +222,9 @@ class _Analysis:
                 [self._grown(*pair) for pair in zip(self.variables, before, found, strict=True)]
             )
         for _ in range(NARROWING_PASSES):
-            if not self._narrow(found):
+            found = self._narrow(found)
+            if found is None:
                 break
-            found = self.step()
 
     def records_made(self) -> Mapping[Domain, set[tuple[Type, ...]]]:
         """The fields of the records that Init and Next make, now that the variables' types are known."""
@@ -240,17 +240,21 @@ class _Analysis:
             return AnyType(Reason(GROWING, variable.span))
         return self.interpreter.widened(old, new, self.passes, variable.span)
 
-    def _narrow(self, smaller: tuple[Type, ...]) -> bool:
-        """Take smaller types if Init and Next add nothing to them either: what was widened too far comes back."""
+    def _narrow(self, smaller: tuple[Type, ...]) -> tuple[Type, ...] | None:
+        """Take smaller types if Init and Next add nothing to them either: what was widened too far comes back.
+
+        Returns what Init and Next give from the smaller types; None if these are not taken.
+        """
         kept = self.interpreter.variables
         smaller = tuple([new if find_any(old) is None else old for old, new in zip(kept, smaller, strict=True)])
         if all(map(leq, kept, smaller)):
-            return False
+            return None
         self.interpreter.variables = smaller
-        if all(map(leq, self.step(), smaller)):
-            return True
+        found = self.step()
+        if all(map(leq, found, smaller)):
+            return found
         self.interpreter.variables = kept
-        return False
+        return None
 
     def step(self) -> tuple[Type, ...]:
         """The types of what Init and Next give, from those so far."""
@@ -264,7 +268,7 @@ class _Analysis:
         # A name of this scope may not be seen by Next, but what is known of variables is.
         if source is None:
             return first
-        return tuple(map(join, first, self._after(self.problem.next, replace(source, locals={}))))
+        return tuple(map(join, first, self._after(self.problem.next, source.changed(locals={}))))
 
     def start(self, *, primed: bool) -> Env:
         """Before anything is known but the variables' types; `primed`: where Init is evaluated."""
@@ -306,7 +310,7 @@ class _Analysis:
         if NEVER in interpreter.variables:
             return
         state = self.start(primed=False)
-        step = replace(state, next=interpreter.variables)
+        step = state.changed(next=interpreter.variables)
         for named in (*problem.invariants, *problem.initial_properties, *problem.constraints):
             interpreter.guard(named.expr, state)
         for named in (*problem.action_properties, *problem.action_constraints):

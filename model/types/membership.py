@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import itertools
+from functools import lru_cache
 from typing import Final
 
 from ..values.core import Bool, ModelValue, Value, expanded
@@ -93,6 +94,7 @@ def _is_in_functions(value: Value, t: Type) -> bool:
             return False
 
 
+@lru_cache(maxsize=1 << 14)
 def exact_value(t: Type) -> Value | Unknown:
     """The value of a type that has one alone, or UNKNOWN."""
     match t:

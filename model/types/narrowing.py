@@ -6,7 +6,6 @@ Only what a path leads to can be narrowed: a variable, primed or not, or a name,
 from __future__ import annotations
 
 from collections.abc import Callable
-from dataclasses import replace
 
 from ..semantics import ir
 from ..values.core import Value
@@ -30,7 +29,7 @@ def narrow(interpreter: Interpreter, node: ir.Argument, env: Env, change: Change
             return _narrow_variable(node.variable.index, env, change)
         case ir.Prime():
             inner = narrow(interpreter, node.expr, env.under_prime(), change)
-            return None if inner is None else replace(inner, primed=env.primed)
+            return None if inner is None else inner.changed(primed=env.primed)
         case ir.FunctionApplication():
             key = interpreter.value(node.arg, env)
             each = _each_key(node.arg, env)
@@ -65,9 +64,9 @@ def _narrow_name(interpreter: Interpreter, name: ir.Local | ir.Definition, env: 
 
 def _narrow_named(interpreter: Interpreter, bound: Lazy, env: Env, change: Change) -> Env | None:
     """What a definition of a LET is a name for passes the test too; of that, what is known of variables is kept."""
-    scope = replace(env, locals=bound.env.locals, primed=env.primed or bound.env.primed)
+    scope = env.changed(locals=bound.env.locals, primed=env.primed or bound.env.primed)
     found = narrow(interpreter, bound.expr, scope, change)
-    return found and replace(found, locals=env.locals, primed=env.primed)
+    return found and found.changed(locals=env.locals, primed=env.primed)
 
 
 def _narrow_variable(index: int, env: Env, change: Change) -> Env | None:

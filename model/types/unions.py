@@ -82,6 +82,11 @@ def join(a: Type, b: Type) -> Type:
 
 def join_all(types: Iterable[Type]) -> Type:
     """The values of each."""
+    return _join_distinct(*dict.fromkeys(types))
+
+
+@lru_cache(maxsize=1 << 16)
+def _join_distinct(*types: Type) -> Type:
     parts = dict.fromkeys(part for t in types for part in parts_of(t))
     if len(parts) <= 1:
         return next(iter(parts), NEVER)
@@ -334,6 +339,7 @@ def exact_set(elements: frozenset[Value], tags: Tags = NO_TAGS) -> Type:
     return SetType(element, elements if len(elements) <= EXACT_LIMIT else None, is_segment)
 
 
+@lru_cache(maxsize=1 << 14)
 def elements_of(t: Type) -> Type:
     """The type of the elements of the sets in `t`."""
     return join_all(
