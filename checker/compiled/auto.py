@@ -24,12 +24,12 @@ from .emit_foreign import Dependence
 from .engine import CompiledEngine, CompiledRun
 
 if TYPE_CHECKING:
-    from ..interpreted.behaviours import BehavioursFor
+    from ..interpreted.temporal import BehavioursFor
     from .build import Compiler
     from .translation import Translation
     from .unit import Unit
 
-PATIENCE_SECONDS = 1.0
+PATIENCE_SECONDS = 0.3
 """How long the interpreter searches before anything is compiled: most models are small."""
 
 

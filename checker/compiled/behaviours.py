@@ -31,7 +31,7 @@ from ..liveness.graph import Numbers, Truths
 from ..liveness.lasso import Lasso
 from ..result import Counterexample
 from .emit_temporal import Key, key_of
-from .fairness import FairnessQuestions, Suspicion
+from .fairness import Suspicion
 from .notation import Reader
 from .process import SearchProcess
 from .replay import beyond, follow
@@ -120,16 +120,12 @@ class CompiledSearch(Struct, frozen=False):
     recorded: RecordedGraph
     labels: Sequence[int]
     questions: Mapping[Key, int]
-    fairness: FairnessQuestions | None
     steps: int
     """No fewer than the graph has."""
     _whole: list[CompiledBehaviours] = field(default_factory=list)
 
-    def behaviours_for(self, branch: Branch) -> Behaviours | None:
-        """Behaviours of which one satisfies the branch if any does; None where none does."""
-        suspicion = None if self.fairness is None else self.fairness.suspicion(branch)
-        if suspicion is not None and not suspicion.states:
-            return None
+    def behaviours(self, suspicion: Suspicion | None) -> Behaviours:
+        """Behaviours that include the suspected one; all of them where the search could not be asked."""
         if suspicion is not None and self.steps > MAX_STEPS:
             return self._among(suspicion)
         if not self._whole:

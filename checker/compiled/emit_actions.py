@@ -13,9 +13,10 @@ from typing import NoReturn
 from ...model.semantics import ir
 from ...model.values.core import Value
 from ..interpreted.bindings import Binding, Context
+from ..interpreted.continuations import ASSIGNED, Continuation
 from ..interpreted.coverage import Coverage
 from ..interpreted.reentry import Entry
-from ..interpreted.walk import ASSIGNED, Continuation, Walk
+from ..interpreted.walk import Walk
 from .cpp import Cpp, atom, equality
 from .emit_bits import words_of
 from .emit_coded import coded, is_direct
@@ -31,6 +32,8 @@ from .writer import Line, Writer
 
 NEXT_VALUE = re.compile(rf"{ASSIGNED}(\d+)")
 """The name of a next value: it begins with the index of its variable."""
+COPIED_WORDS = 6
+"""A successor with that many unchanged words starts as a copy of the state, which compiles faster."""
 
 
 class CppWalk(Walk):
@@ -144,8 +147,14 @@ class CppWalk(Walk):
     def differ(self, left: Cpp, right: Cpp) -> str:
         return f"!{equality(left, right)}"
 
-    def changed(self, differ: str) -> str:
-        return f"is_changed([&] {{ return {differ}; }})"
+    def changed(self, after: Cpp, before: Cpp) -> str:
+        if isinstance(after.kind, Layout) and after.kind is before.kind:
+            return f"!({after.text} == {before.text})"
+        return f"is_changed({after.boxed}, {before.boxed})"
+
+    def argument(self, index: int) -> str:
+        is_wide = words_of(self.emitter.unit.layout(index)) > 1
+        return self.emitter.variable(index, primed=True).text if is_wide else self.assigned[index]
 
     def next_value(self, index: int, node: ir.Expr, context: Context) -> str:
         layout = self.emitter.unit.layout(index)
@@ -304,7 +313,9 @@ def finish_state(walk: CppWalk, label: int) -> None:
         if name.startswith(ASSIGNED) and emitter.unit.layout(index) is None:
             writer.write(f"{name} = {'intern' if emitter.is_init else 'interned_later'}({name});")
     state = emitter.fresh("next")
-    writer.write(f"V* {state} = found({label});")
     words = [word for index in range(count) for word in emitter.words_of_state(index, walk.assigned[index])]
-    for at, word in enumerate(words):
+    changed = {at: word for at, word in enumerate(words) if word != f"s[{at}]"}
+    is_copied = len(words) - len(changed) >= COPIED_WORDS and bool(changed)
+    writer.write(f"V* {state} = found({label}{', s' if is_copied else ''});")
+    for at, word in changed.items() if is_copied else enumerate(words):
         writer.write(f"{state}[{at}] = {word};")

@@ -86,13 +86,16 @@ def _dependence(operator: Operator, args: Args) -> Dependence:
 # --- what a specification has ----------------------------------------------------------------------------------------
 
 
-def foreign_places(program: Program, roots: Iterable[ir.Node]) -> Iterator[Beyond]:
-    """The places within expressions, and the definitions they refer to, that are not known before the search."""
+def foreign_places(program: Program, roots: Iterable[ir.Node], *, in_constants: bool = False) -> Iterator[Beyond]:
+    """The places within expressions, and the definitions they refer to, that have no C++.
+
+    Constants are evaluated before the search, so they count only with `in_constants`.
+    """
     seen: set[ir.Definition] = set()
     stack = list(roots)
     while stack:
         node = stack.pop()
-        if program.analysis.is_closed(node):
+        if not in_constants and program.analysis.is_closed(node):
             continue
         stack += ir.children(node)
         target: object = node.operator if isinstance(node, ir.Builtin) else None

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from ...model.semantics import ir
 from ..interpreted.bindings import Context
+from ..interpreted.parts import variables_of
 from .cpp import Cpp, equality
 from .emitter import Emitter, emits_test, emits_value
 
@@ -90,6 +91,10 @@ def prime(emitter: Emitter, node: ir.Prime, context: Context) -> Cpp:
 
 @emits_test(ir.Unchanged)
 def unchanged(emitter: Emitter, node: ir.Unchanged, context: Context) -> str:
+    variables = variables_of(emitter.program, node.expr)
+    if variables and not context.primed and all(map(emitter.has_both_values, variables)):
+        pairs = [(emitter.variable(index, primed=False), emitter.variable(index, primed=True)) for index in variables]
+        return f"({' && '.join(equality(*pair) for pair in pairs if pair[0] != pair[1]) or 'true'})"
     now = emitter.keep(emitter.value(node.expr, context))
     following = emitter.value(node.expr, context.under_prime())
     return equality(now, following)

@@ -16,8 +16,8 @@ from ..interpreted.program import Values
 from ..liveness.formula import Atom, Kind
 from .emit_foreign import foreign_places
 from .emit_predicates import STATE, STEP, emit_general_test, emit_test
-from .emitter import Emitter
 from .notation import NotEncodable
+from .writer import Writer
 
 if TYPE_CHECKING:
     from .unit import Unit
@@ -49,12 +49,12 @@ def emit_questions(unit: Unit, atoms: Iterable[Atom]) -> dict[Key, int]:
     numbers: dict[Key, int] = {}
     for on_steps, questions in _by_part(unit, atoms):
         with unit.attempt(NotEncodable):
-            names = _emit(unit, questions, on_steps=on_steps)
+            names = _emit(unit, questions, len(tables[on_steps]), on_steps=on_steps)
             numbers.update({question.key: number for number, question in enumerate(questions, len(tables[on_steps]))})
             tables[on_steps] += names
     for on_steps, name in ((False, "state_tests"), (True, "step_tests")):
         functions = ", ".join([*tables[on_steps], "nullptr"])
-        unit.define(f"static bool (*const {name}[])({STEP if on_steps else STATE}) = {{{functions}}};")
+        unit.define(f"static bool (*const {name}[])({STEP if on_steps else STATE}, u32) = {{{functions}}};")
     return numbers
 
 
@@ -65,28 +65,31 @@ def _by_part(unit: Unit, atoms: Iterable[Atom]) -> Iterator[tuple[bool, list[_Qu
         for part, on_steps in _leaves(unit, atom):
             key = key_of(part, atom.values, on_steps=on_steps)
             asked = found.setdefault((on_steps, *key[:-1], *atom.values), {})
-            if key not in asked and not any(foreign_places(unit.program, [part])):
+            if key not in asked and (asked or not any(foreign_places(unit.program, [part]))):
                 asked[key] = _Question(key, part, atom.values, f"atom{atom.number}")
     for (on_steps, *_), asked in found.items():
         if asked:
             yield bool(on_steps), list(asked.values())
 
 
-def _emit(unit: Unit, questions: list[_Question], *, on_steps: bool) -> list[str]:
-    """The names of the functions that answer: one each, or calls of one that is given the values."""
-    first = questions[0]
+def _emit(unit: Unit, questions: list[_Question], start: int, *, on_steps: bool) -> list[str]:
+    """The functions that answer the questions numbered from `start`: one each, or one that looks the values up."""
+    first, states = questions[0], "s, t" if on_steps else "s"
+
+    def entry(call: str) -> str:
+        name, writer = unit.fresh(first.title), Writer()
+        header = f"static bool {name}({STEP if on_steps else STATE}, [[maybe_unused]] u32 number)"
+        with writer.function(header, end="}"):
+            writer.write(f"return {call};")
+        unit.add_function(writer)
+        return name
+
     if len(questions) < SHARED_FROM:
-        return [emit_test(unit, one.part, one.title, is_action=on_steps, values=one.values) for one in questions]
+        tests = [emit_test(unit, one.part, one.title, is_action=on_steps, values=one.values) for one in questions]
+        return [entry(f"{test}({states})") for test in tests]
     shared = emit_general_test(unit, first.part, first.title, is_action=on_steps, names=list(first.values))
-    names: list[str] = []
-    for question in questions:
-        emitter = Emitter(unit)
-        names.append(unit.fresh(question.title))
-        with emitter.writer.function(f"static bool {names[-1]}({STEP if on_steps else STATE})", end="}"):
-            values = ", ".join(unit.embed(value).boxed for value in question.values.values())
-            emitter.writer.write(f"return {shared}({'s, t' if on_steps else 's'}, {values});")
-        unit.add_function(emitter.writer)
-    return names
+    values = [unit.one_of([one.values[name] for one in questions], f"number - {start}") for name in first.values]
+    return [entry(f"{shared}({states}, {', '.join(values)})")] * len(questions)
 
 
 def _leaves(unit: Unit, atom: Atom) -> Iterator[tuple[ir.Expr, bool]]:

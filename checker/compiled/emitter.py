@@ -297,6 +297,12 @@ class Emitter(Binder[Cpp]):
         has_value = isinstance(state, str) or (state is not None and index in state)
         return self.unit.layout(index) if has_value else None
 
+    def has_both_values(self, index: int) -> bool:
+        """Whether reading the current and the next value of a variable cannot fail here."""
+        if self.reader != "code_of" or self.is_init or self.current != "s" or self.following is None:
+            return False
+        return isinstance(self.following, str) or index in self.following
+
     def words_of_state(self, index: int, component: str) -> list[str]:
         """The words of a component of a state."""
         words, array = words_of(self.unit.layout(index)), FIRST_WORD.fullmatch(component)

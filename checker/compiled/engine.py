@@ -28,9 +28,12 @@ from ..result import CheckResult, Fingerprints, StateGraph, Stats, Verdict, Viol
 from .emit_foreign import Beyond, Dependence, furthest
 
 if TYPE_CHECKING:
-    from ..interpreted.behaviours import Behaviours, BehavioursFor
+    from ..interpreted.behaviours import Behaviours
+    from ..interpreted.temporal import BehavioursFor
+    from ..liveness.branches import Branch
     from ..liveness.plan import Obligation
     from . import process
+    from .behaviours import CompiledSearch
     from .checkpoint import Checkpoints
     from .foreign import Foreign
     from .layouts import Layouts
@@ -358,14 +361,23 @@ class CompiledRun(Run):
 
     def _behaviours_for(self, search: Search, unit: Unit, running: process.SearchProcess) -> BehavioursFor:
         """Those of the states found so far."""
-        from .behaviours import CompiledSearch, RecordedGraph
         from .fairness import FairnessQuestions
 
         # Where all evaluations are counted, they are those of the interpreter.
         fairness = None if unit.counts_all else FairnessQuestions(running, self.program, unit.questions)
-        recorded = RecordedGraph(running, self.program)
-        steps = search.stats.generated
-        return CompiledSearch(recorded, self._labels(unit), unit.questions, fairness, steps).behaviours_for
+
+        @cache
+        def recorded() -> CompiledSearch:
+            from .behaviours import CompiledSearch, RecordedGraph  # loads numpy
+
+            graph = RecordedGraph(running, self.program)
+            return CompiledSearch(graph, self._labels(unit), unit.questions, search.stats.generated)
+
+        def behaviours_for(branch: Branch) -> Behaviours | None:
+            suspicion = None if fairness is None else fairness.suspicion(branch)
+            return None if suspicion is not None and not suspicion.states else recorded().behaviours(suspicion)
+
+        return behaviours_for
 
     def _behaviours_taken_over(self, search: Search, unit: Unit, running: process.SearchProcess) -> Behaviours:
         """Those of a search of which no step can be looked at again without what it depends on."""

@@ -13,6 +13,7 @@ from __future__ import annotations
 from array import array
 from collections.abc import Iterable, Mapping
 from enum import IntEnum
+from itertools import islice
 from typing import Any
 
 from ...model.semantics import ir
@@ -20,8 +21,7 @@ from ...model.structs import Struct, field
 from ..interpreted.parts import entered, is_next, variables_of
 from ..interpreted.program import Program, Values
 from ..liveness.branches import Branch
-from ..liveness.formula import And, Atom, Formula, Kind, Literal, Or
-from ..liveness.graph import is_of_states
+from ..liveness.formula import And, Atom, Formula, Kind, Literal, Or, is_of_states
 from ..liveness.tableau import tableau
 from .emit_temporal import Key, key_of
 from .process import SearchProcess
@@ -43,6 +43,7 @@ class Form(IntEnum):
     CHANGES = 4
     TEST = 5
     STEP = 6
+    CYCLIC = 7
 
 
 class _NotAsked(Exception):
@@ -82,11 +83,11 @@ class FairnessQuestions(Struct, frozen=False):
 
     def suspicion(self, branch: Branch) -> Suspicion | None:
         """With no states, no behaviour satisfies the branch; None where the search cannot tell."""
-        known = dict(self._known)
+        known = len(self._known)
         try:
             described = self._branch(branch)
         except _NotAsked:
-            self._known, self._new = known, []
+            self._known, self._new = dict(islice(self._known.items(), known)), []
             return None
         new, self._new = self._new, []
         for number, predicate in enumerate(new, len(self._known) - len(new)):
@@ -156,6 +157,8 @@ class FairnessQuestions(Struct, frozen=False):
         if is_next(self.program, atom.expr):
             body = _joined(Form.ANY, [[Form.STEP], body])
         conditions = [[Form.TRUTHS, self._number(condition)] for condition in atom.conditions]
+        if atom.on_cycles:
+            conditions.insert(0, [Form.CYCLIC])
         return _joined(Form.ALL, [*conditions, body])
 
     def _part(self, expr: ir.Expr, values: Values, on_steps: bool) -> Numbers:

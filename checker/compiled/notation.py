@@ -46,6 +46,9 @@ def _encode(value: Value, known: int | None, texts: Texts) -> str:
         if known is not None and not has_rank(value.name, known):
             raise NotEncodable(f"the model value {value.name}, which it does not know")
         return f"m{rank_of(value.name)};"
+    if kind is frozenset and all(isinstance(element, sets.LazySet) for element in value):
+        # To put these in order would write them out, and the reader sorts them anyway.
+        return f"{{{len(value)};" + "".join(sorted(_encode(element, known, texts) for element in value))
     if kind is frozenset:
         return f"{{{len(value)};" + _all(display_order(value), known, texts)
     if kind is tuple:

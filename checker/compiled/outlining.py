@@ -6,7 +6,8 @@ A function as long as Next takes a compiler more time than its parts do, and par
 from __future__ import annotations
 
 import re
-from collections.abc import Iterator, Sequence
+from collections.abc import Sequence
+from functools import lru_cache
 
 from ...model.structs import Struct
 from .layouts import MOST_WORDS
@@ -16,7 +17,7 @@ SHORTEST_LINES = 25
 """What has fewer lines stays where it is."""
 UNREAD = re.compile(r'/\*.*?\*/|"(?:[^"\\]|\\.)*"|(?:\.|->)\s*\w+')
 """Comments, strings and members: what is in them is no name."""
-NAME = re.compile(r"[A-Za-z_]\w*")
+NAME = re.compile(r"([A-Za-z_]\w*)(\(?)")
 LOCAL = re.compile(r"\w+_\d+")
 """What `Unit.fresh` makes: names of values and functions."""
 PASSED = frozenset({"V", "i64", "u64", "u32", "bool", "const V*", "V*", "Op*", "Thunk*"}) | {
@@ -40,29 +41,36 @@ def outlined(lines: Sequence[Line], known: dict[str, str]) -> Outlined | None:
     if len(lines) < SHORTEST_LINES:
         return None
     read: dict[str, str] = {}
-    declared: list[tuple[str, int]] = []  # with the depth of the block that each is declared in
+    declared: dict[str, int] = {}  # with the depth of the outermost block that declares each, innermost last
     for line in lines:
-        text = UNREAD.sub("", line.text)
-        while declared and declared[-1][1] > line.indent:
-            declared.pop()
-        declared += sorted(_declared(text, line.indent), key=lambda found: found[1])
-        inner = {name for name, _ in declared}
-        for match in NAME.finditer(text):
-            name = match[0]
-            if name in inner:
+        while declared and next(reversed(declared.values())) > line.indent:
+            declared.popitem()
+        declarations, uses = _scanned(line.text)
+        for name, is_inner in declarations:
+            declared.setdefault(name, line.indent + is_inner)
+        for name, is_local in uses:
+            if name in declared:
                 continue
             if name in known:
                 read[name] = known[name]
-            elif LOCAL.fullmatch(name) and not text.startswith("(", match.end()):
+            elif is_local:
                 return None  # a name of unknown type
     if not PASSED.issuperset(read.values()):
         return None
     return Outlined(", ".join(f"{type_} {name}" for name, type_ in read.items()), ", ".join(read))
 
 
-def _declared(text: str, indent: int) -> Iterator[tuple[str, int]]:
-    """The names that a line declares, with the depth of their block: what is in parentheses belongs to the block that
-    the line opens, as parameters and what a loop runs over do."""
-    for match in DECLARED.finditer(text):
-        before = text[: match.start()]
-        yield match[2], indent + (before.count("(") > before.count(")"))
+@lru_cache(maxsize=1 << 14)
+def _scanned(line: str) -> tuple[list[tuple[str, bool]], list[tuple[str, bool]]]:
+    """The names that a line declares, and those that it uses.
+
+    A declaration is marked if it stands in parentheses: then it belongs to the block that the line opens, as
+    parameters do. A use is marked if it must be a local value.
+    """
+    text = UNREAD.sub("", line)
+    declarations = [
+        (match[2], text.count("(", 0, match.start()) > text.count(")", 0, match.start()))
+        for match in DECLARED.finditer(text)
+    ]
+    uses = [(name, not called and LOCAL.fullmatch(name) is not None) for name, called in NAME.findall(text)]
+    return sorted(declarations, key=lambda found: found[1]), uses

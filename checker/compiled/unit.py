@@ -26,7 +26,7 @@ from .cpp import Cpp, atom
 from .emit_actions import CppWalk, finish_state
 from .emit_bits import words_of
 from .emit_coded import coded
-from .emit_foreign import Dependence, Site
+from .emit_foreign import Dependence, Site, foreign_places
 from .emit_predicates import emit_predicates
 from .emit_recall import is_recalled, write_recall
 from .emit_temporal import Key, emit_questions
@@ -38,6 +38,7 @@ from .translation import HEADERS, Translation
 from .writer import Writer
 
 Permutation = Mapping[Value, Value]
+MAX_WRITTEN_ELEMENTS = 5_000
 
 
 class Declined(Exception):
@@ -88,6 +89,7 @@ class Unit:
         self.names: list[str] = []
         """Of strings and model values, by place, as the text has them."""
         self._counter = 0
+        self._starts = [0]
         self._functions: dict[ir.Definition, Function] = {}
         self._declarations: list[str] = []
         self._bodies: list[str] = []
@@ -170,7 +172,10 @@ class Unit:
 
     def start_of(self, index: int) -> int:
         """The first word of the component of a variable, or of what comes behind those of all."""
-        return sum(words_of(self.layout(before)) for before in range(index))
+        starts = self._starts
+        while len(starts) <= index:
+            starts.append(starts[-1] + words_of(self.layout(len(starts) - 1)))
+        return starts[index]
 
     def words(self, indices: Iterable[int]) -> list[int]:
         """The words of the components of some variables, in order."""
@@ -185,11 +190,19 @@ class Unit:
         value = self.program.constant_value(node)
         if value is None:
             return None
+        if self._is_better_computed(node, value):
+            return self._evaluated_once(node)
         try:
             cpp = self.embed(value)
         except NotEncodable:
             return self._evaluated_once(node)
         return cpp._replace(kind="seq") if cpp.kind is None and kind_of_form(node) == "seq" else cpp
+
+    def _is_better_computed(self, node: ir.Expr, value: Value) -> bool:
+        """Whether a constant is so large that the search builds it faster than it is written out and read."""
+        if type(value) is not frozenset or len(value) <= MAX_WRITTEN_ELEMENTS or self.counts_all:
+            return False
+        return not any(foreign_places(self.program, [node], in_constants=True))
 
     def embed(self, value: Value) -> Cpp:
         """Text for a value known now. Raises NotEncodable."""
@@ -211,7 +224,15 @@ class Unit:
             raise Declined(f"the compiled engine cannot hold {error}", span) from error
 
     def _constant(self, text: str) -> str:
-        return f"C[{self._constants.setdefault(text, len(self._constants))}]"
+        return f"C[{self._constant_number(text)}]"
+
+    def _constant_number(self, text: str) -> int:
+        return self._constants.setdefault(text, len(self._constants))
+
+    def one_of(self, values: Sequence[Value], index: str) -> str:
+        """Text for the value at an index that is known at run time. Raises NotEncodable."""
+        numbers = self.table("u32", (str(self._constant_number(encode(value))) for value in values))
+        return f"C[{numbers}[{index}]]"
 
     def _evaluated_once(self, node: ir.Expr) -> Cpp | None:
         """A call of a function that evaluates a closed expression for each worker once; None within that function."""
@@ -225,7 +246,8 @@ class Unit:
                 emitter.writer.write("if (LIKELY(value.word != 0)) return value;")
                 emitter.writer.write("Permanently stays;")
                 text = emitter.value(node, Context({})).boxed
-                emitter.writer.write(f"return value = {text};")
+                is_written_out = type(self.program.constant_value(node)) is frozenset
+                emitter.writer.write(f"return value = {f'shared_constant({text})' if is_written_out else text};")
             self.add_function(emitter.writer)
             found = self._once[id(node)] = (node, name)
         return Cpp(f"{found[1]}()") if found[1] else None

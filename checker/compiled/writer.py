@@ -37,7 +37,8 @@ class Writer(Struct, frozen=False):
     """The names declared so far, with their types. Of names that are declared again the type is the same."""
 
     def write(self, text: str) -> None:
-        self.declared.update((name, type_ + array) for type_, name, array in DECLARED.findall(text))
+        for type_, name, array in DECLARED.findall(text):
+            self.declared[name] = type_ + array
         self.lines.append(Line(self.indent, text))
 
     @contextmanager

@@ -14,11 +14,12 @@ from ...model.semantics import ir
 from ...model.values.core import Value
 from . import builtins, membership
 from .bindings import Atom, Binding, Context, Py
+from .continuations import ASSIGNED, Continuation
 from .coverage import Coverage
 from .expressions import MAX_LOOPS, Emitter
 from .narrowing import chosen_from
 from .reentry import Entry
-from .walk import ASSIGNED, Continuation, Walk
+from .walk import Walk
 
 
 class PythonWalk(Walk):
@@ -90,8 +91,8 @@ class PythonWalk(Walk):
     def differ(self, left: Py, right: Py) -> str:
         return f"not {builtins.equality(self.emitter, left, right)}"
 
-    def changed(self, differ: str) -> str:
-        return f"is_changed(lambda: {differ})"
+    def changed(self, after: Py, before: Py) -> str:
+        return f"is_changed(lambda: {self.differ(after, before)})"
 
     @contextmanager
     def elements(self, index: int, node: ir.Expr, context: Context, *, of_powerset: bool) -> Iterator[Py]:

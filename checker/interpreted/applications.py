@@ -14,8 +14,9 @@ from .reentry import call_function
 
 if TYPE_CHECKING:
     from .bindings import Binder
+    from .continuations import Continuation
     from .program import Program
-    from .walk import Continuation, Walk
+    from .walk import Walk
 
 
 def applied(walk: Walk, node: ir.FunctionApplication, context: Context, then: Continuation) -> None:

@@ -15,55 +15,25 @@ import numpy as np
 from ...model.diagnostics import SpecError
 from ...model.semantics import ir
 from ..liveness.branches import Branch
-from ..liveness.check import LivenessViolation, fair_lasso, violations
+from ..liveness.check import LivenessViolation
 from ..liveness.formula import Atom
 from ..liveness.graph import BehaviourGraph, Numbers, Truths, Valuation
-from ..liveness.lasso import Lasso
-from ..liveness.plan import Obligation
-from ..result import Counterexample, Verdict, Violation
+from ..liveness.lasso import Lasso, find_lasso
+from ..liveness.product import product
+from ..result import Counterexample
 from .failures import checked_program, reproduced
 from .parts import entered, is_next, variables_of
 from .program import Program, State, Values
 from .recording import Recording
 from .runtime import EVALUATION_FAILURES
 from .search import Search, behaviour
+from .temporal import Superseded
 
 UNLABELLED = -1
 """The label of a stuttering step."""
 MAX_CODE = 1 << 62
 PER_LOOK = 256
 """How many evaluations there are between two looks at whether another engine is ready."""
-
-
-class Superseded(Exception):
-    """Another engine is ready to check the properties anew, and faster."""
-
-
-def temporal_violations(
-    behaviours_for: BehavioursFor, search: Search, obligations: Sequence[Obligation]
-) -> Iterator[Violation]:
-    """The violated temporal properties, each with a behaviour that violates it, after a search that came to its end.
-
-    Raises SpecError where an expression has no value; the search is then left at the state where it has none.
-    """
-    behaviours: Behaviours | None = None
-
-    def find(branch: Branch) -> Lasso | None:
-        nonlocal behaviours
-        behaviours = behaviours_for(branch)
-        return None if behaviours is None else behaviours.lasso(branch)
-
-    try:
-        for found in violations(obligations, find):
-            assert behaviours is not None
-            shown = behaviours.counterexample(search, found)
-            yield Violation(Verdict.PROPERTY, found.name, shown, is_of_prefix=found.lasso.is_finite)
-    except SpecError:
-        failed_at = None if behaviours is None else behaviours.failed_at
-        search.current, search.pending = None, None
-        if behaviours is not None and failed_at is not None:
-            search.current = behaviours.placed(search, failed_at)
-        raise
 
 
 def recorded_behaviours(
@@ -125,7 +95,7 @@ class Behaviours:
 
     def lasso(self, branch: Branch) -> Lasso | None:
         """A behaviour that satisfies a branch, if there is one."""
-        return fair_lasso(branch, self.graph, self._valuation)
+        return find_lasso(product(branch, self.graph, self._valuation), self.graph, is_anywhere=branch.is_anywhere)
 
     def placed(self, search: Search, number: int) -> int:
         """The number that a state has among those of the search."""
@@ -266,7 +236,7 @@ class Behaviours:
 
     # --- components of states -----------------------------------------------------------------------------------------
 
-    def _differ(self, variables: set[int], edges: Numbers) -> Truths:
+    def _differ(self, variables: Sequence[int], edges: Numbers) -> Truths:
         result = np.zeros(len(edges), bool)
         for index in variables:
             column = self._column(index)
@@ -282,7 +252,3 @@ class Behaviours:
     def _numbered(self, index: int) -> Numbers:
         identities = np.fromiter((id(state[index]) for state in self.reached), np.int64, len(self.reached))
         return np.unique(identities, return_inverse=True)[1]
-
-
-BehavioursFor = Callable[[Branch], Behaviours | None]
-"""Behaviours of which one satisfies a branch if any of the search does; None where none does."""

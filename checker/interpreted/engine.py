@@ -55,10 +55,11 @@ from .reduction import (
 from .runtime import EVALUATION_FAILURES
 from .search import UNNAMED_ACTION, Checkpoints, Search
 from .simulation import RandomBehaviours
+from .temporal import BehavioursFor, Superseded, temporal_violations
 from .vacuity import Implication, implications, missing_arguments, vacuity_warnings
 
 if TYPE_CHECKING:
-    from .behaviours import Behaviours, BehavioursFor
+    from .behaviours import Behaviours
 
 PROPERTY_EXIT_CODE = 76
 """TLC's code for an invariant or property whose evaluation fails (tlc2/output/EC.java)."""
@@ -326,7 +327,6 @@ class Run:
             return ()
         if self.is_interrupted():
             raise KeyboardInterrupt  # it came when the search had just ended
-        from .behaviours import Superseded
 
         try:
             found = self.violated(search, obligations, behaviours_for)
@@ -355,8 +355,6 @@ class Run:
 
         Where that search goes on, more behaviours are found, and none of these is lost.
         """
-        from .behaviours import temporal_violations  # takes numpy and scipy, which are slow to load
-
         try:
             with self.program.registers.temporal():
                 violations = temporal_violations(behaviours_for, search, obligations)
@@ -404,7 +402,6 @@ class Run:
 
         Gives at how many states that is to be done again; 0 where the search is over.
         """
-        from .behaviours import Superseded
 
         place = search.current, search.pending
         try:

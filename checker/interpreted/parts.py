@@ -36,16 +36,15 @@ def entered(program: Program, expr: ir.Expr) -> ir.Expr:
     return expr
 
 
-def variables_of(program: Program, expr: ir.Expr) -> set[int] | None:
-    """The variables of an expression that is a tuple of variables, nested or by name; None where it is more."""
+def variables_of(program: Program, expr: ir.Expr) -> list[int] | None:
+    """The variables of a tuple of variables, nested or by name, in order; None for any other expression."""
     expr = innermost(program, expr)
     if isinstance(expr, ir.VariableRef):
-        return {expr.variable.index}
+        return [expr.variable.index]
     if not isinstance(expr, ir.Tuple):
         return None
     parts = [variables_of(program, element) for element in expr.elements]
-    found = [part for part in parts if part is not None]
-    return set().union(*found) if len(found) == len(parts) else None
+    return None if None in parts else list(dict.fromkeys(index for part in parts for index in part or ()))
 
 
 def innermost(program: Program, expr: ir.Expr) -> ir.Expr:

@@ -160,17 +160,27 @@ def symmetry_group(value: Value, span: Span | None) -> list[Mapping]:
             )
         if pairs:
             generators.append(pairs)
-    group: dict[frozenset[tuple[Value, Value]], Mapping] = {frozenset(): {}}
-    frontier: list[Mapping] = [{}]
-    while frontier:
-        mapping = frontier.pop()
-        for generator in map(dict, generators):
-            moved = {key: generator.get(mapping.get(key, key), mapping.get(key, key)) for key in {*mapping, *generator}}
-            product = {key: item for key, item in moved.items() if key is not item}
-            name = frozenset(product.items())
-            if name not in group:
-                group[name] = product
-                frontier.append(product)
-                if len(group) > MAX_GROUP:
-                    raise EvaluationError(f"SYMMETRY generates more than {MAX_GROUP:,} permutations", span)
-    return [mapping for mapping in group.values() if mapping]
+    return _closure(generators, span)
+
+
+def _closure(permutations: list[tuple[tuple[Value, Value], ...]], span: Span | None) -> list[Mapping]:
+    """The group without its identity. Only a permutation that the earlier ones do not generate becomes a generator."""
+    points = tuple(dict.fromkeys(item for pairs in permutations for pair in pairs for item in pair))
+    group = {points: None}  # each permutation as the images of the points
+    generators: list[Mapping] = []
+    for pairs in permutations:
+        mapping = {point: point for point in points} | dict(pairs)
+        if tuple(mapping.values()) in group:
+            continue
+        generators.append(mapping)
+        frontier = list(group)
+        while frontier:
+            images = frontier.pop()
+            for generator in generators:
+                product = tuple(map(generator.__getitem__, images))
+                if product not in group:
+                    group[product] = None
+                    frontier.append(product)
+            if len(group) > MAX_GROUP:
+                raise EvaluationError(f"SYMMETRY generates more than {MAX_GROUP:,} permutations", span)
+    return [{a: b for a, b in zip(points, images, strict=True) if a is not b} for images in list(group)[1:]]

@@ -15,9 +15,10 @@ from ...model.diagnostics import UnsupportedError
 from ...model.semantics import ir
 from ...model.structs import Struct, field
 from .bindings import Atom, Binding, Context, Deferred, Named, Py, PyOperator
+from .continuations import ASSIGNED, Continuation
 
 if TYPE_CHECKING:
-    from .walk import Continuation, Walk
+    from .walk import Walk
 
 Outcome = frozenset[int]
 WriteBody = Callable[[Sequence[str], "Continuation"], None]
@@ -76,14 +77,10 @@ def reenter(
 
 def _changes(text: str) -> bool:
     """Whether a next value has a name of its own, rather than being the current one."""
-    from .walk import ASSIGNED
-
     return text.startswith(ASSIGNED)
 
 
 def _written(walk: Walk, key: object, parameters: Sequence[tuple[str, str]], write: WriteBody) -> Entry:
-    from .walk import ASSIGNED, Continuation
-
     emitter, writer = walk.emitter, walk.emitter.writer
     held = {
         index: emitter.fresh(f"{ASSIGNED}{index}") if _changes(text) else text
@@ -116,8 +113,6 @@ def _leave(walk: Walk, entry: Entry) -> None:
 
 def _continuation(walk: Walk, entry: Entry, outcome: Outcome, then: Continuation) -> str:
     """Write what follows a call as a function of the next values that the body found."""
-    from .walk import ASSIGNED
-
     emitter = walk.emitter
     name = emitter.fresh("k")
     found = {index: emitter.fresh(f"{ASSIGNED}{index}") for index in entry.added(outcome)}

@@ -12,11 +12,10 @@ walks of `interpreted.actions` and `compiled.emit_actions`.
 
 from __future__ import annotations
 
-import re
 from abc import ABC, abstractmethod
 from collections.abc import Callable, Iterator, Sequence
 from contextlib import AbstractContextManager, contextmanager
-from typing import TYPE_CHECKING, Any, NamedTuple
+from typing import TYPE_CHECKING, Any
 
 from ...model.diagnostics import EvaluationError
 from ...model.semantics import ir
@@ -25,24 +24,12 @@ from ...model.values.order import ordered
 from .applications import applied
 from .bindings import SLOT, THUNK, Binding, Context, Deferred
 from .branching import branches, recursive_operator
+from .continuations import ASSIGNED, CURRENT_COMPONENT, Continuation, share
 from .reentry import Entry, call_operator
 from .runtime import tlc_conjunction_order
 
 if TYPE_CHECKING:
     from .coverage import Coverage, Point
-
-CURRENT_COMPONENT = re.compile(r"s\[\d+\]")
-SHARED_WEIGHT = 60
-"""Nodes of a continuation times further arms from which it becomes a function of its own."""
-ASSIGNED = "N"
-"""What the names of next values that an action gives begin with; others are components of the current state."""
-
-
-class Continuation(NamedTuple):
-    """What to do once a formula holds; `weight` is its size in nodes."""
-
-    emit: Callable[[], None]
-    weight: int
 
 
 class Walk(ABC):
@@ -148,7 +135,7 @@ class Walk(ABC):
         """The text of the truth that two values differ."""
 
     @abstractmethod
-    def changed(self, differ: str) -> str:
+    def changed(self, after: Any, before: Any) -> str:
         """The text of whether a variable has another value than before. Values that do not compare are no error."""
 
     @abstractmethod
@@ -217,7 +204,7 @@ class Walk(ABC):
         with self.when(emitter.is_new(point)):
             for index in given:
                 after, before = (emitter.variable(index, primed=primed) for primed in (True, False))
-                with self.when(self.changed(self.differ(after, before))):
+                with self.when(self.changed(after, before)):
                     self.record(point, holds=True)
 
     # --- paths --------------------------------------------------------------------------------------------------------
@@ -247,28 +234,6 @@ class Walk(ABC):
         yield
         emitter.writer.scopes.pop()
         emitter.following, self.action, self.action_call, self.disjunct, self.splitting = kept
-
-    def share(self, then: Continuation, arms: int, emit: Callable[[Continuation], None]) -> None:
-        """Write several arms that continue with `then`, which becomes a function where writing it out is too long."""
-        if then.weight <= 1 or then.weight * (arms - 1) <= SHARED_WEIGHT:
-            emit(then)
-            return
-        emitter, writer = self.emitter, self.emitter.writer
-        made: dict[tuple[tuple[int, str], ...], str] = {}
-
-        def jump() -> None:
-            key = tuple(sorted(self.assigned.items()))
-            name = made.setdefault(key, emitter.fresh("k"))
-            self.call(f"{name}({', '.join(_given(key))})")
-
-        with writer.capture() as lines, self.path():
-            emit(Continuation(jump, 1))
-        for key, name in made.items():
-            with self.path():
-                emitter.following = dict(key)
-                with self.function(name, _given(key)):
-                    then.emit()
-        writer.replay(lines)
 
     # --- the walk -----------------------------------------------------------------------------------------------------
 
@@ -349,7 +314,7 @@ class Walk(ABC):
                 self.branch(lambda item=item: walk(item, shared))
             self.last(lambda: walk(items[-1], shared))
 
-        self.share(then, len(items), emit)
+        share(self, then, len(items), emit)
 
     def witnesses(self, node: ir.Quantifier, context: Context, then: Continuation) -> None:
         if self.is_deep(len(node.bounds)):
@@ -433,7 +398,7 @@ class Walk(ABC):
                 self.tested(condition, holds=False)
                 emit(shared, index + 1)
 
-        self.share(then, len(arms) + 1, emit)
+        share(self, then, len(arms) + 1, emit)
 
     def called(self, node: ir.Call, context: Context, then: Continuation) -> None:
         emitter = self.emitter
@@ -576,6 +541,10 @@ class Walk(ABC):
         """The text of what a variable gets, as states hold it."""
         return self.held(index, self.emitter.value(node, context))
 
+    def argument(self, index: int) -> str:
+        """The text that passes the next value of a variable to a function of the walk."""
+        return self.assigned[index]
+
     def held(self, index: int, value: Any) -> str:
         """The text of a value of a variable, as states hold it."""
         return value.boxed
@@ -689,8 +658,3 @@ class Walk(ABC):
             weight = then.weight + emitter.analysis.facts(node.args[1]).size
             self.walk(node.args[0], context, Continuation(between, weight))
         self.suffix, self.composing = suffix, is_inner
-
-
-def _given(assigned: Sequence[tuple[int, str]]) -> list[str]:
-    """The names of values that an action gives, without those taken over from the current state."""
-    return [name for _, name in assigned if name.startswith(ASSIGNED)]

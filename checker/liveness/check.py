@@ -3,14 +3,15 @@
 from __future__ import annotations
 
 from collections.abc import Callable, Iterator, Sequence
+from typing import TYPE_CHECKING
 
 from ...model.diagnostics import SpecError
 from ...model.structs import Struct
 from .branches import Branch
-from .graph import BehaviourGraph, Valuation
-from .lasso import Lasso, find_lasso
 from .plan import Obligation
-from .product import product
+
+if TYPE_CHECKING:
+    from .lasso import Lasso
 
 
 class LivenessViolation(Struct, eq=True):
@@ -42,8 +43,3 @@ def violations(
         if lasso is not None:
             found.add(obligation.name)
             yield LivenessViolation(obligation, lasso)
-
-
-def fair_lasso(branch: Branch, graph: BehaviourGraph, valuation: Valuation) -> Lasso | None:
-    """A behaviour of the graph that satisfies a branch, if there is one."""
-    return find_lasso(product(branch, graph, valuation), graph, is_anywhere=branch.is_anywhere)

@@ -10,10 +10,11 @@ from typing import TYPE_CHECKING
 import numpy as np
 
 from ...model.structs import Struct
-from .graph import Numbers, Truths
 
 if TYPE_CHECKING:
     from scipy.sparse import csr_matrix
+
+    from .graph import Numbers, Truths
 
 
 class Digraph(Struct, frozen=False):

@@ -34,6 +34,8 @@ class Atom(Struct):
     """Values of the bound variables of quantifiers around the expression."""
     conditions: tuple[Atom, ...] = ()
     """The atom is FALSE, and its expression not evaluated, where any of these is."""
+    on_cycles: bool = False
+    """It only matters whether the atom holds infinitely often, so it counts as FALSE on steps outside of cycles."""
 
 
 class Literal(Struct, eq=True):
@@ -71,6 +73,17 @@ def is_immediate(formula: Formula) -> bool:
             return all(map(is_immediate, formula.parts))
         case _:
             return False
+
+
+def is_of_states(formula: Formula) -> bool:
+    """Whether an immediate formula speaks of one state, and not of a step."""
+    match formula:
+        case Literal():
+            return formula.atom.kind is Kind.STATE
+        case And() | Or():
+            return all(map(is_of_states, formula.parts))
+        case _:
+            raise AssertionError("not an immediate formula")
 
 
 def is_suspendable(formula: Formula) -> bool:
@@ -117,14 +130,14 @@ def negation(formula: Formula) -> Formula:
 
 def conjunction(formulas: Iterable[Formula]) -> Formula:
     parts = _flattened(formulas, And)
-    if any(part == FALSE or _complement(part) in parts for part in parts):
+    if FALSE in parts or _has_complements(parts):
         return FALSE
     return _joined(parts, And)
 
 
 def disjunction(formulas: Iterable[Formula]) -> Formula:
     parts = _flattened(formulas, Or)
-    if any(part == TRUE or _complement(part) in parts for part in parts):
+    if TRUE in parts or _has_complements(parts):
         return TRUE
     return _joined(parts, Or)
 
@@ -217,13 +230,15 @@ def _flattened(formulas: Iterable[Formula], kind: type[And] | type[Or]) -> list[
     return list(parts)
 
 
-def _complement(formula: Formula) -> Formula | None:
-    return Literal(formula.atom, not formula.is_positive) if isinstance(formula, Literal) else None
+def _has_complements(parts: list[Formula]) -> bool:
+    """Whether distinct formulas include a literal and its negation."""
+    found = [part.atom for part in parts if isinstance(part, Literal)]
+    return len(set(found)) < len(found)
 
 
 def _joined(parts: list[Formula], kind: type[And] | type[Or]) -> Formula:
     """One formula of the parts. Immediate ones beside others become one part: they are one predicate of a step."""
     immediate = [part for part in parts if is_immediate(part)]
     if len(immediate) > 1 and len(immediate) < len(parts):
-        parts = [kind(tuple(immediate)), *(part for part in parts if part not in immediate)]
+        parts = [kind(tuple(immediate)), *(part for part in parts if not is_immediate(part))]
     return parts[0] if len(parts) == 1 else kind(tuple(parts))

@@ -8,7 +8,8 @@ import numpy as np
 from numpy.typing import NDArray
 
 from ...model.structs import Struct, field
-from .formula import And, Atom, Formula, Kind, Literal, Or
+from .digraph import Digraph
+from .formula import And, Atom, Formula, Kind, Literal, Or, is_of_states
 
 Numbers = NDArray[np.int64]
 Truths = NDArray[np.bool_]
@@ -51,17 +52,6 @@ class Evaluator(Protocol):
         ...
 
 
-def is_of_states(formula: Formula) -> bool:
-    """Whether an immediate formula speaks of one state, and not of a step."""
-    match formula:
-        case Literal():
-            return formula.atom.kind is Kind.STATE
-        case And() | Or():
-            return all(map(is_of_states, formula.parts))
-        case _:
-            raise AssertionError("not an immediate formula")
-
-
 class Valuation(Struct, frozen=False):
     """Immediate formulas as arrays over states (where no action is in them) or edges, each evaluated once."""
 
@@ -69,6 +59,7 @@ class Valuation(Struct, frozen=False):
     evaluator: Evaluator
     _states: dict[Atom, Truths] = field(default_factory=dict)
     _edges: dict[Atom, Truths] = field(default_factory=dict)
+    _cyclic: Truths | None = None
 
     def on_states(self, formula: Formula) -> Truths:
         match formula:
@@ -100,10 +91,17 @@ class Valuation(Struct, frozen=False):
             case _:
                 raise AssertionError("not an immediate formula")
 
+    def _cyclic_edges(self) -> Truths:
+        if self._cyclic is None:
+            sources, targets = self.graph.sources, self.graph.targets
+            _, components = Digraph(self.graph.size, sources, targets).components(np.ones(len(sources), bool))
+            self._cyclic = np.equal(components[sources], components[targets])
+        return self._cyclic
+
     def _on_edges(self, atom: Atom) -> Truths:
         if atom.kind is Kind.CHANGE:
             return self.evaluator.changes(atom)
-        relevant = np.ones(len(self.graph.sources), bool)
+        relevant = self._cyclic_edges().copy() if atom.on_cycles else np.ones(len(self.graph.sources), bool)
         for condition in atom.conditions:
             relevant &= self.on_edges(Literal(condition))
         edges = np.flatnonzero(relevant)

@@ -9,7 +9,8 @@ from ...model.structs import Struct
 from . import formula as f
 from .branches import Branch
 from .digraph import Digraph
-from .graph import BehaviourGraph, Numbers, Truths, Valuation, is_of_states
+from .formula import is_of_states
+from .graph import BehaviourGraph, Numbers, Truths, Valuation
 from .tableau import Tableau, tableau
 
 MAX_EDGES = 60_000_000

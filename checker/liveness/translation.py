@@ -7,6 +7,7 @@ expression without temporal operators becomes one atom; atoms of the same expres
 from __future__ import annotations
 
 from collections.abc import Callable, Iterator, Mapping, Set
+from functools import cache
 from typing import Any
 
 from ...model.diagnostics import UnsupportedError
@@ -38,6 +39,10 @@ class Translation:
         self.constant_truth = constant_truth
         self.atoms: dict[object, Atom] = {}
         self._made: dict[object, tuple[ir.Expr, tuple[object, ...]]] = {}
+        self._forms: dict[object, int] = {}
+        # Every instance of a quantifier asks about the same expressions.
+        self._form_of = cache(self._form)
+        self._level_of = cache(problem.levels.level_of)
 
     def _made_once(self, make: Callable[..., ir.Expr], *parts: object) -> ir.Expr:
         """What `make` makes of these parts: the same expression for all instances of a quantifier, with other values.
@@ -61,7 +66,7 @@ class Translation:
 
         if isinstance(expr, ir.ActionSubscript):
             return self._subscripted(expr, values, lets)
-        if self.problem.levels.level_of(expr) <= Level.ACTION:
+        if self._level_of(expr) <= Level.ACTION:
             return self._atom(expr, values, lets)
         match expr:
             case ir.Junction():
@@ -111,7 +116,7 @@ class Translation:
 
     def _quantifier(self, expr: ir.Quantifier, values: Values, lets: tuple[ir.Let, ...]) -> Formula:
         for bound in expr.bounds:
-            if self.problem.levels.level_of(bound.set) > Level.CONSTANT:
+            if self._level_of(bound.set) > Level.CONSTANT:
                 raise UnsupportedError(
                     "a temporal formula quantified over a set that is not constant",
                     bound.set.span,
@@ -141,19 +146,30 @@ class Translation:
         """WF_v(A) is []<>(~ENABLED <<A>>_v \\/ <<A>>_v), SF_v(A) is <>[]~ENABLED <<A>>_v \\/ []<><<A>>_v."""
         change = self._change(expr.subscript, values, lets)
         enabled = self._atom_of(Kind.STATE, self._made_once(_enabled, expr), values, lets)
-        disabled, step = Literal(enabled, False), self._step(expr.action, values, lets, (change, enabled))
+        disabled, step = (
+            Literal(enabled, False),
+            self._step(expr.action, values, lets, (change, enabled), on_cycles=True),
+        )
         if expr.is_strong:
             return f.disjunction([f.eventually(f.always(disabled)), f.always(f.eventually(step))])
         return f.always(f.eventually(f.disjunction([disabled, step])))
 
-    def _step(self, action: ir.Expr, values: Values, lets: tuple[ir.Let, ...], conditions: tuple[Atom, ...]) -> Formula:
+    def _step(
+        self,
+        action: ir.Expr,
+        values: Values,
+        lets: tuple[ir.Let, ...],
+        conditions: tuple[Atom, ...],
+        *,
+        on_cycles: bool = False,
+    ) -> Formula:
         """An action, by its body where it is defined by name: an engine may remember the value of each conjunct."""
         while isinstance(action, ir.Call):
             definition = called_definition(self.problem, action)
             if definition is None or definition.is_recursive:
                 break
             action = self._made_once(unfold, action, definition)
-        return Literal(self._atom_of(Kind.STEP, action, values, lets, conditions))
+        return Literal(self._atom_of(Kind.STEP, action, values, lets, conditions, on_cycles))
 
     def _change(self, subscript: ir.Expr, values: Values, lets: tuple[ir.Let, ...]) -> Atom:
         return self._atom_of(Kind.CHANGE, subscript, values, lets)
@@ -161,7 +177,7 @@ class Translation:
     # --- atoms --------------------------------------------------------------------------------------------------------
 
     def _atom(self, expr: ir.Expr, values: Values, lets: tuple[ir.Let, ...]) -> Formula:
-        level = self.problem.levels.level_of(expr)
+        level = self._level_of(expr)
         # A condition such as `i # j` of instances of a quantifier, which decides whether there is a formula at all.
         truth = self.constant_truth(expr, values) if level == Level.CONSTANT else None
         if truth is not None:
@@ -175,13 +191,19 @@ class Translation:
         values: Values,
         lets: tuple[ir.Let, ...],
         conditions: tuple[Atom, ...] = (),
+        on_cycles: bool = False,
     ) -> Atom:
         for let in reversed(lets):
             expr = self._made_once(_within, expr, let)
-        mentioned = {node.local for node in _nodes(expr) if isinstance(node, ir.LocalRef)}
+        form, mentioned = self._form_of(expr)
         values = {local: value for local, value in values.items() if local in mentioned}
-        key = (kind, self._key(expr), tuple(values.items()), conditions)
-        return self.atoms.setdefault(key, Atom(len(self.atoms), kind, expr, values, conditions))
+        key = (kind, form, tuple(values.items()), conditions, on_cycles)
+        return self.atoms.setdefault(key, Atom(len(self.atoms), kind, expr, values, conditions, on_cycles))
+
+    def _form(self, expr: ir.Expr) -> tuple[int, set[ir.Local]]:
+        """A number that expressions share if they are written alike, and the bound variables in them."""
+        mentioned = {node.local for node in _nodes(expr) if isinstance(node, ir.LocalRef)}
+        return self._forms.setdefault(self._key(expr), len(self._forms)), mentioned
 
     def _key(self, value: Any) -> object:
         """Equal for expressions that are written alike and speak of the same things."""

@@ -442,7 +442,9 @@ class Union(LazySet):
         return iter(united(self._parts()))
 
     def is_finite(self) -> bool:
-        return all(map(is_finite, self._parts()))
+        # Sorting the parts would write them all out. Their order only decides which error is reported.
+        is_plain = type(self.base) is frozenset and all(map(is_set, self.base))
+        return all(map(is_finite, self.base if is_plain else self._parts()))
 
     def same_rule(self, other: object) -> bool:
         return isinstance(other, Union) and self.base == other.base

@@ -160,6 +160,7 @@ struct Frame {
     u32 is_root : 1;
 };
 
+constexpr u64 FEW_NODES = 1024;
 constexpr u64 NO_PLACE = ~u64(0);
 constexpr const char* TOO_LARGE = "a formula whose product with the states is too large";
 
@@ -169,9 +170,26 @@ public:
         : branch(branch), edges(behaviour_edges()), index(branch.nodes.size()), part_of(branch.nodes.size()) {}
 
     // Whether the product has a fair cycle that an entry reaches.
-    bool finds() {
+    bool finds() { return finds_from(entries()); }
+
+    // False if the product has no fair cycle at all, reachable or not. A fair cycle follows cycles of the graph, and in
+    // many models few states lie on one. Where many do, the answer is true without a search.
+    bool may_find() {
+        std::vector<u64> candidates;
+        for (u64 state = 0; state < state_count; state++) {
+            if (!edges.returned[state] && !may_recur(state)) continue;
+            for (u32 node = 0; node < branch.nodes.size(); node++)
+                if (holds(node, state)) candidates.push_back(node_of(node, state));
+            if (candidates.size() > state_count / 2 + FEW_NODES) return true;
+        }
+        stays_on_cycles = true;
+        return finds_from(candidates);
+    }
+
+private:
+    bool finds_from(const std::vector<u64>& starts) {
         part = Part{WHOLE, {}, {}};
-        for (u64 entry : entries()) search_from(entry);
+        for (u64 start : starts) search_from(start);
         while (!parts.empty()) {
             part = std::move(parts.back());
             parts.pop_back();
@@ -181,9 +199,9 @@ public:
         return last_fair != FAIR;
     }
 
-private:
     const FairBranch& branch;
     const Edges& edges;
+    bool stays_on_cycles = false;
     NodeNumbers index;      // of a node while it is visited: the least that it is known to lead to
     NodeNumbers part_of;    // by node
     std::vector<Frame> frames;
@@ -220,7 +238,7 @@ private:
 
     // Whether an edge of the graph is one of this part of the product, where it begins at that node of the tableau.
     bool is_taken(const TableauNode& from, u64 state, u64 edge) const {
-        if (!leaves(from, state, edge)) return false;
+        if ((stays_on_cycles && !edges.cyclic[edge]) || !leaves(from, state, edge)) return false;
         for (u32 avoided : part.avoided)
             if (is_requested(branch.pairs[avoided], state, edge)) return false;
         return true;
@@ -514,6 +532,6 @@ bool serve_fairness(const std::vector<u32>& asked) {
     if (!BranchReading(asked).branch(branch)) return false;
     FairSearch search(branch);
     std::vector<u32> states;
-    if (search.finds()) states = search.states();
+    if (FairSearch(branch).may_find() && search.finds()) states = search.states();
     return answer_numbers(states);
 }

@@ -3,6 +3,7 @@
 
 #include <algorithm>
 #include <cstdlib>
+#include <vector>
 
 constexpr u64 VARIABLE_FACTOR = 0xa0761d6478bd642fu;
 
@@ -35,42 +36,56 @@ static u64 permuted_hash(V v, u32 permutation) {
     return hashes == UNMOVED ? hash_of(v) : hashes[permutation];
 }
 
-static u64 key_mix_of(const Domain* domain, u32 key, u32 permutation) {
-    return key_mix(permuted_hash(domain->keys[key], permutation));
+// The hash of a value under each permutation; `room` is used where no object keeps them.
+static const u64* all_hashes(V v, u64* room) {
+    u32 count = SPECIFICATION.permutation_count;
+    const u64* known = is_pointer(v) ? hashes_of(object_of(v)) : UNMOVED;
+    if (known != UNMOVED) return known;
+    if (tag_of(v) == MODEL)
+        for (u32 i = 0; i < count; i++) room[i] = atom_hash(v, i);
+    else
+        std::fill(room, room + count, hash_of(v));
+    return room;
 }
 
-static u64 permuted_sum(Object* object, u32 permutation) {
-    u64 sum = 0;
-    const V* items = object->items();
-    for (u32 i = 0; i < object->size; i++) {
-        u64 hash = permuted_hash(items[i], permutation);
-        if (object->kind == SET)
-            sum += element_term(hash);
-        else if (object->kind == SEQUENCE)
-            sum += place_term(i + 1, hash);
-        else
-            sum += pair_term(key_mix_of(object->domain, i, permutation), hash);
+static bool is_moved(V v) {
+    if (is_pointer(v)) return hashes_of(object_of(v)) != UNMOVED;
+    return tag_of(v) == MODEL && place_of(v) < SPECIFICATION.permuted_places;
+}
+
+// Adds what an item of an object contributes to its sum, under each permutation. `room` holds two rows of hashes.
+static void add_item(const Object* object, u32 item, u64* sums, u64* room) {
+    u32 count = SPECIFICATION.permutation_count;
+    const u64* hashes = all_hashes(object->items()[item], room);
+    if (object->kind == SET) {
+        for (u32 i = 0; i < count; i++) sums[i] += element_term(hashes[i]);
+    } else if (object->kind == SEQUENCE) {
+        for (u32 i = 0; i < count; i++) sums[i] += place_term(item + 1, hashes[i]);
+    } else if (V key = object->domain->keys[item]; is_moved(key)) {
+        const u64* keys = all_hashes(key, room + count);
+        for (u32 i = 0; i < count; i++) sums[i] += pair_term(key_mix(keys[i]), hashes[i]);
+    } else {
+        for (u32 i = 0; i < count; i++) sums[i] += pair_term(object->domain->mixes[item], hashes[i]);
     }
-    return sum;
+}
+
+APART static u64* compute_hashes(Object* object) {
+    u64 count = SPECIFICATION.permutation_count;
+    std::vector<u64> room(3 * count);
+    u64 *sums = room.data(), *hashes = UNMOVED;
+    for (u32 item = 0; item < object->size; item++) add_item(object, item, sums, sums + count);
+    if (u64(std::count(sums, sums + count, sums[0])) != count) {
+        Permanently stays;
+        hashes = static_cast<u64*>(allocate(count * sizeof(u64)));
+        for (u64 i = 0; i < count; i++) hashes[i] = mix(sums[i] + salt_of(object->kind));
+    }
+    __atomic_store_n(&permuted_hashes(object), hashes, __ATOMIC_RELEASE);
+    return hashes;
 }
 
 static u64* hashes_of(Object* object) {
     u64* known = __atomic_load_n(&permuted_hashes(object), __ATOMIC_ACQUIRE);
-    if (LIKELY(known != nullptr)) return known;
-    u32 count = SPECIFICATION.permutation_count;
-    u64* hashes;
-    {
-        Permanently stays;
-        hashes = static_cast<u64*>(allocate(count * sizeof(u64)));
-    }
-    bool is_moved = false;
-    for (u32 i = 0; i < count; i++) {
-        hashes[i] = mix(permuted_sum(object, i) + salt_of(object->kind));
-        is_moved = is_moved || hashes[i] != hashes[0];
-    }
-    if (!is_moved) hashes = UNMOVED;
-    __atomic_store_n(&permuted_hashes(object), hashes, __ATOMIC_RELEASE);
-    return hashes;
+    return LIKELY(known != nullptr) ? known : compute_hashes(object);
 }
 
 // --- the view of the least state -------------------------------------------------------------------------------------
@@ -130,16 +145,20 @@ struct Sums {
     u64* terms;         // of each component, by permutation
     u64* of_successor;  // of the state at hand
     u64* term;
+    u64* components;    // under symmetry: the words that `terms` belong to
+    u64* recent;        // under symmetry: rows of a fingerprint and the words of its state
 };
 
 static __thread Sums sums;
 static __thread const V* before;  // the state whose sums are known, or null
 
+constexpr u64 RECENT_ROWS = 1 << 12;
+
 static void make_sums() {
-    u64 count = SPECIFICATION.permutation_count, bytes = count * (SPECIFICATION.words + u64(3)) * sizeof(u64);
-    auto* words = static_cast<u64*>(std::malloc(bytes));
-    if (words == nullptr) throw Fault{FaultKind::MEMORY, "out of memory"};
-    sums = Sums{words, words + 3 * count, words + count, words + 2 * count};
+    u64 count = SPECIFICATION.permutation_count, words = SPECIFICATION.words;
+    auto row = [](u64 size) { return static_cast<u64*>(zeroed((size + 1) * sizeof(u64))); };
+    sums = Sums{row(count), row(count * words), row(count), row(count), row(words), nullptr};
+    if (count > 1) sums.recent = row(RECENT_ROWS * (words + 1));
 }
 
 // What a component adds, for each permutation.
@@ -185,11 +204,16 @@ static void add_up(const V* state) {
     u32 count = SPECIFICATION.permutation_count;
     if (sums.terms == nullptr) make_sums();
     if (count == 1) return add_up_alone(state);
-    std::fill(sums.of_state, sums.of_state + count, 0);
+    // Neighbours in a level share most components. These are interned, and no value is the word 0.
     for (u32 variable = 0; variable < SPECIFICATION.words; variable++) {
+        if (sums.components[variable] == state[variable].word) continue;
         u64* terms = sums.terms + variable * u64(count);
-        write_terms(variable, state[variable], terms);
-        for (u32 i = 0; i < count; i++) sums.of_state[i] += terms[i];
+        write_terms(variable, state[variable], sums.term);
+        for (u32 i = 0; i < count; i++) {
+            sums.of_state[i] += sums.term[i] - terms[i];
+            terms[i] = sums.term[i];
+        }
+        sums.components[variable] = state[variable].word;
     }
 }
 
@@ -201,11 +225,13 @@ u64 fingerprint(const V* state) {
 
 void expect_successors() { before = nullptr; }
 
-u64 fingerprint_of_successor(const V* state, const V* successor) {
-    u32 count = SPECIFICATION.permutation_count;
-    if (before != state) add_up(state);
-    before = state;
-    if (count == 1) return fingerprint_of_successor_alone(state, successor);
+APART static u64 fingerprint_of_symmetric_successor(const V* state, const V* successor) {
+    u32 count = SPECIFICATION.permutation_count, words = SPECIFICATION.words;
+    // Actions that commute produce the very same state again soon.
+    u64 hash = 0;
+    for (u32 i = 0; i < words; i++) hash = (hash ^ successor[i].word) * SET_SALT;
+    u64* recent = sums.recent + (hash >> 48) % RECENT_ROWS * (words + 1);
+    if (recent[0] != 0 && std::memcmp(recent + 1, successor, words * sizeof(V)) == 0) return recent[0];
     std::copy(sums.of_state, sums.of_state + count, sums.of_successor);
     for (u32 variable = 0; variable < SPECIFICATION.words; variable++) {
         if (same(state[variable], successor[variable])) continue;
@@ -213,7 +239,15 @@ u64 fingerprint_of_successor(const V* state, const V* successor) {
         write_terms(variable, successor[variable], sums.term);
         for (u32 i = 0; i < count; i++) sums.of_successor[i] += sums.term[i] - terms[i];
     }
-    return fingerprint_of(sums.of_successor);
+    std::memcpy(recent + 1, successor, words * sizeof(V));
+    return recent[0] = fingerprint_of(sums.of_successor);
+}
+
+u64 fingerprint_of_successor(const V* state, const V* successor) {
+    if (before != state) add_up(state);
+    before = state;
+    if (SPECIFICATION.permutation_count == 1) return fingerprint_of_successor_alone(state, successor);
+    return fingerprint_of_symmetric_successor(state, successor);
 }
 
 // --- further words ---------------------------------------------------------------------------------------------------

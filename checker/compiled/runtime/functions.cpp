@@ -10,12 +10,12 @@
 
 // --- application -----------------------------------------------------------------------------------------------------
 
-i64 search_domain(const Domain* domain, V key) {
+APART i64 search_domain(const Domain* domain, V key) {
     if (domain->lookup == BY_HASH) {
         u64 last = domain->span - 1, slot = hash_of(key) & last;
         for (; domain->positions[slot] != 0; slot = (slot + 1) & last) {
             u32 position = domain->positions[slot] - 1u;
-            if (equal_values(domain->keys[position], key)) return position;
+            if (same(domain->keys[position], key) || equal_values(domain->keys[position], key)) return position;
         }
         return -1;
     }
@@ -32,7 +32,7 @@ i64 search_domain(const Domain* domain, V key) {
     return -1;
 }
 
-V apply_slow(V function, V argument) {
+APART V apply_slow(V function, V argument) {
     if (is_kind(function, LAZY_FUNCTION)) {
         auto* lazy = static_cast<LazyFunction*>(object_of(function));
         return apply_lazy(lazy, argument);
@@ -41,7 +41,30 @@ V apply_slow(V function, V argument) {
     outside_domain();
 }
 
-V field_slow(V record, V name, FieldCache& cache) {
+V apply(V function, V argument) {
+    if (LIKELY(is_expanded_function(function))) {
+        i64 position = position_of(function, argument);
+        if (LIKELY(position >= 0)) return object_of(function)->items()[position];
+    }
+    return apply_slow(function, argument);
+}
+
+V apply(V function, i64 argument) {
+    if (LIKELY(is_kind(function, SEQUENCE))) {
+        Object* object = object_of(function);
+        if (LIKELY(u64(argument) - 1 < object->size)) return object->items()[argument - 1];
+    }
+    return apply(function, integer(argument));
+}
+
+V field(V record, V name, FieldCache& cache) {
+    if (LIKELY(is_kind(record, FUNCTION))) {
+        if (LIKELY(cache.domain == object_of(record)->domain->number)) return object_of(record)->items()[cache.position];
+    }
+    return field_slow(record, name, cache);
+}
+
+APART V field_slow(V record, V name, FieldCache& cache) {
     if (is_kind(record, FUNCTION)) {
         const Domain* domain = object_of(record)->domain;
         i64 position = find_in(domain, name);

@@ -25,7 +25,7 @@ const Domain* domain_of_keys(const V* keys, u32 size);  // keys in order
 i64 search_domain(const Domain* domain, V key);
 
 // The position of a key from 0, or -1.
-inline i64 find_in(const Domain* domain, V key) {
+INLINED i64 find_in(const Domain* domain, V key) {
     if (LIKELY(domain->lookup == BY_PLACE)) {
         u64 place = (key.word >> TAG_BITS) - domain->base;
         if (tag_of(key) != domain->tag || place >= domain->span) return -1;
@@ -45,7 +45,7 @@ i64 position_of_lazy(V function, V argument);
 [[noreturn]] COLD void outside_domain();
 
 // The position of an argument from 0, or -1; `function` is expanded.
-inline i64 position_of(V function, V argument) {
+INLINED i64 position_of(V function, V argument) {
     Object* object = object_of(function);
     if (object->kind == SEQUENCE) {
         u64 place = u64(int_of(argument)) - 1;
@@ -56,21 +56,9 @@ inline i64 position_of(V function, V argument) {
 
 V apply_slow(V function, V argument);
 
-inline V apply(V function, V argument) {
-    if (LIKELY(is_expanded_function(function))) {
-        i64 position = position_of(function, argument);
-        if (LIKELY(position >= 0)) return object_of(function)->items()[position];
-    }
-    return apply_slow(function, argument);
-}
+V apply(V function, V argument);
 
-inline V apply(V function, i64 argument) {
-    if (LIKELY(is_kind(function, SEQUENCE))) {
-        Object* object = object_of(function);
-        if (LIKELY(u64(argument) - 1 < object->size)) return object->items()[argument - 1];
-    }
-    return apply(function, integer(argument));
-}
+V apply(V function, i64 argument);
 
 // Where a worker found a field last.
 struct FieldCache {
@@ -81,12 +69,7 @@ struct FieldCache {
 V field_slow(V record, V name, FieldCache& cache);
 
 // `record.name`.
-inline V field(V record, V name, FieldCache& cache) {
-    if (LIKELY(is_kind(record, FUNCTION))) {
-        if (LIKELY(cache.domain == object_of(record)->domain->number)) return object_of(record)->items()[cache.position];
-    }
-    return field_slow(record, name, cache);
-}
+V field(V record, V name, FieldCache& cache);
 
 // --- making ----------------------------------------------------------------------------------------------------------
 

@@ -26,17 +26,13 @@ static Numbering state_numbers;                   // by fingerprint and further 
 static std::vector<Numbering> component_numbers;  // by word of a state: of these words
 std::vector<std::vector<u32>> columns;  // by word of a state: the number of each state's
 std::vector<std::vector<u32>> image_columns;  // the same for the states that steps lead to, where they are kept
-std::vector<u32> origins, targets, parents;
+std::vector<u32> step_counts, targets, parents;
 static std::vector<u32> labels;         // by step
 static std::vector<u32> parent_labels;  // by state: the action by which it was found
 
-static void add_row(std::vector<std::vector<u32>>& rows, const V* state) {
-    for (u32 i = 0; i < SPECIFICATION.words; i++) rows[i].push_back(component_numbers[i].number(state[i].word));
-}
-
 // --- while the search goes on ----------------------------------------------------------------------------------------
 
-struct Batch {  // of one worker
+struct alignas(64) Batch {  // of one worker
     std::vector<RecordedStep> steps;
     std::vector<u64> words;  // the further words of what each step leads to
     std::vector<V> states;
@@ -82,6 +78,7 @@ static Batch* batch_of_worker() {
 void record_steps(u64 position, u64 count, const V* states) {
     Batch* own = batch_of_worker();
     u64 start = own->steps.size();
+    reserve_more(own->steps, count);
     own->steps.resize(start + count);
     own->words.resize((start + count) * further_words());
     if (keeps_images) own->states.insert(own->states.end(), states, states + count * SPECIFICATION.words);
@@ -119,6 +116,12 @@ static const u64* words_of_state(u64 place, bool is_initial) {
     return words_of_step(steps_of[parent_of_place(place)], ordinal_of_place(place));
 }
 
+void expect_states(u64 count) {
+    reserve_more(new_keys, count * (1 + further_words()));
+    for (std::vector<u64>& words : new_words) reserve_more(words, count);
+    for (std::vector<u32>* numbers : {&parents, &parent_labels, &step_counts}) reserve_more(*numbers, count);
+}
+
 void record_state(const Origin& origin, const V* state, bool is_initial) {
     add_key(new_keys, origin.fingerprint, words_of_state(origin.place, is_initial));
     for (u32 i = 0; i < SPECIFICATION.words; i++) new_words[i].push_back(state[i].word);
@@ -154,6 +157,10 @@ static void find_targets(u32) {
             for (u64 i = 0; i < from.count; i++) {
                 RecordedStep& step = from.batch->steps[from.start + i];
                 if (step.fingerprint == OUTSIDE) continue;
+                if (further_words() == 0 && step.fingerprint == state_numbers.keys[level_start + position]) {
+                    step.fingerprint = level_start + position + 1;  // it leads back to its own state
+                    continue;
+                }
                 steps.push_back(&step);
                 add_key(keys, step.fingerprint, words_of_step(from, i));
             }
@@ -175,17 +182,51 @@ static void number_states(u32 workers) {
     share(workers, number_columns);
     state_count = parents.size();
     if (state_numbers.count != state_count) throw Fault{FaultKind::CONTRADICTION, "a state was found twice"};
+    step_counts.resize(state_count);
     new_keys.clear();
     for (std::vector<u64>& words : new_words) words.clear();
 }
 
-static void add_step(u64 position, u64 ordinal, const StepsOf& from) {
-    const RecordedStep& step = from.batch->steps[from.start + ordinal];
-    if (step.fingerprint == OUTSIDE) return;
-    origins.push_back(u32(level_start + position));
-    targets.push_back(u32(step.fingerprint - 1));
-    labels.push_back(step.label);
-    if (keeps_images) add_row(image_columns, &from.batch->states[(from.start + ordinal) * SPECIFICATION.words]);
+static u64 last_step_place;
+
+// Calls `take` with each step of the explored level that stays in the model, its position, and its number in its batch.
+template <class F>
+static void for_steps(F take) {
+    for (u64 position = 0; position < explored.size() && position <= parent_of_place(last_step_place); position++) {
+        const StepsOf& from = explored[position];
+        for (u64 i = 0; i < from.count && place_of_state(position, i) <= last_step_place; i++) {
+            const RecordedStep& step = from.batch->steps[from.start + i];
+            if (step.fingerprint != OUTSIDE) take(step, position, from.start + i);
+        }
+    }
+}
+
+// Appends a number for each step. The vector is moved meanwhile, so that workers do not write to one cache line.
+template <class F>
+static void extend(std::vector<u32>& column, F number_of) {
+    std::vector<u32> own = std::move(column);
+    for_steps([&](const RecordedStep& step, u64 position, u64 at) { own.push_back(number_of(step, position, at)); });
+    column = std::move(own);
+}
+
+// Each worker fills some of the columns: targets, labels, and the words of the images.
+static void add_steps(u32) {
+    u64 column, count = 2 + (keeps_images ? SPECIFICATION.words : 0);
+    while ((column = __atomic_fetch_add(&next_item, 1, __ATOMIC_RELAXED)) < count) {
+        if (column == 0) {
+            extend(targets, [](const RecordedStep& step, u64 position, u64) {
+                step_counts[level_start + position]++;
+                return u32(step.fingerprint - 1);
+            });
+        } else if (column == 1) {
+            extend(labels, [](const RecordedStep& step, u64, u64) { return step.label; });
+        } else {
+            u64 word = column - 2;
+            extend(image_columns[word], [word](const RecordedStep&, u64 position, u64 at) {
+                return component_numbers[word].number(explored[position].batch->states[at * SPECIFICATION.words + word].word);
+            });
+        }
+    }
 }
 
 void record_level(u64 count, u64 last_place, bool is_initial, u32 workers) {
@@ -194,10 +235,12 @@ void record_level(u64 count, u64 last_place, bool is_initial, u32 workers) {
     steps_of.assign(count, StepsOf{nullptr, 0, 0});
     if (is_initial) return;
     share(workers, find_targets);
+    u64 steps = 0;
+    for (const Batch* each : batches) steps += each->steps.size();
+    for (std::vector<u32>* numbers : {&targets, &labels}) reserve_more(*numbers, steps);
     u64 size = explored.size();
-    for (u64 position = 0; position < size && position <= parent_of_place(last_place); position++)
-        for (u64 i = 0; i < explored[position].count && place_of_state(position, i) <= last_place; i++)
-            add_step(position, i, explored[position]);
+    last_step_place = last_place;
+    share(workers, add_steps);
     level_start += size;
     for (Batch* each : batches) {
         each->steps.clear();
@@ -206,9 +249,17 @@ void record_level(u64 count, u64 last_place, bool is_initial, u32 workers) {
     }
 }
 
+// For each step, the state where it begins.
+static std::vector<u32> step_origins() {
+    std::vector<u32> origins;
+    origins.reserve(targets.size());
+    for (u64 state = 0; state < state_count; state++) origins.insert(origins.end(), step_counts[state], u32(state));
+    return origins;
+}
+
 // --- checkpoints -----------------------------------------------------------------------------------------------------
 
-static std::vector<u32>* const OF_STEPS[] = {&origins, &targets, &labels};
+static std::vector<u32>* const OF_STEPS[] = {&targets, &labels};
 static std::vector<u32>* const OF_STATES[] = {&parents, &parent_labels};
 
 void save_graph(Saver& saver) {
@@ -223,6 +274,7 @@ void save_graph(Saver& saver) {
         saver.put_items(columns[i]);
         saver.put_items(image_columns[i]);
     }
+    saver.put_items(step_origins());
     for (std::vector<u32>* numbers : OF_STEPS) saver.put_items(*numbers);
     for (std::vector<u32>* numbers : OF_STATES) saver.put_items(*numbers);
 }
@@ -244,6 +296,10 @@ void restore_graph(Loader& loader, u64 size) {
         loader.get_items(columns[i]);
         loader.get_items(image_columns[i]);
     }
+    std::vector<u32> origins;
+    loader.get_items(origins);
+    step_counts.assign(state_count, 0);
+    for (u32 origin : origins) step_counts[origin]++;
     for (std::vector<u32>* numbers : OF_STEPS) loader.get_items(*numbers);
     for (std::vector<u32>* numbers : OF_STATES) loader.get_items(*numbers);
     steps_of.assign(size, StepsOf{nullptr, 0, 0});
@@ -347,9 +403,9 @@ static bool is_true(const Question& question, u64 item, V* state, V* following) 
     reset(arena);
     depth = 0;
     load_row(columns, question.states[item], state);
-    if (!question.of_steps) return SPECIFICATION.state_tests[question.test](state);
+    if (!question.of_steps) return SPECIFICATION.state_tests[question.test](state, question.test);
     load_end(question.ends[item], following);
-    return SPECIFICATION.step_tests[question.test](state, following);
+    return SPECIFICATION.step_tests[question.test](state, following, question.test);
 }
 
 static void note_failure(Question& question, u64 item, const Fault& fault) {
@@ -361,9 +417,7 @@ static void note_failure(Question& question, u64 item, const Fault& fault) {
     pthread_mutex_unlock(&question.lock);
 }
 
-static void* answer_items(void* asked) {
-    Question& question = *static_cast<Question*>(asked);
-    start_worker();
+static void answer_items(Question& question) {
     std::vector<V> state(SPECIFICATION.words + 1), following(SPECIFICATION.words + 1);
     u64 size = question.states.size(), start;
     while ((start = __atomic_fetch_add(&question.next, PER_TURN, __ATOMIC_RELAXED)) < size) {
@@ -376,16 +430,14 @@ static void* answer_items(void* asked) {
             }
         }
     }
-    finish_worker();
-    return nullptr;
+    merge_hits();
 }
 
 static void answer_truths(Question& question, u32 workers) {
-    std::vector<pthread_t> helpers;
+    static Question* shared;
+    shared = &question;
     u64 size = question.states.size();
-    for (u32 i = 1; i < workers && size > i * PER_TURN; i++) helpers.push_back(start_thread(answer_items, &question));
-    if (helpers.empty()) helpers.push_back(start_thread(answer_items, &question));
-    for (pthread_t helper : helpers) pthread_join(helper, nullptr);
+    run_on(size > PER_TURN ? workers : 1, [](u32) { answer_items(*shared); });
     if (question.failed < size) {
         std::printf("{\"failed\":%llu,\"fault\":\"%s\",\"what\":\"%s\"}\n", (unsigned long long)question.failed,
                     name_of_fault(question.fault.kind), question.fault.what);
@@ -418,9 +470,9 @@ static bool answer_between(const std::vector<u32>& states) {
         chosen[state] = true;
     }
     std::vector<u32> found;
-    for (u64 step = 0; step < origins.size(); step++)
-        if (chosen[origins[step]] && chosen[targets[step]])
-            found.insert(found.end(), {u32(step), origins[step], targets[step], labels[step]});
+    for (u64 state = 0, first = 0; state < state_count; first += step_counts[state++])
+        for (u64 step = first; chosen[state] && step < first + step_counts[state]; step++)
+            if (chosen[targets[step]]) found.insert(found.end(), {u32(step), u32(state), targets[step], labels[step]});
     return answer_numbers(found);
 }
 
@@ -434,7 +486,7 @@ static bool serve(u32 workers, const char* what, u64 number, u64 count) {
     if (std::strcmp(what, "column") == 0) return answer_numbers(column_of(u32(number), false));
     if (std::strcmp(what, "image") == 0) return answer_numbers(column_of(u32(number), true));
     if (std::strcmp(what, "components") == 0) return answer_components(u32(number));
-    if (std::strcmp(what, "origins") == 0) return answer_numbers(origins);
+    if (std::strcmp(what, "origins") == 0) return answer_numbers(step_origins());
     if (std::strcmp(what, "targets") == 0) return answer_numbers(targets);
     if (std::strcmp(what, "labels") == 0) return answer_numbers(labels);
     if (std::strcmp(what, "parents") == 0) return answer_numbers(parents);

@@ -14,7 +14,7 @@ extern bool is_recorded;
 
 void start_graph(bool keeps_images);  // keeps_images: states that are one need not be equal (SYMMETRY, VIEW)
 
-struct RecordedStep {
+struct __attribute__((packed)) RecordedStep {
     u64 fingerprint;
     u32 label;
 };
@@ -28,6 +28,7 @@ void record_initial(u64 place, const u64* words);
 
 // The level that was explored is complete: `record_state` for each state found in it, in order, then `record_level`, and
 // its steps up to a place get their numbers.
+void expect_states(u64 count);
 void record_state(const Origin& origin, const V* state, bool is_initial);
 void record_level(u64 size, u64 last_place, bool is_initial, u32 workers);  // how many states were found in it
 
@@ -38,7 +39,8 @@ void restore_graph(Loader& loader, u64 size);  // of the level to expand
 extern bool keeps_images;
 extern u64 state_count;
 extern std::vector<std::vector<u32>> columns, image_columns;  // by word of a state, then by state or step: a number
-extern std::vector<u32> origins, targets;                     // by step, in the order of its origin
+extern std::vector<u32> step_counts;                          // by state: how many steps begin there
+extern std::vector<u32> targets;                              // by step, in the order of its origin
 extern std::vector<u32> parents;                              // by state: where it was found first, or NO_STATE
 void load_end(u64 end, V* state);  // a state of that number; from the number of states on, that of a step
 

@@ -103,14 +103,16 @@ bool is_written_out(V v) {
     return true;
 }
 
-V written_out(V v) {
-    if (is_written_out(v)) return v;
+static V interned_if_possible(V v) {
     try {
         return intern(v);
     } catch (const Fault&) {
         return v;
     }
 }
+
+V written_out(V v) { return is_written_out(v) ? v : interned_if_possible(v); }
+V shared_constant(V v) { return is_written_out(v) ? interned_if_possible(v) : v; }
 
 // The interned object of that kind, size and sum that `matches`.
 template <class F>

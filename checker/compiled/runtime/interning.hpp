@@ -11,6 +11,7 @@ V interned_like(V v);  // the interned value equal to one held as an array, or U
 // equal: an interned value, which is written out, stands in only for what is so too.
 bool is_written_out(V v);
 V written_out(V v);  // the value that stands for all that are equal; `v` itself where a part of it is infinite
+V shared_constant(V v);  // a constant that the search has built, interned where that changes nothing
 
 inline V interned_where_known(V v) {
     V known = interned_like(v);

@@ -1,4 +1,6 @@
 // Sets known by their rule: membership without expanding, sizes by arithmetic, and their elements in TLC's order.
+#include <algorithm>
+
 #include "interning.hpp"
 #include "subsets.hpp"
 
@@ -429,11 +431,9 @@ static Generator* interval_elements(i64 low, i64 high) {
     return made;
 }
 
-Generator* generator_of(V v) {
-    if (!is_set(v) || !is_finite(v)) not_enumerable();
+static Generator* generator_by_rule(V v) {
     Object* set = object_of(v);
     const V* parts = set->items();
-    if (set->expanded != nullptr) return array(v);
     switch (set->kind) {
         case INTERVAL: return interval_elements(int_of(parts[0]), int_of(parts[1]));
         case SUBSET: return subset_elements(parts[0], 0, cardinality(parts[0]));
@@ -447,6 +447,33 @@ Generator* generator_of(V v) {
         case SHORT_SEQUENCES: return growing_sequences(parts[0], int_of(parts[1]));
         default: return array(v);
     }
+}
+
+// A small constant set of tuples, records, functions or subsets is written out by the first loop over it. Its elements are
+// interned, so later loops build nothing, and compare and look them up by address.
+COLD static void write_out_if_small(Object* set) {
+    constexpr u64 MOST_WRITTEN_OUT = 4096;
+    __atomic_store_n(&set->detail, SIZE_TESTED, __ATOMIC_RELAXED);
+    Generator* counted = generator_by_rule(value_of(set));
+    if (counted->pass(counted, MOST_WRITTEN_OUT + 1) > MOST_WRITTEN_OUT) return;
+    Collector found;
+    for (Each each(generator_by_rule(value_of(set))); each.next();) {
+        const Object* element = object_of(each.value);
+        if (!std::all_of(element->items(), element->items() + element->size, is_word_of_value)) return;
+        found.add(intern(each.value));
+    }
+    Permanently stays;
+    __atomic_store_n(&set->expanded, object_of(found.filtered()), __ATOMIC_RELEASE);
+}
+
+Generator* generator_of(V v) {
+    if (!is_set(v)) not_enumerable();
+    Object* set = object_of(v);
+    if (__atomic_load_n(&set->expanded, __ATOMIC_ACQUIRE) != nullptr) return array(v);
+    if (!is_finite(v)) not_enumerable();
+    bool is_constant = (set->flags & PERMANENT) && set->kind >= SUBSET && set->kind <= PRODUCT;
+    if (is_constant && __atomic_load_n(&set->detail, __ATOMIC_RELAXED) != SIZE_TESTED) write_out_if_small(set);
+    return generator_by_rule(v);
 }
 
 static void add_all(Collector& found, V set) {
@@ -488,6 +515,7 @@ static Object* expand(Object* set) {
     }
     if (set->kind != SHORT_SEQUENCES && u64(cardinality(value_of(set))) > SET_LIMIT) fault("a set with too many elements");
     Generator* generator = generator_of(value_of(set));
+    if (Object* written = __atomic_load_n(&set->expanded, __ATOMIC_ACQUIRE)) return written;
     for (V value; generator->next(generator, value);) {
         found.add(value);
         if (found.size > SET_LIMIT) fault("a set with too many elements");
@@ -497,10 +525,11 @@ static Object* expand(Object* set) {
 
 Object* explicit_set(V v) {
     if (LIKELY(is_kind(v, SET))) return object_of(v);
-    if (!is_set(v) || !is_finite(v)) not_enumerable();
+    if (!is_set(v)) not_enumerable();
     Object* set = object_of(v);
     Object* known = __atomic_load_n(&set->expanded, __ATOMIC_ACQUIRE);
     if (known != nullptr) return known;
+    if (!is_finite(v)) not_enumerable();
     if (set->flags & PERMANENT) {
         Permanently stays;
         known = expand(set);

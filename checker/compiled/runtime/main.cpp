@@ -221,9 +221,9 @@ void start_constants() {
     SPECIFICATION.start();
 }
 
-static Text answer;
-
 static void* first_worker(void*) {
+    static Text answer;
+    pthread_t progress = start_thread(report_progress, nullptr);
     or_give_up([&] {
         start_worker();
         Loader* loader = resumed_from();
@@ -238,6 +238,10 @@ static void* first_worker(void*) {
         merge_hits();
         write_result(answer, result);
     });
+    end_progress(progress);
+    std::fwrite(answer.bytes, 1, answer.size, stdout);
+    std::fflush(stdout);
+    if (is_recorded) serve_graph(options.workers);
     return nullptr;
 }
 
@@ -276,13 +280,7 @@ int main(int count, char** arguments) {
     generated_by.assign(SPECIFICATION.labels, 0);
     found_by.assign(SPECIFICATION.labels, 0);
     all_hits = no_hits();
-    pthread_t progress = start_thread(report_progress, nullptr);
     start_helpers(options.workers);
-    pthread_t first = start_thread(first_worker, nullptr);
-    pthread_join(first, nullptr);
-    end_progress(progress);
-    std::fwrite(answer.bytes, 1, answer.size, stdout);
-    std::fflush(stdout);
-    if (is_recorded) serve_graph(options.workers);
+    pthread_join(start_thread(first_worker, nullptr), nullptr);
     _exit(0);
 }

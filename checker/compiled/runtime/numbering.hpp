@@ -6,8 +6,17 @@
 
 #include "value.hpp"
 
+// Makes room for more items. Reserved memory costs nothing until it is written, and each move writes new pages, so a
+// vector of moderate size grows eightfold.
+template <class T>
+void reserve_more(std::vector<T>& items, u64 more) {
+    constexpr u64 MODERATE = (u64(64) << 20) / sizeof(T);
+    u64 wanted = items.size() + more;
+    if (UNLIKELY(wanted > items.capacity())) items.reserve(std::max(2 * wanted, std::min(8 * wanted, MODERATE)));
+}
+
 // Keys of some words each.
-class Numbering {
+class alignas(64) Numbering {
 public:
     std::vector<u64> keys;  // one behind the other
     u32 count = 0;
@@ -24,10 +33,13 @@ public:
     void number_all(const std::vector<u64>& wanted, std::vector<u32>& numbers) {
         constexpr u64 TOGETHER = 4096;  // the slots stay where they are for so long
         u64 total = wanted.size() / width;
+        reserve_more(numbers, total);
+        numbers.resize(numbers.size() + total);
+        u32* next = numbers.data() + numbers.size() - total;
         for (u64 first = 0; first < total; first += TOGETHER) {
             u64 some = std::min(TOGETHER, total - first);
             make_room(some);
-            for_all(&wanted[first * width], some, [&](const u64* key, u64 at) { numbers.push_back(number_at(at, key)); });
+            for_all(&wanted[first * width], some, [&](const u64* key, u64 at) { *next++ = number_at(at, key); });
         }
     }
 
@@ -102,9 +114,16 @@ private:
     void make_room(u64 more) {
         u64 size = slots.empty() ? 64 : slots.size();
         if (count + more >= ~u32(0) - 1) throw Fault{FaultKind::MEMORY, "more than can be numbered: 4,294,967,294"};
+        reserve_more(keys, more * width);
         while ((count + more) * 2 > size) size *= 2;
         if (size == slots.size()) return;
         slots.assign(size, 0);
-        for (u64 i = 0; i < count; i++) slots[place(&keys[i * width], start(&keys[i * width]))] = u32(i + 1);
+        constexpr u64 AHEAD = 16;
+        for (u64 i = 0; i < count; i++) {
+            if (i + AHEAD < count) fetch(&slots[start(&keys[(i + AHEAD) * width])]);
+            u64 at = start(&keys[i * width]);
+            while (slots[at] != 0) at = (at + 1) & (size - 1);  // the keys differ, so none is compared
+            slots[at] = u32(i + 1);
+        }
     }
 };

@@ -31,6 +31,11 @@ static bool equal_sets(V a, V b) {
     return true;
 }
 
+// Hashing a value only to compare it costs more than the comparison.
+static bool differ_by_known_sums(const Object* a, const Object* b) {
+    return (a->flags & b->flags & HASHED) && a->sum != b->sum;
+}
+
 bool equal_values(V a, V b) {
     if (same(a, b)) return true;
     if (!is_pointer(a) || !is_pointer(b)) return false;
@@ -40,15 +45,15 @@ bool equal_values(V a, V b) {
         if (!is_function(b)) return false;
         x = object_of(as_function(a));
         y = object_of(as_function(b));
-        if (x->kind != y->kind || x->size != y->size || sum_of(x) != sum_of(y)) return false;
+        if (x->kind != y->kind || x->size != y->size || differ_by_known_sums(x, y)) return false;
         if (x->kind == FUNCTION && x->domain != y->domain) return false;
     } else {
         if (is_function(b)) return false;
         if (x->kind != SET || y->kind != SET) return equal_sets(a, b);
-        if (x->size != y->size || sum_of(x) != sum_of(y)) return false;
+        if (x->size != y->size || differ_by_known_sums(x, y)) return false;
     }
     for (u32 i = 0; i < x->size; i++)
-        if (!equal_values(x->items()[i], y->items()[i])) return false;
+        if (!same(x->items()[i], y->items()[i]) && !equal_values(x->items()[i], y->items()[i])) return false;
     return true;
 }
 
@@ -117,15 +122,29 @@ bool differ(V a, V b) {
     return false;
 }
 
-// Whether two values are arrays of different sizes that TLC compares, so that they differ.
-static bool differ_by_size(V a, V b) {
-    if (!is_explicit(a) || !is_explicit(b)) return false;
+enum class Likeness { EQUAL, DIFFERENT, UNDECIDED };
+
+// Compares two different words item by item, up to the first difference. UNDECIDED: a part is lazy, or TLC may refuse it.
+static Likeness likeness(V a, V b) {
+    if (!is_pointer(a) || !is_pointer(b)) {
+        bool compare = (tag_of(a) == tag_of(b) && tag_of(a) != MODEL) || is_untyped_model(a) || is_untyped_model(b);
+        return compare ? Likeness::DIFFERENT : Likeness::UNDECIDED;
+    }
     const Object *x = object_of(a), *y = object_of(b);
-    return x->size != y->size && x->kind == y->kind && !((x->flags | y->flags) & UNORDERED);
+    if (x->kind != y->kind || x->kind > FUNCTION || ((x->flags | y->flags) & UNORDERED)) return Likeness::UNDECIDED;
+    if (x->size != y->size || ((x->flags & y->flags & INTERNED) && compare_by_shape(a, b))) return Likeness::DIFFERENT;
+    if (x->kind == FUNCTION && x->domain != y->domain) return Likeness::UNDECIDED;
+    for (u32 i = 0; i < x->size; i++) {
+        if (same(x->items()[i], y->items()[i])) continue;
+        Likeness found = likeness(x->items()[i], y->items()[i]);
+        if (found != Likeness::EQUAL) return found;
+    }
+    return Likeness::EQUAL;
 }
 
 bool equal_slow(V a, V b) {
-    if (differ_by_size(a, b)) return false;
+    Likeness found = same(a, b) ? Likeness::EQUAL : likeness(a, b);
+    if (LIKELY(found != Likeness::UNDECIDED)) return found == Likeness::EQUAL;
     return equal_values(a, b) || (!compare_by_shape(a, b) && differ(a, b));
 }
 

@@ -9,6 +9,12 @@
 constexpr u64 FIRST_SITE_ROWS = 1 << 6;
 constexpr u64 MOST_SITE_ROWS = 1 << 13;
 
+V part_of(V function, V argument) {
+    if (!is_expanded_function(function)) return UNSET;
+    i64 position = position_of(function, argument);
+    return position < 0 ? UNSET : object_of(function)->items()[position];
+}
+
 // The words of a row: none lies in two cache lines.
 constexpr u32 width_of(u32 size) { return size < 2 ? 2 : size < 4 ? 4 : 8; }
 
@@ -20,23 +26,14 @@ static V* row_of(const Site& site, const V* key) {
 }
 
 template <u32 N>
-static V found_at(Site& site, const V* key) {
+V recalled(Site& site, const V (&key)[N]) {
+    if (site.rows == nullptr) return UNSET;
     const V* row = row_of<N>(site, key);
     for (u32 i = 0; i < N; i++)
         if (!same(row[i + 1], key[i])) return UNSET;
     if (row[0].word == 0) return UNSET;
     site.hits++;
     return row[0];
-}
-
-V recalled_words(Site& site, const V* key, u32 size) {
-    if (site.rows == nullptr) return UNSET;
-    switch (size) {
-        case 1: return found_at<1>(site, key);
-        case 2: return found_at<2>(site, key);
-        case 3: return found_at<3>(site, key);
-        default: return found_at<4>(site, key);
-    }
 }
 
 COLD static void resize(Site& site, u64 size, u32 width) {
@@ -51,10 +48,6 @@ COLD static void resize(Site& site, u64 size, u32 width) {
 
 // Whether a value is to be kept, which was not known.
 static bool is_kept(Site& site, u32 width) {
-    if (site.resting > 0) {
-        site.resting--;
-        return false;
-    }
     if (UNLIKELY(site.rows == nullptr)) resize(site, FIRST_SITE_ROWS, width);
     if (LIKELY(site.misses++ < TRIAL && site.misses <= site.mask)) return true;
     if (site.misses >= TRIAL && site.hits < site.misses) {
@@ -66,13 +59,6 @@ static bool is_kept(Site& site, u32 width) {
     if (site.misses > site.mask && site.mask + 1 < MOST_SITE_ROWS) resize(site, (site.mask + 1) * 4, width);
     if (site.misses >= TRIAL) site.hits = site.misses = site.trials = 0;
     return true;
-}
-
-template <u32 N>
-static void keep_at(const Site& site, const V* key, V value) {
-    V* row = row_of<N>(site, key);
-    row[0] = value;
-    for (u32 i = 0; i < N; i++) row[i + 1] = key[i];
 }
 
 constexpr i64 MOST_TESTED = 1 << 12;  // elements, to keep a set that is known by a test
@@ -99,17 +85,28 @@ static V interned_or_unset(V value) {
     }
 }
 
-V recall_words(Site& site, const V* key, u32 size, V evaluated) {
-    for (u32 i = 0; i < size; i++)
-        if (is_unset(key[i]) || !stays(key[i])) return evaluated;
-    if (!is_kept(site, width_of(size))) return evaluated;
-    V value = interned_or_unset(evaluated);
-    if (is_unset(value)) return evaluated;
-    switch (size) {
-        case 1: keep_at<1>(site, key, value); break;
-        case 2: keep_at<2>(site, key, value); break;
-        case 3: keep_at<3>(site, key, value); break;
-        default: keep_at<4>(site, key, value); break;
+template <u32 N>
+V recall(Site& site, const V (&key)[N], V evaluated) {
+    if (site.resting > 0) {
+        site.resting--;
+        return evaluated;
     }
+    for (u32 i = 0; i < N; i++)
+        if (is_unset(key[i]) || !stays(key[i])) return evaluated;
+    if (!is_kept(site, width_of(N))) return evaluated;
+    V value = interned_or_unset(evaluated);
+    if (is_unset(value) || site.rows == nullptr) return evaluated;
+    V* row = row_of<N>(site, key);
+    row[0] = value;
+    for (u32 i = 0; i < N; i++) row[i + 1] = key[i];
     return value;
 }
+
+template V recalled(Site&, const V (&)[1]);
+template V recalled(Site&, const V (&)[2]);
+template V recalled(Site&, const V (&)[3]);
+template V recalled(Site&, const V (&)[4]);
+template V recall(Site&, const V (&)[1], V);
+template V recall(Site&, const V (&)[2], V);
+template V recall(Site&, const V (&)[3], V);
+template V recall(Site&, const V (&)[4], V);

@@ -32,7 +32,7 @@ struct Recalled {
     u64 mask;
     u64 misses;
 
-    Row* row_of(const V (&key)[N]) {
+    INLINED Row* row_of(const V (&key)[N]) {
         u64 hash = 0;
         for (u32 i = 0; i < N; i++) hash = (hash ^ key[i].word) * 0x9e3779b97f4a7c15u;
         return &rows[(hash >> 32) & mask];
@@ -81,21 +81,10 @@ struct Site {
 };
 
 // A part of a component, as a word; UNSET, with which nothing is kept, where it has no such part.
-inline V part_of(V function, V argument) {
-    if (!is_expanded_function(function)) return UNSET;
-    i64 position = position_of(function, argument);
-    return position < 0 ? UNSET : object_of(function)->items()[position];
-}
+V part_of(V function, V argument);
 
-V recalled_words(Site& site, const V* key, u32 size);  // UNSET where it is not known
-V recall_words(Site& site, const V* key, u32 size, V evaluated);  // keeps a value; gives it interned, where it can be
-
+// The runtime has these for keys of one to four words.
 template <u32 N>
-inline __attribute__((always_inline)) V recalled(Site& site, const V (&key)[N]) {
-    return recalled_words(site, key, N);
-}
-
+V recalled(Site& site, const V (&key)[N]);  // UNSET where it is not known
 template <u32 N>
-inline __attribute__((always_inline)) V recall(Site& site, const V (&key)[N], V value) {
-    return recall_words(site, key, N, value);
-}
+V recall(Site& site, const V (&key)[N], V evaluated);  // keeps a value; gives it interned, where it can be

@@ -29,6 +29,18 @@ __thread const V* well_before;
 [[noreturn]] COLD void assertion_failed() { fault("Assert"); }
 [[noreturn]] COLD void unsupported() { fault("not supported"); }
 
+COLD bool is_changed(V after, V before) {
+    try {
+        return !equal(after, before);
+    } catch (const Fault&) {
+        return true;
+    }
+}
+
+V* found(u32 label, const V* state) {
+    return static_cast<V*>(std::memcpy(found(label), state, SPECIFICATION.words * sizeof(V)));
+}
+
 COLD void grow_successors() {
     u64 capacity = successors.capacity == 0 ? 256 : successors.capacity * 2;
     if (capacity > ORDINALS) throw Fault{FaultKind::MEMORY, "more successors of a state than a search can tell apart"};
@@ -445,6 +457,7 @@ static void advance(u64 last_place) {
     links.resize(first_taken + taken);
     begin_seeing(last_place);
     run_on(workers_for(size), take_states);
+    if (is_recorded) expect_states(taken);
     end_level(is_recorded || is_ordered() ? keep_state : nullptr);
     if (is_recorded) record_level(taken, last_place, level_number == 0, workers_for(std::max(size, taken)));
     if (level_number == 0) initial += taken;

@@ -45,8 +45,8 @@ struct Specification {
     u32 permuted_places;        // the length of a row
     u32 points;  // of coverage
     bool counts_all;  // whether each evaluation is counted, so that none may be spared or repeated
-    bool (*const* state_tests)(const V* state);  // what is asked about the behaviour graph: see graph.hpp
-    bool (*const* step_tests)(const V* state, const V* following);
+    bool (*const* state_tests)(const V* state, u32 number);  // what is asked about the behaviour graph: see graph.hpp
+    bool (*const* step_tests)(const V* state, const V* following, u32 number);
     Dependence dependence;
 };
 
@@ -74,19 +74,14 @@ inline V* found(u32 label) {
     return successors.states + SPECIFICATION.words * successors.size++;
 }
 
+V* found(u32 label, const V* state);  // the same, filled with a copy of `state`
+
 [[noreturn]] COLD void incomplete();   // an action that gives some variable no value
 [[noreturn]] COLD void unassigned();   // a variable used before it has one
 [[noreturn]] COLD void choose_failed();
 
 // Whether a value differs from the one before; one of another kind does.
-template <class Differ>
-bool is_changed(Differ differ) {
-    try {
-        return differ();
-    } catch (const Fault&) {
-        return true;
-    }
-}
+COLD bool is_changed(V after, V before);
 [[noreturn]] COLD void no_case();
 [[noreturn]] COLD void assertion_failed();
 [[noreturn]] COLD void unsupported();  // what is refused where it is reached
@@ -195,7 +190,6 @@ void start_constants();
 void enumerate(const V* state);  // the initial states, or the successors of a state
 pthread_t start_thread(void* (*body)(void*), void* argument);
 void start_worker();
-void finish_worker();
 void merge_hits();                // of the calling worker into those of all
 void start_helpers(u32 workers);  // all but the first
 const char* name_of_fault(FaultKind kind);

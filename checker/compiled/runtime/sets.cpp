@@ -195,6 +195,46 @@ static bool is_known_member(V value, V set) {
     return true;
 }
 
+// Membership of an interned object in an array. Nested loops ask the same again and again, so the answer is remembered
+// for as long as the set lives.
+APART static bool is_interned_member(V value, Object* set) {
+    struct Answer {
+        V value;
+        const Object* set;
+        u64 epoch;
+        bool is_member;
+    };
+    constexpr int KEPT_BITS = 10;
+    static __thread Answer known[1 << KEPT_BITS];
+    Answer& answer = known[(value.word ^ reinterpret_cast<u64>(set) << 20) * SET_SALT >> (64 - KEPT_BITS)];
+    u64 lifetime = set->flags & PERMANENT ? FOREVER : epoch;
+    if (same(answer.value, value) && answer.set == set && answer.epoch == lifetime) return answer.is_member;
+    bool is_member = found_in(value, set) || not_found(value, set);
+    answer = Answer{value, set, lifetime, is_member};
+    return is_member;
+}
+
+bool member(V value, V set) {
+    if (LIKELY(is_kind(set, SET))) {
+        Object* object = object_of(set);
+        const V* items = object->items();
+        if (object->size <= 8 && !is_pointer(value)) {
+            for (u32 i = 0; i < object->size; i++)
+                if (same(items[i], value)) return true;
+        } else if (is_pointer(value) && is_interned(value) && !(object->flags & WAITING)) {
+            return object->size != 0 && is_interned_member(value, object);
+        } else if (found_in(value, object)) {
+            return true;
+        }
+        if (object->size == 0) return false;
+        if (tag_of(items[0]) == tag_of(value) && tag_of(value) != POINTER && tag_of(value) != MODEL &&
+            tag_of(items[object->size - 1]) == tag_of(value))
+            return false;
+        return not_found(value, object);
+    }
+    return member_slow(value, set);
+}
+
 bool member_slow(V value, V set) {
     if (!is_set(set)) not_a_set();
     Object* object = object_of(set);

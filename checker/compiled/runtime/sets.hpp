@@ -22,6 +22,7 @@
 
 enum InfiniteName : u16 { NAT, INTEGERS, STRINGS, ANYTHING };
 enum Combination : u16 { UNION, INTERSECTION, DIFFERENCE };
+constexpr u16 SIZE_TESTED = 1;  // the detail of the kinds SUBSET to PRODUCT once a loop has tried to write the set out
 
 constexpr u64 SET_LIMIT = 1000000;     // elements a set may have when it is expanded (TLC's -maxSetSize)
 constexpr u64 BUILT_LIMIT = 2000000;  // when it is built one by one (interpreted/runtime.py)
@@ -63,24 +64,7 @@ inline void require_comparable(const Object* set) {
 }
 
 // `value \in set`.
-inline bool member(V value, V set) {
-    if (LIKELY(is_kind(set, SET))) {
-        Object* object = object_of(set);
-        const V* items = object->items();
-        if (object->size <= 8 && !is_pointer(value)) {
-            for (u32 i = 0; i < object->size; i++)
-                if (same(items[i], value)) return true;
-        } else if (found_in(value, object)) {
-            return true;
-        }
-        if (object->size == 0) return false;
-        if (tag_of(items[0]) == tag_of(value) && tag_of(value) != POINTER && tag_of(value) != MODEL &&
-            tag_of(items[object->size - 1]) == tag_of(value))
-            return false;
-        return not_found(value, object);
-    }
-    return member_slow(value, set);
-}
+bool member(V value, V set);
 
 // Membership in `low..high`, which is not made.
 inline bool member_of_interval(V value, i64 low, i64 high) {
@@ -155,7 +139,7 @@ struct Each {
 
     explicit Each(Generator* elements) : at(nullptr), end(nullptr), value(UNSET), generator(elements) {}
 
-    bool next() {
+    INLINED bool next() {
         if (LIKELY(at != end)) {
             value = *at++;
             return true;

@@ -10,42 +10,6 @@
 #include "closures.hpp"
 #include "locks.hpp"
 
-// --- edges -----------------------------------------------------------------------------------------------------------
-
-u64 Edges::state_of(u64 edge) const {
-    return u64(std::upper_bound(starts.begin(), starts.end(), edge) - starts.begin()) - 1;
-}
-
-static void add_edges(Edges& made, u64 state, u64 first_step, u64 end_step) {
-    u64 start = made.targets.size();
-    made.starts.push_back(start);
-    made.targets.insert(made.targets.end(), targets.begin() + i64(first_step), targets.begin() + i64(end_step));
-    made.targets.push_back(u32(state));
-    if (keeps_images) return;
-    std::vector<u32>::iterator row = made.targets.begin() + i64(start);
-    std::sort(row, made.targets.end());
-    made.targets.erase(std::unique(row, made.targets.end()), made.targets.end());
-}
-
-static Edges graph_edges;  // empty until they are asked for
-
-const Edges& behaviour_edges() {
-    if (!graph_edges.starts.empty()) return graph_edges;
-    graph_edges.starts.reserve(state_count + 1);
-    graph_edges.targets.reserve(origins.size() + state_count);
-    graph_edges.loops.assign(state_count);
-    u64 step = 0;
-    for (u64 state = 0; state < state_count; state++) {
-        u64 first = step;
-        for (; step < origins.size() && origins[step] == state; step++)
-            if (targets[step] == state) graph_edges.loops.set(state);
-        add_edges(graph_edges, state, first, step);
-    }
-    if (step != origins.size()) throw Fault{FaultKind::CONTRADICTION, "steps are not in the order of their states"};
-    graph_edges.starts.push_back(graph_edges.targets.size());
-    return graph_edges;
-}
-
 // --- predicates ------------------------------------------------------------------------------------------------------
 
 enum class PredicateForm : u32 {
@@ -56,6 +20,7 @@ enum class PredicateForm : u32 {
     CHANGES,  // of some of so many variables
     TEST,     // of that number, whether it reads what the step leads to, and the variables it reads
     STEP,     // more than stuttering
+    CYCLIC,   // an edge on a cycle
     FORMS,
 };
 
@@ -196,33 +161,75 @@ public:
           after(SPECIFICATION.words + 1),
           key(2 * SPECIFICATION.words + 1) {}
 
-    u64 state, edge;
-    const bool is_of_edges;
+    // Begins a block of items, whose words follow in order.
+    void begin_block(u64 item) { source = is_of_edges ? edges.state_of(item) : 0; }
 
-    bool holds(const Predicate& predicate) {
+    // Goes on to the 64 states or edges from `item` on.
+    void begin_word(u64 item) {
+        first = item;
+        knows_sources = false;
+    }
+
+    // Those of the `wanted` items on which a predicate holds, as bits. It is evaluated on no others.
+    u64 holds(const Predicate& predicate, u64 wanted) {
+        if (wanted == 0) return 0;
         switch (predicate.form) {
             case PredicateForm::ALL:
-                for (const Predicate& part : predicate.parts)
-                    if (!holds(part)) return false;
-                return true;
-            case PredicateForm::ANY:
-                for (const Predicate& part : predicate.parts)
-                    if (holds(part)) return true;
-                return false;
-            case PredicateForm::NOT: return !holds(predicate.parts[0]);
-            case PredicateForm::TRUTHS: return truths_of(predicate.number).hold(state, edge);
-            case PredicateForm::CHANGES: return changes(predicate);
-            case PredicateForm::TEST: return test(predicate);
-            default: return edges.is_step(state, edge);
+                for (const Predicate& part : predicate.parts) wanted = holds(part, wanted);
+                return wanted;
+            case PredicateForm::ANY: {
+                u64 found = 0;
+                for (const Predicate& part : predicate.parts) found |= holds(part, wanted & ~found);
+                return found;
+            }
+            case PredicateForm::NOT: return wanted & ~holds(predicate.parts[0], wanted);
+            case PredicateForm::TRUTHS: {
+                const Truths& truths = truths_of(predicate.number);
+                if (truths.of_edges == is_of_edges) return wanted & truths.bits.words[first / 64];
+                return each(wanted, [&] { return truths.bits[state]; });
+            }
+            case PredicateForm::CYCLIC: return wanted & edges.cyclic.words[first / 64];
+            case PredicateForm::CHANGES: return each(wanted, [&] { return changes(predicate); });
+            case PredicateForm::TEST: return each(wanted, [&] { return test(predicate); });
+            default: return each(wanted, [&] { return edges.is_step(state, edge); });
         }
     }
 
+    u64 last_item() const { return edge; }  // the one that was evaluated last
+
 private:
+    const bool is_of_edges;
     const Edges& edges;
+    u64 state, edge;  // the item being evaluated
+    u64 first;        // item of the word
+    u64 source;       // no edge of this word or a later one begins at an earlier state
+    u32 sources[64];  // of the edges of the word
+    bool knows_sources;
     std::vector<TestMemo> memos;
     std::vector<V> before, after;
     u64 loaded = NO_STATE;  // what `before` is
     std::vector<u32> key;
+
+    void find_sources() {
+        for (u64 item = first; item < std::min(first + 64, edges.size()); item++) {
+            while (item >= edges.starts[source + 1]) source++;
+            sources[item - first] = u32(source);
+        }
+        knows_sources = true;
+    }
+
+    template <class Test>
+    u64 each(u64 wanted, Test holds_here) {
+        if (is_of_edges && !knows_sources) find_sources();
+        u64 found = 0;
+        for (; wanted != 0; wanted &= wanted - 1) {
+            u32 bit = u32(__builtin_ctzll(wanted));
+            edge = first + bit;
+            state = is_of_edges ? sources[bit] : edge;
+            found |= u64(holds_here()) << bit;
+        }
+        return found;
+    }
 
     u32 number_after(u32 word, u64 end) const {
         return end < state_count ? columns[word][end] : image_columns[word][end - state_count];
@@ -230,6 +237,7 @@ private:
 
     bool changes(const Predicate& predicate) const {
         u64 end = edges.end_of(state, edge);
+        if (!keeps_images && predicate.words.size() == SPECIFICATION.words) return end != state;
         for (u32 word : predicate.words)
             if (columns[word][state] != number_after(word, end)) return true;
         return false;
@@ -254,9 +262,9 @@ private:
         depth = 0;
         if (loaded != state) load_end(state, before.data());
         loaded = state;
-        if (!is_of_edges) return SPECIFICATION.state_tests[predicate.number](before.data());
+        if (!is_of_edges) return SPECIFICATION.state_tests[predicate.number](before.data(), predicate.number);
         load_end(edges.end_of(state, edge), after.data());
-        return SPECIFICATION.step_tests[predicate.number](before.data(), after.data());
+        return SPECIFICATION.step_tests[predicate.number](before.data(), after.data(), predicate.number);
     }
 };
 
@@ -270,45 +278,34 @@ static void note_failure(Evaluation& evaluation, u64 item, const Fault& fault) {
     evaluation.fault = fault;
 }
 
-static void evaluate_block(Evaluation& evaluation, Evaluator& evaluator, u64 start) {
-    bool of_edges = evaluation.truths.of_edges;
-    u64 end = std::min(start + PER_BLOCK, evaluation.size);
-    evaluator.state = of_edges ? evaluation.edges.state_of(start) : start;
-    for (u64 item = start; item < end; item++) {
-        evaluator.edge = item;
-        if (of_edges)
-            while (item >= evaluation.edges.starts[evaluator.state + 1]) evaluator.state++;
-        else
-            evaluator.state = item;
-        try {
-            if (evaluator.holds(evaluation.predicate)) evaluation.truths.bits.set(item);
-        } catch (const Fault& fault) {
-            note_failure(evaluation, item, fault);
-            return;
-        }
+// After a fault, the items before the failing one are evaluated again: a later part may fail on one of them.
+static void evaluate_word(Evaluation& evaluation, Evaluator& evaluator, u64 first, u64 count) {
+    try {
+        u64 wanted = count >= 64 ? ~u64(0) : (u64(1) << count) - 1;
+        evaluation.truths.bits.words[first / 64] = evaluator.holds(evaluation.predicate, wanted);
+    } catch (const Fault& fault) {
+        note_failure(evaluation, evaluator.last_item(), fault);
+        evaluate_word(evaluation, evaluator, first, evaluator.last_item() - first);
     }
 }
 
-static void* evaluate_blocks(void* given) {
-    Evaluation& evaluation = *static_cast<Evaluation*>(given);
-    start_worker();
-    try {
-        Evaluator evaluator(evaluation);
-        u64 start;
-        while ((start = __atomic_fetch_add(&evaluation.next, PER_BLOCK, __ATOMIC_RELAXED)) < evaluation.size)
-            evaluate_block(evaluation, evaluator, start);
-    } catch (const std::bad_alloc&) {
-        give_up(Fault{FaultKind::MEMORY, "out of memory"});
+static void evaluate_blocks(Evaluation& evaluation) {
+    Evaluator evaluator(evaluation);
+    u64 start;
+    while ((start = __atomic_fetch_add(&evaluation.next, PER_BLOCK, __ATOMIC_RELAXED)) < evaluation.size) {
+        evaluator.begin_block(start);
+        for (u64 first = start; first < std::min(start + PER_BLOCK, evaluation.size); first += 64) {
+            evaluator.begin_word(first);
+            evaluate_word(evaluation, evaluator, first, evaluation.size - first);
+        }
     }
-    finish_worker();
-    return nullptr;
+    merge_hits();
 }
 
 static void evaluate(Evaluation& evaluation, u32 workers) {
-    std::vector<pthread_t> helpers;
-    for (u32 i = 0; i < workers && (i == 0 || i * PER_BLOCK < evaluation.size); i++)
-        helpers.push_back(start_thread(evaluate_blocks, &evaluation));
-    for (pthread_t helper : helpers) pthread_join(helper, nullptr);
+    static Evaluation* shared;
+    shared = &evaluation;
+    run_on(evaluation.size > PER_BLOCK ? workers : 1, [](u32) { evaluate_blocks(*shared); });
 }
 
 // --- what is kept ----------------------------------------------------------------------------------------------------
@@ -321,7 +318,7 @@ const Truths& truths_of(u32 number) { return all_truths[number]; }
 
 void forget_truths() {
     all_truths.clear();
-    graph_edges = Edges{};
+    forget_edges();
 }
 
 bool serve_truths(u32 workers, u64 number, const std::vector<u32>& asked) {

@@ -2,6 +2,7 @@
 #include "checkpoint.cpp"
 #include "violations.cpp"
 #include "graph.cpp"
+#include "edges.cpp"
 #include "truths.cpp"
 #include "fairness.cpp"
 #include "simulation.cpp"

@@ -28,6 +28,7 @@ typedef std::int64_t i64;
 
 #define COLD __attribute__((cold, noinline))
 #define APART __attribute__((noinline))
+#define INLINED inline __attribute__((always_inline))
 #define LIKELY(x) __builtin_expect(!!(x), 1)
 #define UNLIKELY(x) __builtin_expect(!!(x), 0)
 

@@ -34,12 +34,6 @@ void write_hits(Text& text) {
     text.add("]");
 }
 
-void finish_worker() {
-    merge_hits();
-    std::free(hits);
-    hits = nullptr;
-}
-
 static void (*work)(u32 worker);
 static u32 working;
 

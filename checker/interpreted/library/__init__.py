@@ -18,7 +18,6 @@ NATIVES: dict[Key, Native] = {key: native for family in _FAMILIES for key, nativ
 
 _EFFECTS: dict[Key, Effect] = {
     ("TLC", "TLCGet"): Effect.FULL,
-    ("TLC", "Assert"): Effect.FULL,
     ("TLCExt", "AssertError"): Effect.FULL,
     ("TLCExt", "PickSuccessor"): Effect.FULL,
 }

@@ -121,6 +121,32 @@ def test_random_properties(seed: int, tmp_path: Path, asked: list[str], monkeypa
     assert not {*GRAPH} & {*asked}
 
 
+@pytest.mark.parametrize("seed", range(2))
+def test_fairness_equals_its_definition_on_a_graph_of_many_components(seed: int, tmp_path: Path) -> None:
+    """WF and SF are evaluated on cycles only. Their definitions, written out, are evaluated on every step."""
+    random, size = Random(seed), 120
+    lines = ["---- MODULE Parts ----", "EXTENDS Integers", "VARIABLE x"]
+    for action in "AB":
+        steps = {(x, random.randint(max(0, x - 3), x + 5)) for x in range(size) if random.random() < 0.9}
+        pairs = ", ".join(f"<<{x}, {y}>>" for x, y in sorted(steps))
+        lines.append(f"{action} == \\E p \\in {{{pairs}}} : x = p[1] /\\ x' = p[2]")
+    lines += [
+        f"Safe == x \\in 0..{size} /\\ [][A \\/ B]_x",
+        r"Short == Safe /\ WF_x(A) /\ SF_x(B)",
+        r"Long == Safe /\ ([]<>~ENABLED <<A>>_x \/ []<><<A>>_x) /\ (<>[]~ENABLED <<B>>_x \/ []<><<B>>_x)",
+        *(f"P{x} == x = {x} ~> x > {x + 2}" for x in range(size)),
+        "====",
+    ]
+
+    def violated(name: str, engine: Engine) -> list[str | None]:
+        config = f"SPECIFICATION {name} CHECK_DEADLOCK FALSE PROPERTIES {' '.join(f'P{x}' for x in range(size))}"
+        return [one.violated for one in checked(problem(tmp_path, config, "\n".join(lines)), engine).violations]
+
+    expected = violated("Long", InterpretedEngine())
+    assert 5 < len(expected) < size - 5
+    assert violated("Short", InterpretedEngine()) == violated("Short", CompiledEngine(2)) == expected
+
+
 # --- one system ------------------------------------------------------------------------------------------------------
 
 # From the hub 0 three rooms are entered; in the second one some steps are without value.

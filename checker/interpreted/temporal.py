@@ -1,0 +1,51 @@
+"""Checking the temporal properties of a search. It loads no numpy, which a compiled check that passes never needs."""
+
+from __future__ import annotations
+
+from collections.abc import Callable, Iterator, Sequence
+from typing import TYPE_CHECKING
+
+from ...model.diagnostics import SpecError
+from ..liveness.branches import Branch
+from ..liveness.check import violations
+from ..liveness.plan import Obligation
+from ..result import Verdict, Violation
+from .search import Search
+
+if TYPE_CHECKING:
+    from ..liveness.lasso import Lasso
+    from .behaviours import Behaviours
+
+BehavioursFor = Callable[[Branch], "Behaviours | None"]
+"""Behaviours of which one satisfies a branch if any of the search does; None where none does."""
+
+
+class Superseded(Exception):
+    """Another engine is ready to check the properties anew, and faster."""
+
+
+def temporal_violations(
+    behaviours_for: BehavioursFor, search: Search, obligations: Sequence[Obligation]
+) -> Iterator[Violation]:
+    """The violated temporal properties, each with a behaviour that violates it, after a search that came to its end.
+
+    Raises SpecError where an expression has no value; the search is then left at the state where it has none.
+    """
+    behaviours: Behaviours | None = None
+
+    def find(branch: Branch) -> Lasso | None:
+        nonlocal behaviours
+        behaviours = behaviours_for(branch)
+        return None if behaviours is None else behaviours.lasso(branch)
+
+    try:
+        for found in violations(obligations, find):
+            assert behaviours is not None
+            shown = behaviours.counterexample(search, found)
+            yield Violation(Verdict.PROPERTY, found.name, shown, is_of_prefix=found.lasso.is_finite)
+    except SpecError:
+        failed_at = None if behaviours is None else behaviours.failed_at
+        search.current, search.pending = None, None
+        if behaviours is not None and failed_at is not None:
+            search.current = behaviours.placed(search, failed_at)
+        raise

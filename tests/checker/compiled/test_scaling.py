@@ -1,0 +1,105 @@
+"""Shapes of specifications whose translation must stay small, and shortcuts that must change no result."""
+
+from __future__ import annotations
+
+import subprocess
+import sys
+
+import pytest
+from comitia.checker.compiled.engine import CompiledEngine, translation
+from comitia.checker.engine import Options
+from comitia.checker.result import Verdict
+
+from ..interpreted.models import check, essence, problem, write_model
+
+PLAIN = "INIT Init NEXT Next CHECK_DEADLOCK FALSE\n"
+
+
+def module(*lines: str) -> str:
+    return "\n".join(["---- MODULE M ----", "EXTENDS Integers, FiniteSets, TLC, Randomization", *lines, "===="])
+
+
+def optional_updates(count: int) -> str:
+    """Each variable is changed or left alone: numbers, sets of several words, and values without a layout by turns."""
+    kinds = [("0", "1"), ("{}", "{e \\in 1..100 : e > step}"), ('""', "ToString(step)")]
+    variables = [(f"v{number}", *kinds[number % 3]) for number in range(count)]
+    return module(
+        f"VARIABLES {', '.join(name for name, _, _ in variables)}, step",
+        "Init == step = 0" + "".join(f" /\\ {name} = {first}" for name, first, _ in variables),
+        "Next == step = 0",
+        *(f"  /\\ ({name}' = {later} \\/ UNCHANGED {name})" for name, _, later in variables),
+        "  /\\ step' = 1" + " + 0 * step" * 20,
+    )
+
+
+def test_optional_updates_in_a_row_take_linear_code(tmp_path):
+    short, long = (len(translation(problem(tmp_path, PLAIN, optional_updates(n)), Options())) for n in (6, 12))
+    assert long < 3 * short
+
+
+def test_optional_updates_give_every_combination(tmp_path, engine):
+    stats = engine.check(problem(tmp_path, PLAIN, optional_updates(9))).stats
+    assert (stats.generated, stats.distinct) == (1 + 2**9, 1 + 2**9)
+
+
+def test_a_large_constant_is_built_by_the_search(tmp_path, compiler):
+    text = module("VARIABLE x", "Big == {<<i, i % 7>> : i \\in 1..6000}", "Init == x \\in Big", "Next == x' = x")
+    posed = problem(tmp_path, PLAIN, text)
+    assert len(translation(posed, Options())) < 6000
+    assert essence(CompiledEngine(2).check(posed)) == essence(check(posed))
+
+
+def test_a_large_random_constant_is_drawn_once(tmp_path, compiler):
+    lines = ["Big == RandomSubset(6000, 1..9000)", "Init == x \\in Big", "Next == x' = x", "Inv == x \\in Big"]
+    result = CompiledEngine(2).check(problem(tmp_path, PLAIN + "INVARIANT Inv", module("VARIABLE x", *lines)))
+    assert (result.verdict, result.stats.distinct) == (Verdict.PASS, 6000)
+
+
+def test_a_large_symmetry_group(tmp_path, engine):
+    text = module(
+        "CONSTANTS A, B VARIABLE x",
+        "Init == x = {}",
+        "Next == \\E e \\in A \\cup B : x' = x \\cup {e}",
+        "Both == Permutations(A) \\cup Permutations(B)",
+    )
+    config = PLAIN + "CONSTANTS A = {a1, a2, a3, a4, a5} B = {b1, b2, b3} SYMMETRY Both"
+    assert engine.check(problem(tmp_path, config, text)).stats.distinct == 6 * 4
+
+
+COUNTING = module(
+    "VARIABLE x",
+    "Init == x = 0",
+    'Next == x < 9 /\\ Assert(x >= 0, "negative") /\\ x\' = x + 1',
+    "Spec == Init /\\ [][Next]_x /\\ WF_x(Next)",
+    "Passes == \\A i \\in 0..8, j \\in 0..1 : x = i ~> x = i + j",
+    "Overshoots == \\A i \\in 0..8, j \\in 0..2 : x = i ~> x = i + j",
+)
+
+
+def test_each_instance_of_a_property_has_its_own_values(tmp_path, engine):
+    config = "SPECIFICATION Spec CHECK_DEADLOCK FALSE PROPERTIES Passes Overshoots"
+    result = engine.check(problem(tmp_path, config, COUNTING), options=Options(keep_going=True))
+    assert [one.violated for one in result.violations] == ["Overshoots"]
+
+
+def test_a_property_that_holds_needs_no_numpy_even_with_assertions(tmp_path, compiler):
+    file = write_model(tmp_path, "SPECIFICATION Spec CHECK_DEADLOCK FALSE PROPERTY Passes", COUNTING)
+    program = "import sys; sys.modules['numpy'] = None; from comitia.checker.start import main; main()"
+    command = [sys.executable, "-c", program, "check", str(file), "--engine", "compiled"]
+    done = subprocess.run(command, capture_output=True, text=True, check=False)
+    assert done.returncode == 0, done.stderr
+
+
+@pytest.mark.parametrize(
+    "action",
+    [
+        'Assert(FALSE, "m") /\\ x\' = x',
+        '\\E e \\in x : Assert(e # 2, "m") /\\ e = 1 /\\ x\' = x',
+        'x\' = {e \\in x : Assert(e # 2, "m") /\\ e = 1}',
+        '\\E e \\in x : x\' = IF Assert(x # {3}, "m") THEN x \\ {e} ELSE x',
+        '\\E s \\in SUBSET x : Assert(s # {}, "m") /\\ s # {} /\\ x\' = s',
+    ],
+)
+def test_no_shortcut_skips_an_assertion(tmp_path, engine, action):
+    posed = problem(tmp_path, PLAIN, module("VARIABLE x", "Init == x = 1..3", f"Next == {action}"))
+    assert engine.check(posed).verdict is Verdict.ASSERT
