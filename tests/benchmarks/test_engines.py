@@ -1,39 +1,49 @@
-"""The table of engines: what is left out of a configuration, and that a difference of figures fails."""
+"""The benchmark of engines: which models it takes, and what its tables count."""
 
 from __future__ import annotations
 
-from pathlib import Path
+import json
 
-from .engines import SAFETY, Model, Run, config_of, row, summary
-
-
-def model(config: Path, left_out: str = "") -> Model:
-    return Model("M", config.with_suffix(".tla"), config, left_out=left_out)
+from ..checker.interpreted.models import COUNTER, COUNTER_CONFIG
+from .corpus import Model, candidates, models_in, trial
+from .engines import Row, Run, report, without_properties
 
 
-def run(distinct: int, wall_seconds: float) -> Run:
-    return Run("pass", 100, distinct, 3, wall_seconds, 2 * wall_seconds)
+def row(theirs, ours, *, distinct=50, safety=None, verdict="pass"):
+    return Row("M", Run(verdict, 100, 50, theirs), Run("pass", 100, distinct, ours, ours / 2), ours / 4, safety)
 
 
-def test_properties_are_left_out_where_safety_is_compared(tmp_path: Path) -> None:
-    config = tmp_path / "M.cfg"
-    config.write_text(
+def test_properties_are_left_out_where_safety_is_compared(tmp_path):
+    model = Model("M", tmp_path / "M.tla", tmp_path / "M.cfg")
+    model.config.write_text(
         "SPECIFICATION Spec \\* PROPERTY Old\n"
         "PROPERTIES Live (* INVARIANT *) Other!Spec\n"
         "INVARIANT TypeOK\nPROPERTY\nLast\n"
     )
-    assert config_of(model(config), tmp_path) == config
-    changed = config_of(model(config, SAFETY), tmp_path).read_text()
-    assert changed.split() == ["SPECIFICATION", "Spec", "INVARIANT", "TypeOK"]
+    safety = without_properties(model, tmp_path)
+    assert safety.config.read_text().split() == ["SPECIFICATION", "Spec", "INVARIANT", "TypeOK"]
+    assert without_properties(safety, tmp_path) is None
 
 
-def test_a_row_tells_what_differs(tmp_path: Path) -> None:
-    config = tmp_path / "M.cfg"
-    assert row(model(config), run(50, 20.0), run(50, 0.5)).split()[-2:] == ["40.0", "40.0"]
-    assert "DIFFERS: TLC pass 100 50 ; ours pass 100 49" in row(model(config), run(50, 20.0), run(49, 0.5))
+def test_the_mean_is_over_equal_models_that_take_long():
+    rows = [row(40, 1), row(40, 4, safety=3), row(1, 1), row(300, 1, verdict="timeout"), row(90, 1, distinct=49)]
+    lines = list(report(rows, 10))
+    assert "| M | 50 | 40 | 4.0 | 10 | search 50% | 3.0 |" in lines
+    assert lines[-3:] == [
+        "All 2 models: geometric mean 20.0, least 10.0.",
+        "3 of 5 models have equal figures; TLC did not finish 1.",
+        "M DIFFERS: TLC pass 100 50 ; ours pass 100 49 ",
+    ]
 
 
-def test_the_mean_is_over_models_that_take_long() -> None:
-    rows = [(run(50, 40.0), run(50, 1.0)), (run(50, 40.0), run(50, 4.0)), (run(50, 1.0), run(50, 1.0))]
-    assert summary(rows, 20.0).startswith("2 models that take TLC 20 s or more: geometric mean 20.0 (wall), 20.0 (cpu)")
-    assert "least 10.0, 10.0" in summary(rows, 20.0)
+def test_a_model_is_found_once_and_tried_without_its_deadlock(tmp_path):
+    for name in ("first", "fork"):
+        (tmp_path / name / "models").mkdir(parents=True)
+        (tmp_path / name / "Count.tla").write_text("")
+        (tmp_path / name / "Counter.tla").write_text(COUNTER.replace("Inc \\/ Reset", "Inc"))
+        (tmp_path / name / "models" / "Counter_small.cfg").write_text(COUNTER_CONFIG)
+    (model,) = models_in(tmp_path)
+    assert (model.name, model.module.name) == ("first/models/Counter_small", "Counter.tla")
+    survey = tmp_path / "survey.json"
+    survey.write_text(json.dumps({model.name: {**trial(model, 600), "wall_seconds": 2}}))
+    assert [one.check_deadlock for one in candidates(tmp_path, survey)] == [False]

@@ -1,6 +1,6 @@
 """What several workers of the compiled engine gain over one, beside what the machine gains by several processors.
 
-    python -m tests.benchmarks.workers --examples ../Examples --workers 2 --repeats 5
+    python -m tests.benchmarks.workers --corpus ../corpus --workers 2 --repeats 5
 
 Each round has a search with one worker, one with several, and as many searches with one worker each, all at once: these
 share nothing but the machine. Processors that share a core, or memory, gain less than their number, and workers can
@@ -10,17 +10,17 @@ machine with neighbours changes from one second to the next.
 
 from __future__ import annotations
 
-import json
 import statistics
 import sys
-import tempfile
 from concurrent.futures import ThreadPoolExecutor
 from dataclasses import dataclass, field
 from pathlib import Path
 
 import click
+from comitia.checker.catalog import find_target
 
-from .engines import Model, check, chosen_models, config_of
+from .corpus import Model, models_in
+from .engines import run_ours
 
 MODELS = (
     "PaxosCommit",
@@ -28,7 +28,6 @@ MODELS = (
     "SlushMedium",
     "MCKVSSafetySmall",
     "EWD998Small",
-    "cf1s_folklore",
     "raft/medium",
 )
 """Models of a million states or some more, which take no minutes."""
@@ -54,15 +53,21 @@ class Times:
         return searches * statistics.mean(self.one) / statistics.mean(self.beside)
 
 
-def search(model: Model, config: Path, workers: int) -> tuple[float, int]:
+def model_named(name: str, corpus: Path | None) -> Model:
+    """A model of the corpus by the end of its name, or one of the catalog."""
+    for model in () if corpus is None else models_in(corpus):
+        if model.name.endswith(f"/{name}"):
+            return model
+    target = find_target(name)
+    return Model(name, target.module, target.config, target.check_deadlock)
+
+
+def search(model: Model, workers: int) -> tuple[float, int]:
     """The seconds of a search, and how many states it finds."""
-    done = check(model, config, workers)
-    if not done.stdout:
-        raise click.ClickException(f"{model.name}: {done.stderr.strip()}")
-    found = json.loads(done.stdout)
-    if found["error"] is not None:
-        raise click.ClickException(f"{model.name}: {found['error']['message']}")
-    return found["seconds"], found["distinct"]
+    run = run_ours(model, workers)
+    if run.verdict == "error" or run.distinct is None:
+        raise click.ClickException(f"{model.name}: {run.message}")
+    return run.search_seconds, run.distinct
 
 
 def row(name: str, distinct: int, times: Times) -> str:
@@ -72,13 +77,13 @@ def row(name: str, distinct: int, times: Times) -> str:
     )
 
 
-def measure(model: Model, config: Path, workers: int, repeats: int) -> tuple[int, Times]:
+def measure(model: Model, workers: int, repeats: int) -> tuple[int, Times]:
     """The states of a model, and the seconds to find them."""
-    _, distinct = search(model, config, workers)  # compiles it
+    _, distinct = search(model, workers)  # compiles it
     times = Times()
 
     def seconds(count: int) -> float:
-        taken, found = search(model, config, count)
+        taken, found = search(model, count)
         if found != distinct:
             raise click.ClickException(f"{model.name}: {found} states with {count} workers, {distinct} before")
         return taken
@@ -92,22 +97,20 @@ def measure(model: Model, config: Path, workers: int, repeats: int) -> tuple[int
 
 
 @click.command()
-@click.option("--examples", type=click.Path(path_type=Path, exists=True), help="A copy of tlaplus/Examples.")
+@click.option("--corpus", type=click.Path(path_type=Path, exists=True), help="A folder that holds tlaplus/Examples.")
 @click.option("--model", "names", multiple=True, help="Only this model; may be given again.")
 @click.option("--workers", type=click.IntRange(min=1), default=2, show_default=True, help="Worker threads, beside one.")
 @click.option(
     "--repeats", type=click.IntRange(min=1), default=3, show_default=True, help="Rounds, of which means are told."
 )
-def main(examples: Path | None, names: tuple[str, ...], workers: int, repeats: int) -> None:
+def main(corpus: Path | None, names: tuple[str, ...], workers: int, repeats: int) -> None:
     """Print a table of what several workers gain over one, and several searches at once."""
     click.echo(f"{'model':26} {'distinct':>11} {'1 s':>9} {f'{workers} s':>9} {'gain':>7} {'searches':>9}")
     gains: list[float] = []
-    with tempfile.TemporaryDirectory(prefix="comitia-benchmark-") as scratch:
-        chosen = names or (MODELS if examples is not None else ("raft/medium",))
-        for model in chosen_models(examples, chosen):
-            distinct, times = measure(model, config_of(model, Path(scratch)), workers, repeats)
-            gains.append(times.gain)
-            click.echo(row(model.name, distinct, times))
+    for name in names or (MODELS if corpus is not None else ("raft/medium",)):
+        distinct, times = measure(model_named(name, corpus), workers, repeats)
+        gains.append(times.gain)
+        click.echo(row(name, distinct, times))
     click.echo(f"geometric mean {statistics.geometric_mean(gains):.2f}, least {min(gains):.2f}")
 
 
