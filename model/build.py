@@ -23,6 +23,8 @@ from .source import Span
 from .structs import replace
 from .tables import tabulated
 from .values import model_value
+from .values.core import BOOLEANS, FALSE, TRUE
+from .values.sets import STRING
 
 
 def build_problem(module: ir.ResolvedModule, config: ModelConfig) -> Problem:
@@ -132,12 +134,10 @@ def _kind(module: ir.ResolvedModule, name: str) -> str | None:
 
 
 def _lookup(problem: Problem, name: str, span: Span, use: str, *, is_value: bool = False) -> ir.Definition:
-    """The definition of a name, or what replaces it; `is_value`: a built-in operator, TRUE or FALSE will do, too."""
+    """The definition of a name, or what replaces it; `is_value`: an operator of a standard module will do, too."""
     module = problem.module
     if name not in module.definitions:
-        if name in ("TRUE", "FALSE") and is_value:
-            return ir.Definition(name, (), span, "", ir.Literal(span, name == "TRUE"))
-        row = LANGUAGE_OPERATORS[name] if name in ("BOOLEAN", "STRING") else module.operators.get(name)
+        row = module.operators.get(name)
         if row is not None and is_value:
             return _row_definition(row, span)
         got = _kind(module, name)
@@ -173,6 +173,8 @@ def _named(problem: Problem, name: ConfigName, use: str, most: Level) -> NamedEx
 
 # --- constants -------------------------------------------------------------------------------------------------------
 
+
+BUILT_IN_VALUES = {"TRUE": TRUE, "FALSE": FALSE, "BOOLEAN": BOOLEANS, "STRING": STRING}
 
 Key = ir.Constant | ir.Definition | tuple[str, str]
 """What a configuration gives a value: a constant, or a definition or row of an operator that it overrides."""
@@ -399,7 +401,9 @@ def _replace(problem: Problem, replacement: Replacement, replaced: dict[str, Rep
 
 
 def _given(problem: Problem, name: str) -> object | None:
-    """The value that the configuration gives to the constant or definition of that name; None where it gives none."""
+    """The value of a built-in name, or the one that the configuration gives to a name; None where there is none."""
+    if name in BUILT_IN_VALUES:
+        return BUILT_IN_VALUES[name]
     constant, definition = problem.module.constants.get(name), problem.module.definitions.get(name)
     if constant is not None:
         return problem.constants.get(constant)

@@ -12,8 +12,8 @@ from .models import problem
 def test_a_built_in_name_replaces_a_constant_or_a_definition(tmp_path, engine, name):
     lines = [
         "CONSTANT C VARIABLE x",
-        "D == 0",
-        f"Init == x = (C = {name} /\\ D = {name})",
+        "D(i) == i",
+        f"Init == x = (C = {name} /\\ D(1) = {name})",
         "Next == x' = x",
         "Inv == x",
     ]
