@@ -98,22 +98,39 @@ static V permuted_object(const Object* object, u32 permutation) {
     for (u64 i = 0; i < size; i++) items[i] = permuted(object->items()[i], permutation);
     if (object->kind == SET) return make_set(items, size);
     if (object->kind == SEQUENCE) return make_sequence(items, size);
-    V* keys = static_cast<V*>(allocate((size + 1) * sizeof(V)));
-    for (u64 i = 0; i < size; i++) keys[i] = permuted(object->domain->keys[i], permutation);
-    return function_of_pairs(keys, items, u32(size));
+    FunctionBuilder made(permuted(value_of(object->domain->set), permutation));
+    for (u64 i = 0; i < size; i++) {
+        i64 position = position_of(value_of(made.object), permuted(object->domain->keys[i], permutation));
+        made.object->items()[position] = items[i];
+    }
+    return value_of(made.object);
 }
 
-// The image of a value whose objects are interned.
+// The interned image of an interned value. States share most of their parts, so each worker remembers images.
 static V permuted(V v, u32 permutation) {
-    if (is_pointer(v)) return hashes_of(object_of(v)) == UNMOVED ? v : permuted_object(object_of(v), permutation);
-    if (tag_of(v) != MODEL || place_of(v) >= SPECIFICATION.permuted_places) return v;
-    return model_value(SPECIFICATION.permutations[permutation * SPECIFICATION.permuted_places + place_of(v)]);
+    if (permutation == 0 || !is_moved(v)) return v;
+    if (!is_pointer(v))
+        return model_value(SPECIFICATION.permutations[permutation * SPECIFICATION.permuted_places + place_of(v)]);
+    struct Image {
+        V of, image;
+        u64 permutation;
+    };
+    constexpr u64 KEPT = 1 << 18;
+    static __thread Image* known;
+    if (UNLIKELY(known == nullptr)) known = static_cast<Image*>(new_rows(nullptr, KEPT, sizeof(Image)));
+    Image& kept = known[((v.word * SET_SALT >> 32) + permutation) % KEPT];
+    if (same(kept.of, v) && kept.permutation == permutation) return kept.image;
+    V image = intern(permuted_object(object_of(v), permutation));
+    kept = Image{v, image, permutation};
+    return image;
 }
 
-static bool is_less(const V* a, const V* b) {
+// Whether one image of a state comes before another. Only the components up to the first difference are permuted.
+static bool is_less(const V* state, u32 permutation, u32 other) {
     for (u32 i = 0; i < SPECIFICATION.words; i++) {
+        V a = permuted(state[i], permutation), b = permuted(state[i], other);
         met_incomparable = false;
-        int order = compare(a[i], b[i]);
+        int order = compare(a, b);
         if (met_incomparable) incomparable();
         if (order != 0) return order < 0;
     }
@@ -122,14 +139,12 @@ static bool is_less(const V* a, const V* b) {
 
 // The least, in TLC's order, of a state and its images.
 static const V* least_image(const V* state) {
-    u64 bytes = SPECIFICATION.words * sizeof(V);
-    const V* least = state;
-    for (u32 permutation = 1; permutation < SPECIFICATION.permutation_count; permutation++) {
-        V* image = static_cast<V*>(allocate(bytes));
-        for (u32 i = 0; i < SPECIFICATION.words; i++) image[i] = permuted(state[i], permutation);
-        if (is_less(image, least)) least = image;
-    }
-    return least;
+    u32 least = 0;
+    for (u32 permutation = 1; permutation < SPECIFICATION.permutation_count; permutation++)
+        if (is_less(state, permutation, least)) least = permutation;
+    V* image = static_cast<V*>(allocate(SPECIFICATION.words * sizeof(V)));
+    for (u32 i = 0; i < SPECIFICATION.words; i++) image[i] = permuted(state[i], least);
+    return image;
 }
 
 static V view_of(const V* state) {
@@ -281,7 +296,7 @@ static void write_least_words(const V* state, u64* words) {
         if (identity == Identity::TWO_WORDS)
             other[0] = second;
         else
-            for (u32 i = 0; i < width; i++) other[i] = intern(permuted(state[i], permutation)).word;
+            for (u32 i = 0; i < width; i++) other[i] = permuted(state[i], permutation).word;
         if (is_first || std::lexicographical_compare(other, other + width, words, words + width))
             std::memcpy(words, other, width * sizeof(u64));
         is_first = false;
