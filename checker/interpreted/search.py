@@ -25,7 +25,7 @@ from .program import Program, State
 from .reduction import Exact, Identity
 
 REPORT_SECONDS = 0.25
-INITIAL_TOGETHER = 1 << 10
+INITIAL_TOGETHER = 16
 """How many initial states are enumerated before they are examined."""
 UNNAMED_ACTION = "Next"
 """What reports call the disjuncts of Next that stand in no definition."""
