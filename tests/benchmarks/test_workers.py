@@ -9,7 +9,7 @@ import click
 import pytest
 
 from . import workers
-from .engines import Model
+from .corpus import Model
 from .workers import Times, measure, row
 
 MODEL = Model("M", Path("M.tla"), Path("M.cfg"))
@@ -24,18 +24,18 @@ def test_gains_are_of_all_rounds() -> None:
 def test_searches_beside_each_other_run_at_once(monkeypatch: pytest.MonkeyPatch) -> None:
     together = threading.Barrier(3)
 
-    def search(_model: Model, _config: Path, count: int) -> tuple[float, int]:
+    def search(_model: Model, count: int) -> tuple[float, int]:
         if threading.current_thread() is not threading.main_thread():
             together.wait(timeout=60)
             return 7.0, 10
         return 10.0 / count, 10
 
     monkeypatch.setattr(workers, "search", search)
-    distinct, times = measure(MODEL, Path("M.cfg"), 3, 2)
+    distinct, times = measure(MODEL, 3, 2)
     assert (distinct, times) == (10, Times([10.0] * 2, [10 / 3] * 2, [7.0] * 6))
 
 
 def test_a_search_that_finds_other_states_is_told(monkeypatch: pytest.MonkeyPatch) -> None:
-    monkeypatch.setattr(workers, "search", lambda _model, _config, count: (1.0, count))
+    monkeypatch.setattr(workers, "search", lambda _model, count: (1.0, count))
     with pytest.raises(click.ClickException, match="M: 1 states with 1 workers, 2 before"):
-        measure(MODEL, Path("M.cfg"), 2, 1)
+        measure(MODEL, 2, 1)
