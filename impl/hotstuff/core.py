@@ -362,6 +362,8 @@ class HotStuffCore(Pacemaker):
         if self._wanted is not None and 2 * self._view_ticks < self._patience:
             return False
         parent, high = self.position.high.vote.block, self.position.high
+        if high.vote.view >= view:
+            return False  # In basic HotStuff, a replica can learn of a later view's votes before it gets there.
         if parent not in self._tree:
             return False  # More replicas are faulty than may be, and what was decided contradicts the certificate.
         has_work = self.application.has_work()
