@@ -26,7 +26,9 @@ from pathlib import Path
 import click
 import comitia.checker
 import comitia.model
+from comitia.checker.catalog import Target
 from comitia.checker.compiled import build
+from comitia.checker.export import exported
 from comitia.checker.tlc import run_tlc
 from comitia.model.caching import CACHE_VARIABLE
 
@@ -106,12 +108,16 @@ def without_properties(model: Model, folder: Path) -> Model | None:
 
 
 def run_theirs(model: Model, workers: int, timeout: float) -> Run:
-    try:
-        found = run_tlc(
-            model.module, model.config, check_deadlock=model.check_deadlock, workers=workers, timeout_seconds=timeout
-        )
-    except subprocess.TimeoutExpired:
-        return Run("timeout", None, None, timeout)
+    """TLC on what `comitia export` writes, since TLC does not bring the modules for proofs."""
+    texts = exported(Target(model.name, model.module, model.config, model.check_deadlock)).texts
+    with tempfile.TemporaryDirectory() as folder:
+        for name, text in texts.items():
+            Path(folder, name).write_text(text, encoding="utf-8")
+        files = [Path(folder, name) for name in list(texts)[:2]]
+        try:
+            found = run_tlc(*files, check_deadlock=model.check_deadlock, workers=workers, timeout_seconds=timeout)
+        except subprocess.TimeoutExpired:
+            return Run("timeout", None, None, timeout)
     return Run(str(found.verdict), found.generated, found.distinct, found.seconds, message=found.message)
 
 
