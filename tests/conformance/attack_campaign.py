@@ -34,6 +34,8 @@ def run_campaign(protocol: str, seeds: range) -> Campaign:
     attacked = attack(len(seeds), seeds.start, finished=runs.append)
     campaign = Campaign(attacked.runs, faults=list(map(str, attacked.violations)))
     campaign.figures.update({"decisions": attacked.decided, "refused messages": attacked.refusals.total()})
+    if isinstance(attacked, pbft.Campaign):
+        campaign.figures["views"] = attacked.views
     validator = load_validator()
     # A validator compiles the specification again whenever the constants change.
     for run in sorted(runs, key=lambda run: sorted(run.faulty)):
@@ -58,7 +60,7 @@ def assert_all_conform(protocol: str, seeds: range) -> Counter[str]:
 
 
 def actions_in(figures: Counter[str]) -> set[str]:
-    return set(figures) - {"decisions", "refused messages"}
+    return set(figures) - {"decisions", "refused messages", "views"}
 
 
 def main() -> None:

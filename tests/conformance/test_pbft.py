@@ -28,7 +28,7 @@ ACTIONS = {
 def test_under_every_attack_correct_replicas_agree_progress_and_conform(chunk: int) -> None:
     seeds = range(chunk * RUNS // CHUNKS, (chunk + 1) * RUNS // CHUNKS)
     figures = assert_all_conform("pbft", seeds)
-    assert figures["AcceptNewView"] > 0, "views do change"
+    assert figures["views"] > len(seeds), "views do change"
     assert figures["refused messages"] > len(seeds)
 
 
