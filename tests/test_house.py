@@ -80,6 +80,7 @@ IMPURE_MODULES = frozenset({"time", "random", "asyncio", "socket", "os", "thread
 ENTRY_POINTS = (
     "checker/start",
     "checker/cli",
+    "checker/compiled/wheel",
     "checker/conformance/commands",
     "checker/conformance/coverage_command",
     "checker/conformance/pytest_plugin",
@@ -91,14 +92,13 @@ ENTRY_POINTS = (
     "impl/commands",
     "impl/service_commands",
 )
-"""Modules that are named by strings: the console script, the commands it mounts, the plugin for pytest."""
+"""Modules named by strings: the console script, the commands it mounts, the plugins for pytest and setuptools."""
 
 MAX_FUNCTION_LINES = 70
 MAX_FILE_LINES = 700
 TOP_LEVEL = frozenset(
     {".ci", ".github", ".gitignore", "CHANGELOG.md", "CONTRIBUTING.md", "LICENSE", "README.md", "pyproject.toml"}
 ) | {
-    "setup.py",
     "checker",
     "docs",
     "impl",
