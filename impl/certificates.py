@@ -41,11 +41,18 @@ def equivocations(
     """Proof against each replica that has signed both, if no correct one does."""
     if not contradict(one.vote, other.vote):
         return ()
+    return tuple(Evidence(*both) for both in votes_in_both(config, one, other))
+
+
+def votes_in_both(
+    config: Electorate, one: Certificate[Vote], other: Certificate[Vote]
+) -> list[tuple[Signed[Vote], Signed[Vote]]]:
+    """The two votes of each replica that has signed both certificates."""
     first, second = signed_votes(config, one), signed_votes(config, other)
-    return tuple(Evidence(first[signer], second[signer]) for signer in first if signer in second)
+    return [(first[signer], second[signer]) for signer in first if signer in second]
 
 
-def signed_votes(config: Electorate, certificate: Certificate[Statement]) -> dict[str, Signed[Statement]]:
+def signed_votes(config: Electorate, certificate: Certificate[Vote]) -> dict[str, Signed[Vote]]:
     """What each signer has said."""
     signers, signatures = signers_of(config, certificate.votes), certificate.votes.signatures
     return {

@@ -39,9 +39,13 @@ def contradict(one: Statement, other: Statement) -> bool:
 def is_convincing(authentication: Authentication, evidence: Evidence) -> bool:
     """Whether the culprit has signed both statements, and they contradict each other. Anybody can judge that."""
     first, second = evidence.first, evidence.second
+    return contradict(first.content, second.content) and has_signed_both(authentication, first, second)
+
+
+def has_signed_both(authentication: Authentication, first: Signed[Statement], second: Signed[Statement]) -> bool:
+    """Whether one member has signed both statements, in a way that anybody can verify."""
     return (
         first.sender == second.sender
-        and contradict(first.content, second.content)
         and isinstance(first.proof, Signature)
         and isinstance(second.proof, Signature)
         and authentication.is_authentic(first)

@@ -2,11 +2,13 @@
 
 Two blocks that conflict are committed only if more than a third of the replicas have signed what no correct one signs:
 
-equivocation  two votes in one view;
-amnesia       a vote against a lock. The replica has voted for a block two after some block X, so that it was locked on
-              X. Later it has voted for a block whose parent is older than X.
+equivocation  votes for two blocks in one view;
+amnesia       a vote against a lock. One vote shows that the replica was locked on a block X: in chained HotStuff its
+              vote for the grandchild of X, in basic HotStuff its commit vote for X. Later it has voted for a block
+              whose parent is older than X.
 
 Blocks name their parents, and votes name blocks. So the votes of a quorum in two commitments prove both.
+The variants lock differently, so whoever judges a cluster of basic HotStuff must pass `is_basic=True`.
 """
 
 from __future__ import annotations
@@ -16,13 +18,12 @@ from dataclasses import dataclass
 from itertools import pairwise
 from typing import TypeAlias
 
-from .. import evidence
-from ..certificates import equivocations, is_certified, signed_votes
+from ..certificates import is_certified, votes_in_both
 from ..encoding import digest_of
-from ..evidence import Evidence
-from ..signing import Authentication, Signature, Signed
+from ..evidence import Evidence, contradict, has_signed_both
+from ..signing import Authentication, Signed
 from .config import Config
-from .messages import GENESIS, Block, Header, QuorumCertificate, Vote
+from .messages import COMMIT, GENESIS, PREPARE, Block, Header, QuorumCertificate, Vote
 
 
 @dataclass(frozen=True, slots=True)
@@ -42,11 +43,11 @@ class Commitment:
 @dataclass(frozen=True, slots=True)
 class Amnesia:
     """Two votes of one replica. The first is for the last of the blocks `locking`, and locks the replica on the first
-    of these three. The second is for `conflicting`, whose parent is `parent`."""
+    of them. The second is for `conflicting`, whose parent is `parent`."""
 
     first: Signed[Vote]
     second: Signed[Vote]
-    locking: tuple[Header, Header, Header]
+    locking: tuple[Header, ...]
     conflicting: Header
     parent: Header | None
 
@@ -58,12 +59,18 @@ class Amnesia:
 Proof: TypeAlias = Evidence | Amnesia
 
 
-def is_committed(authentication: Authentication, config: Config, commitment: Commitment) -> bool:
+def is_committed(
+    authentication: Authentication, config: Config, commitment: Commitment, *, is_basic: bool = False
+) -> bool:
     """Whether quorums have signed all that it takes."""
     blocks = commitment.blocks
+    views = [block.header.view for block in blocks[-3:]]
+    if is_basic:
+        is_final = bool(blocks) and commitment.certificate.vote.phase == COMMIT
+    else:
+        is_final = len(views) == 3 and views[2] == views[1] + 1 == views[0] + 2
     return (
-        len(blocks) >= 3
-        and blocks[-1].header.view == blocks[-2].header.view + 1 == blocks[-3].header.view + 2
+        is_final
         and blocks[0].header.parent == _digest(commitment.before)
         and all(block.header.parent == before.digest for before, block in pairwise(blocks))
         and all(
@@ -80,43 +87,46 @@ def evidence_of(config: Config, one: Commitment, other: Commitment) -> tuple[Pro
     votes = {block.header.view: certificate for block, certificate in one.certificates()}
     for block, certificate in other.certificates():
         if block.header.view in votes:
-            return equivocations(config, votes[block.header.view], certificate)
+            return tuple(Evidence(*both) for both in votes_in_both(config, votes[block.header.view], certificate))
     first, second = sorted((one, other), key=lambda commitment: commitment.blocks[-1].header.view)
     return tuple(_amnesia(config, first, second))
 
 
 def _amnesia(config: Config, first: Commitment, second: Commitment) -> Iterator[Amnesia]:
     """The first vote in `second` after the lock of `first` is against it."""
-    locking = first.blocks[-3].header, first.blocks[-2].header, first.blocks[-1].header
+    length = 1 if first.certificate.vote.phase == COMMIT else 3
+    locking = tuple(block.header for block in first.blocks[-length:])
     parent = second.before
-    locked = signed_votes(config, first.certificate)
     for block, certificate in second.certificates():
         if block.header.view > locking[-1].view:
-            against = signed_votes(config, certificate)
-            for signer in locked:
-                if signer in against:
-                    yield Amnesia(locked[signer], against[signer], locking, block.header, parent)  # pyright: ignore[reportArgumentType]
+            for locked, against in votes_in_both(config, first.certificate, certificate):
+                yield Amnesia(locked, against, locking, block.header, parent)
             return
         parent = block.header
 
 
-def is_convincing(authentication: Authentication, proof: Proof) -> bool:
+def is_convincing(authentication: Authentication, proof: Proof, *, is_basic: bool = False) -> bool:
     """Whether the culprit has signed what no correct replica signs. Anybody can judge that."""
-    if isinstance(proof, Evidence):
-        return evidence.is_convincing(authentication, proof)
-    first, second, (locked, child, grandchild) = proof.first, proof.second, proof.locking
+    first, second = proof.first.content, proof.second.content
+    if isinstance(proof, Amnesia):
+        is_forbidden = _breaks_lock(proof, is_basic)
+    elif isinstance(first, Vote) and isinstance(second, Vote):
+        is_forbidden = first.view == second.view and first.block != second.block
+    else:
+        is_forbidden = contradict(first, second)
+    return is_forbidden and has_signed_both(authentication, proof.first, proof.second)
+
+
+def _breaks_lock(proof: Amnesia, is_basic: bool) -> bool:
+    first, second, locking = proof.first.content, proof.second.content, proof.locking
     return (
-        first.sender == second.sender
-        and first.content.block == digest_of(grandchild)
-        and second.content.block == digest_of(proof.conflicting)
-        and (child.parent, grandchild.parent) == (digest_of(locked), digest_of(child))
+        (len(locking), first.phase) == ((1, COMMIT) if is_basic else (3, PREPARE))
+        and first.block == digest_of(locking[-1])
+        and second.block == digest_of(proof.conflicting)
+        and all(child.parent == digest_of(parent) for parent, child in pairwise(locking))
         and proof.conflicting.parent == _digest(proof.parent)
-        and proof.conflicting.view > grandchild.view
-        and (0 if proof.parent is None else proof.parent.view) < locked.view
-        and isinstance(first.proof, Signature)
-        and isinstance(second.proof, Signature)
-        and authentication.is_authentic(first)
-        and authentication.is_authentic(second)
+        and proof.conflicting.view > locking[-1].view
+        and (0 if proof.parent is None else proof.parent.view) < locking[0].view
     )
 
 

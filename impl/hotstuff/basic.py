@@ -54,9 +54,15 @@ class BasicHotStuffCore(HotStuffCore):
         return vote.phase == COMMIT
 
     def _may_confirm(self, vote: Vote) -> bool:
-        """Once in a phase, and not in a view that is over or given up."""
-        last, view = self.position.vote, self.position.view
-        return vote.view == view > self.position.given_up and (last is None or last.content.place < vote.place)
+        """Once in a phase, and not in a view that is over or given up.
+
+        Unlike in the paper, a replica confirms only a block that it has voted for. Safety does not need this, but
+        accountability does: a vote of any phase then shows that the signer's lock allowed the block.
+        """
+        last = self.position.vote
+        if last is None or last.content.block != vote.block:
+            return False
+        return vote.view == self.position.view > self.position.given_up and last.content.place < vote.place
 
     def _enter_view(self, certificate: ViewCertificate) -> None:
         """The next leader may not have heard of the decision."""

@@ -26,6 +26,7 @@ _CODEC = ValueCodec(
         effects.Position,
         effects.Persist,
         effects.DurableState,
+        effects.Decision,
     )
 )
 

@@ -9,13 +9,14 @@ simulations.
 
 from ..evidence import Evidence, is_convincing
 from ..signing import Authentication, Scheme, Signed, SymmetricKeyring
-from .accountability import evidence_of
+from .accountability import Amnesia, evidence_of, investigate
 from .config import Config
 from .core import TendermintCore
 from .effects import Application, DurableState, Effects, Persist, Position, Refusal, Send
 from .messages import Certified, Message
 
 __all__ = [
+    "Amnesia",
     "Application",
     "Authentication",
     "Certified",
@@ -33,5 +34,6 @@ __all__ = [
     "SymmetricKeyring",
     "TendermintCore",
     "evidence_of",
+    "investigate",
     "is_convincing",
 ]

@@ -33,7 +33,7 @@ from dataclasses import replace
 from ..encoding import Digest, digest_of
 from ..signing import Authentication, Signed, make_votes
 from .config import Config
-from .effects import Application, Choice, DurableState, Position, Refusal
+from .effects import Application, Choice, Decision, DurableState, Position, Refusal
 from .messages import (
     NEW,
     Certificate,
@@ -94,6 +94,13 @@ class TendermintCore(Rules):
     def votes_stored(self) -> int:
         """How many votes it has, which no attack can raise without end."""
         return sum(1 for _ in self._ballots)
+
+    def polkas(self, height: int) -> tuple[Certificate, ...]:
+        """The polkas that justify this replica's votes at `height`: see `accountability.investigate`."""
+        if height == self.position.height:
+            return self.position.relied_on
+        decision = self.decisions[height - 1] if 1 <= height <= len(self.decisions) else None
+        return decision.relied_on if isinstance(decision, Decision) else ()
 
     def _begin_height(self) -> None:
         early, self._early = self._early, {}
@@ -222,7 +229,7 @@ class TendermintCore(Rules):
             size += len(decision.value)
             if size > max(MAX_DECISION_BYTES_SENT, len(decision.value)):
                 break
-            self._send(decision, message.sender)
+            self._send(Certified(decision.certificate, decision.value), message.sender)
         if status.height == self.position.height:
             self._send_again(message.sender)
         return None
@@ -311,8 +318,8 @@ class TendermintCore(Rules):
         commits = [commit for round_ in sorted(rounds) if (commit := self._find(Precommit, round_)) is not None]
         if not commits:
             return False
-        self._decided = commits[0]
-        self.decisions.append(commits[0])
+        self._decided = Decision(commits[0].certificate, commits[0].value, self.position.relied_on)
+        self.decisions.append(self._decided)
         self.position = Position(self.position.height + 1)
         self._forget_height()
         self._is_applying = True
@@ -377,6 +384,8 @@ class TendermintCore(Rules):
             return False
         content = proposal.propose.content
         is_fine = self._lock_allows(content.digest, content.proof_round) and self._is_valid(proposal.value)
+        if is_fine and proposal.polka is not None:
+            self._rely_on(proposal.polka)
         self._vote(Prevote, content.digest if is_fine else None)
         return True
 
@@ -389,6 +398,7 @@ class TendermintCore(Rules):
         if polka is not None:
             choice = _choice(polka)
             self.position = replace(self.position, locked=choice, valid=choice, polka=polka.certificate)
+            self._rely_on(polka.certificate)
             self._vote(Precommit, choice.digest)
             return True
         if self._is_polka(self._ballots.votes_for(Prevote, round_, None)):
@@ -397,6 +407,10 @@ class TendermintCore(Rules):
         return False
 
     # What is sent and stored -----------------------------------------------------------------------------------------
+
+    def _rely_on(self, polka: Certificate) -> None:
+        if all(known.vote != polka.vote for known in self.position.relied_on):
+            self.position = replace(self.position, relied_on=(*self.position.relied_on, polka))
 
     def _vote(self, kind: type[Prevote] | type[Precommit], digest: Digest | None) -> None:
         vote: Signed[Vote] = self.authentication.sign(kind(self.position.height, self.position.round, digest))

@@ -11,7 +11,7 @@ from ..agreement import Application, Persist, Refusal, Send
 from ..encoding import Digest
 from .messages import NEW, Certificate, Certified, Message, Proposal, Signed, Vote
 
-__all__ = ["Application", "Choice", "DurableState", "Effects", "Persist", "Position", "Refusal", "Send"]
+__all__ = ["Application", "Choice", "Decision", "DurableState", "Effects", "Persist", "Position", "Refusal", "Send"]
 
 
 @dataclass(frozen=True, slots=True)
@@ -30,6 +30,7 @@ class Position:
     `step` is what it does next in its round: "propose" or prevote, "prevote" or precommit, "precommit" when it has done
     so. It has precommitted `locked`; `valid` is the last value that it knows a quorum to have prevoted, as `polka`
     proves. `proposal` is what it has proposed in this round, `votes` are its own in this round and the one before.
+    `relied_on` has the polkas that justify its votes at this height: see `accountability`.
     """
 
     height: int = 1
@@ -40,11 +41,19 @@ class Position:
     polka: Certificate | None = None
     proposal: Proposal | None = None
     votes: tuple[Signed[Vote], ...] = ()
+    relied_on: tuple[Certificate, ...] = ()
 
     @property
     def proof_round(self) -> int:
         """In which round `valid` got its polka."""
         return NEW if self.valid is None else self.valid.round
+
+
+@dataclass(frozen=True, slots=True)
+class Decision(Certified):
+    """A decided value as a replica stores it, with the polkas that justify its votes at that height."""
+
+    relied_on: tuple[Certificate, ...]
 
 
 @dataclass(frozen=True, slots=True)

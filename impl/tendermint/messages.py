@@ -122,7 +122,8 @@ def fault_of(message: object, config: Config) -> Fault | None:
             )
             return _value(value, config) if is_fine else "malformed"
         case Certified(certificate, value):
-            return _value(value, config) if _is_certificate(certificate, config) else "malformed"
+            is_fine = type(message) is Certified and is_certificate(certificate, config)
+            return _value(value, config) if is_fine else "malformed"
         case Missed(votes):
             if type(votes) is not tuple or not all(is_signed(vote) and _is_vote(vote.content) for vote in votes):
                 return "malformed"
@@ -162,8 +163,8 @@ def _is_status(content: object) -> bool:
     return type(content) is Status and _is_place(content)
 
 
-def _is_certificate(certificate: object, config: Config) -> bool:
-    """A certificate is for a value; nobody shows one for nil."""
+def is_certificate(certificate: object, config: Config) -> bool:
+    """Whether this is a well-formed certificate for a value. No replica shows one for nil."""
     return (
         type(certificate) is certificates.Certificate
         and _is_vote(certificate.vote)
@@ -173,4 +174,4 @@ def _is_certificate(certificate: object, config: Config) -> bool:
 
 
 def _is_polka(certificate: object, config: Config) -> bool:
-    return _is_certificate(certificate, config) and type(getattr(certificate, "vote", None)) is Prevote
+    return is_certificate(certificate, config) and type(getattr(certificate, "vote", None)) is Prevote

@@ -92,6 +92,10 @@ class AgreementNode(Node[AnyCore, Input, AnyEffects, Any, Any, AnyState]):
         replica = self.authentication.keyring.member
         return self._make_core(replica, self.config, self.authentication, self.ledger, durable)
 
+    def inspect(self) -> AnyCore:
+        """The running core or, while the node is down, one with the state on its disk."""
+        return self.core or self.make_core(self._disk.durable)
+
     def give(self, core: AnyCore, cause: Input) -> AnyEffects:
         match cause:
             case Tick():

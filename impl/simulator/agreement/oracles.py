@@ -53,6 +53,10 @@ class Oracles(ABC):
     def excess(self, core: Any) -> str | None:
         """What the core stores beyond its bounds."""
 
+    @abstractmethod
+    def culprits(self, one: Any, other: Any, cores: Iterable[Any]) -> frozenset[str]:
+        """Whom the evidence names after a fork, given the proofs of both decisions and the correct replicas."""
+
     def proof_of(self, core: Any, decided: Any) -> Any:
         """What convinces others of the decision, and shows who is to blame for a fork."""
         return decided

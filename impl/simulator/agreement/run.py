@@ -35,7 +35,8 @@ class Run(simulation.Run):
     """What a run left behind, and how much of what there was at its end.
 
     `rounds` counts how often a replica has gone on to another round or view without a decision there. `forks` are the
-    proofs of decisions that contradict each other, in a run that was not judged.
+    proofs of decisions that contradict each other, in a run that was not judged. `culprits` are the replicas that
+    the evidence of these forks names, if more replicas are faulty than the protocol tolerates, but not a quorum.
     """
 
     faulty: tuple[str, ...]
@@ -44,6 +45,7 @@ class Run(simulation.Run):
     decided: int
     refusals: Counter[Refusal]
     forks: tuple[tuple[Any, Any], ...]
+    culprits: frozenset[str]
 
 
 class _Unobserved:
@@ -151,8 +153,15 @@ class AgreementSimulation(ABC, Simulation[Any]):
             decided=self._oracles.decided,
             refusals=refusals,
             forks=tuple(self._oracles.forks),
+            culprits=self._culprits(),
             findings=tuple(self.findings),
         )
+
+    def _culprits(self) -> frozenset[str]:
+        if self._config.is_quorum(self._correct) or self._config.is_quorum(self.faulty):
+            return frozenset()
+        cores = [node.inspect() for node in self._correct.values()]
+        return frozenset(name for fork in self._oracles.forks for name in self._oracles.culprits(*fork, cores))
 
     def _stuck(self, target: int) -> Finding:
         places = ", ".join(

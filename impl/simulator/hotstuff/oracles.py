@@ -3,13 +3,12 @@
 from __future__ import annotations
 
 from collections.abc import Iterable
-from typing import Any
+from typing import Any, ClassVar
 
-from ...certificates import is_certified
 from ...evidence import Statement
 from ...hotstuff import Block, HotStuffCore
-from ...hotstuff.accountability import is_committed
-from ...hotstuff.messages import COMMIT, NewView, Proposal, Vote
+from ...hotstuff.accountability import Commitment, evidence_of, is_committed, is_convincing
+from ...hotstuff.messages import NewView, Proposal, Vote
 from ...signing import Signed
 from .. import agreement
 
@@ -19,6 +18,8 @@ BRANCHES = 5
 
 class Oracles(agreement.Oracles):
     """Judges HotStuff replicas."""
+
+    is_basic: ClassVar[bool] = False
 
     def signed_by(self, node: str, message: Any) -> Iterable[Statement]:
         signed = [message.header] if isinstance(message, Proposal) else [message]
@@ -31,7 +32,7 @@ class Oracles(agreement.Oracles):
         ]
 
     def is_proven(self, core: HotStuffCore, decided: Block) -> bool:
-        return is_committed(self.authentication, self.config, core.commitment(decided.height))
+        return is_committed(self.authentication, self.config, core.commitment(decided.height), is_basic=self.is_basic)
 
     def excess(self, core: HotStuffCore) -> str | None:
         views = core.position.view - core.last_view
@@ -40,13 +41,14 @@ class Oracles(agreement.Oracles):
     def proof_of(self, core: HotStuffCore, decided: Block) -> Any:
         return core.commitment(decided.height)
 
+    def culprits(self, one: Commitment, other: Commitment, cores: Iterable[HotStuffCore]) -> frozenset[str]:
+        proofs = evidence_of(self.config, one, other)
+        return frozenset(
+            proof.culprit for proof in proofs if is_convincing(self.authentication, proof, is_basic=self.is_basic)
+        )
+
 
 class BasicOracles(Oracles):
     """Judges replicas of basic HotStuff, where one certificate commits a block."""
 
-    def is_proven(self, core: HotStuffCore, decided: Block) -> bool:
-        proof = core.position.proof
-        return proof.vote.phase == COMMIT and is_certified(self.authentication, self.config, proof)
-
-    def proof_of(self, core: HotStuffCore, decided: Block) -> Any:
-        return core.position.proof
+    is_basic = True

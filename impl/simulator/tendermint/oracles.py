@@ -8,7 +8,7 @@ from typing import Any
 from ...certificates import is_certified
 from ...evidence import Statement
 from ...signing import Signed
-from ...tendermint import TendermintCore
+from ...tendermint import TendermintCore, investigate
 from ...tendermint.messages import MAX_MISSED_ROUNDS, Certified, Precommit, Prevote, Proposal
 from .. import agreement
 
@@ -24,6 +24,11 @@ class Oracles(agreement.Oracles):
 
     def is_proven(self, core: Any, decided: Certified) -> bool:
         return is_certified(self.authentication, self.config, decided.certificate)
+
+    def culprits(self, one: Certified, other: Certified, cores: Iterable[TendermintCore]) -> frozenset[str]:
+        polkas = [polka for core in cores for polka in core.polkas(one.height)]
+        proofs = investigate(self.authentication, self.config, one.certificate, other.certificate, polkas)
+        return frozenset(proof.culprit for proof in proofs)
 
     def excess(self, core: TendermintCore) -> str | None:
         votes = core.votes_stored

@@ -7,11 +7,12 @@ from dataclasses import replace
 
 import pytest
 from comitia.impl.encoding import digest_of
-from comitia.impl.hotstuff import Block
+from comitia.impl.hotstuff import BasicHotStuffCore, Block
 from comitia.impl.hotstuff.accountability import Amnesia, Commitment, evidence_of, is_committed, is_convincing
+from comitia.impl.hotstuff.messages import COMMIT, Chain, Proposal
 
 from ..replicas import keys
-from .harness import QUICK, Cluster, certified, child, vote_for
+from .harness import QUICK, Cluster, Ledger, certified, child, vote_for
 
 
 def commitment(views: Iterable[int], voters: str, before: Block | None = None) -> Commitment:
@@ -80,3 +81,37 @@ def test_a_commitment_needs_three_views_that_follow_each_other() -> None:
     blocks.append(child(4, b"", blocks[-1]))
     blocks.append(child(5, b"", blocks[-1]))
     assert not is_committed(keys("a"), QUICK, Commitment(None, tuple(blocks), certified(vote_for(blocks[-1]))))
+
+
+def basic_commitment(views: Iterable[int], voters: str) -> Commitment:
+    chain = commitment(views, voters)
+    return replace(chain, certificate=certified(replace(chain.certificate.vote, phase=COMMIT), voters))
+
+
+@pytest.mark.parametrize(
+    ("first", "second"), [((2,), (2,)), ((2,), (3,)), ((2,), (2, 5)), ((3,), (2, 4, 7)), ((1, 4), (2, 3, 5))]
+)
+def test_every_fork_of_basic_hotstuff_convicts(first: Iterable[int], second: Iterable[int]) -> None:
+    one, other = basic_commitment(first, "abc"), basic_commitment(second, "bcd")
+    assert all(is_committed(keys("a"), QUICK, proof, is_basic=True) for proof in (one, other))
+    for proofs in (evidence_of(QUICK, one, other), evidence_of(QUICK, other, one)):
+        assert [proof.culprit for proof in proofs] == ["b", "c"]
+        assert all(is_convincing(keys("d"), proof, is_basic=True) for proof in proofs)
+
+
+def test_three_blocks_neither_lock_nor_commit_in_basic_hotstuff() -> None:
+    one = commitment((2, 3, 4), "abc")
+    (proof, _) = evidence_of(QUICK, one, commitment((5, 6, 7), "bcd"))
+    assert not is_convincing(keys("d"), proof, is_basic=True)
+    assert not is_convincing(keys("d"), replace(proof, locking=proof.locking[-1:]), is_basic=True)
+    assert not is_committed(keys("d"), QUICK, one, is_basic=True)
+
+
+def test_a_replica_confirms_only_the_block_that_it_has_voted_for() -> None:
+    core = BasicHotStuffCore("a", QUICK, keys("a"), Ledger("a"))
+    own, other = child(1, b"x"), child(1, b"y")
+    core.step(Proposal(keys("b").sign(own.header), own.value, own.justify, None))
+    core.step(certified(vote_for(other)))
+    core.step(Chain((other,)))
+    assert core.position.high.vote == vote_for(other)
+    assert core.position.vote.content == vote_for(own)

@@ -101,6 +101,18 @@ def test_beyond_f_replicas_of_basic_hotstuff_disagree_too() -> None:
         hotstuff.simulate(22067, scenario)
 
 
+@pytest.mark.parametrize(
+    ("protocol", "seed", "options"),
+    [(tendermint, 51752, {}), (tendermint, 84278, {}), (hotstuff, 22067, {"is_basic": True}), (hotstuff, 70010, {})],
+)
+def test_a_fork_across_rounds_names_the_faulty_replicas(protocol: ModuleType, seed: int, options: dict) -> None:
+    twins = attack_scenario(SCENARIOS[protocol.__name__.rpartition(".")[2]], Attack.TWINS, faulty=2)
+    run = protocol.simulate(seed, replace(twins, liveness_phase_ms=300, safety_phase_ms=1200, **options), judge=False)
+    one, other = run.forks[0]
+    assert one.certificate.vote.place != other.certificate.vote.place
+    assert run.culprits == set(run.faulty)
+
+
 def is_split(sides: Sides, replicas: tuple[str, ...]) -> bool:
     """Whether each of the two sides always has one correct replica and a copy of each faulty one."""
     (side, *others) = sides.sides
