@@ -29,6 +29,8 @@ MAX_QUERY_BYTES = REQUEST_BYTES - 64
 """A member closes the connection on which a larger request comes."""
 
 _NOBODY = None, 0.0
+# Every command reads these, and Python 3.11 is slow to look up a member of an enumeration.
+_SUBMIT, _DONE = Kind.SUBMIT, Status.DONE
 Reply: TypeAlias = tuple[Status, bytes]
 Call: TypeAlias = Callable[[Kind, bytes, float], Awaitable[Reply]]
 Local: TypeAlias = tuple[str, Callable[[str, Kind, bytes, Answer], None]]
@@ -191,7 +193,7 @@ class Client:
                 await session.wait_for_room()
             number, body = session.begin(command)
             try:
-                return await self._deliver(Kind.SUBMIT, body, deadline)
+                return await self._deliver(_SUBMIT, body, deadline)
             except _SessionOver as over:
                 if self._session is session:
                     self._session = None
@@ -289,7 +291,7 @@ class Client:
                 may_be_taken |= was_sent and changes
                 self.leader, tried[target] = None, reason_of(error)
             else:
-                if status is Status.DONE:
+                if status is _DONE:
                     self.leader = target
                     return answer
                 if status is Status.EXPIRED:

@@ -21,7 +21,7 @@ from .connection import Connection
 from .errors import ServiceError
 from .tls import Tls, names_in
 
-VERSION = 1
+VERSION = 2
 HANDSHAKE_SECONDS = 5.0
 HANDSHAKE_BYTES = 4096
 REQUEST_BYTES = 2**21

@@ -33,6 +33,7 @@ class Command(msgspec.Struct, frozen=True, array_like=True, gc=False):
     limit: int = 0
 
 
+_PUT = Operation.PUT  # Python 3.11 is slow to look up a member of an enumeration.
 _NOTHING = msgspec.msgpack.encode(None)
 _encode = msgspec.msgpack.Encoder().encode
 _decode_command = msgspec.msgpack.Decoder(Command).decode
@@ -50,10 +51,10 @@ class KeyValueStore:
 
     def apply(self, command: bytes) -> bytes:
         wanted = _decode_command(command)
+        if wanted.operation is _PUT:
+            self._values[wanted.key] = wanted.value
+            return _NOTHING
         match wanted.operation:
-            case Operation.PUT:
-                self._values[wanted.key] = wanted.value
-                return _NOTHING
             case Operation.DELETE:
                 return _encode(self._values.pop(wanted.key, None) is not None)
             case Operation.SWAP:
@@ -102,7 +103,7 @@ class KeyValueClient:
 
     async def put(self, key: str, value: bytes) -> None:
         """Let `key` have `value`."""
-        await self._service.submit(_encode(Command(Operation.PUT, key, value)))
+        await self._service.submit(_encode(Command(_PUT, key, value)))
 
     async def delete(self, key: str) -> bool:
         """Forget `key`; False if it was not there."""

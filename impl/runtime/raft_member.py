@@ -5,6 +5,7 @@ from __future__ import annotations
 import random
 from collections import deque
 from collections.abc import Mapping, Sequence
+from dataclasses import replace
 from pathlib import Path
 from typing import NamedTuple, TypeAlias, cast
 
@@ -15,6 +16,7 @@ from ..raft.effects import MachineSnapshot
 from ..raft.inputs import Change, Compaction, Input, Proposals, Read, Receipt, Tick, Transfer
 from ..raft.messages import MESSAGE_TYPES
 from ..raft.tracing import Tracer
+from .batches import MAX_BATCH_COMMANDS, pack_batch, split_batches, unpack_batch
 from .codec import Codec
 from .handshake import parse_address
 from .machine import Readable, StateMachine
@@ -107,7 +109,7 @@ class RaftMember(Member):
         self.core = RaftCore(
             name,
             () if is_joining else [node for node in nodes if node != name],
-            config,
+            replace(config, max_entries_per_apply=max(1, config.max_entries_per_apply // MAX_BATCH_COMMANDS)),
             lambda: random.randint(config.election_ticks, 2 * config.election_ticks),
             durable,
             Membership(frozenset()) if is_joining else None,
@@ -120,12 +122,14 @@ class RaftMember(Member):
             self._tracer = Tracer(self.core, is_restart=not self._trace.is_new)
         self._nodes = nodes
         self._inputs: deque[tuple[Input, Answer | None]] = deque()
-        # Commands, which the core takes together.
-        self._commands: list[tuple[bytes, Answer]] = []
+        # Commands, which the core takes together, and who waits for each.
+        self._commands: list[bytes] = []
+        self._answers: list[Answer] = []
         self._effects = Effects()
         self._connected: tuple[tuple[str, ...], Membership] | None = None
-        # Who waits for a command, by its place in the log: the term in which it got there, and the answer.
-        self._proposed: dict[int, tuple[int, Answer]] = {}
+        # Who waits for an entry, by its index: the entry's term, and an answer for each of its commands.
+        self._proposed: dict[int, tuple[int, list[Answer]]] = {}
+        self._unanswered = 0
         # Who waits for a change of the membership that has begun.
         self._changing: list[Answer] = []
         # The checkpoint that is being written, and its input once it is.
@@ -167,10 +171,11 @@ class RaftMember(Member):
         except ValueError as error:
             answer(Status.REFUSED, str(error).encode())
         else:
-            self._commands.append((body, answer))
+            self._commands.append(body)
+            self._answers.append(answer)
 
     def _is_full(self) -> bool:
-        return len(self._inputs) + len(self._commands) + len(self._proposed) >= MAX_WAITING
+        return len(self._inputs) + len(self._commands) + self._unanswered >= MAX_WAITING
 
     def _input_of(self, kind: Kind, body: bytes, answer: Answer) -> Input:
         match kind:
@@ -228,8 +233,10 @@ class RaftMember(Member):
         first += [Tick()] * ticks
         inputs = first + [cause for cause, _ in taken]
         submitted, self._commands = self._commands[:MAX_INPUTS_A_ROUND], self._commands[MAX_INPUTS_A_ROUND:]
-        if submitted:
-            inputs.append(Proposals(tuple([command for command, _ in submitted])))
+        answers, self._answers = self._answers[:MAX_INPUTS_A_ROUND], self._answers[MAX_INPUTS_A_ROUND:]
+        batches = list(split_batches(submitted))
+        if batches:
+            inputs.append(Proposals(tuple([pack_batch(submitted[batch]) for batch in batches])))
         effects = self._effects = self.core.handle(inputs)
         self._records += effects.persist is not None
         if self._trace is not None:
@@ -239,20 +246,22 @@ class RaftMember(Member):
                 self._trace.write(self._tracer.saved(), self._records)
         for (cause, answer), outcome in zip(taken, effects.outcomes[len(first) :], strict=False):
             if answer is not None:
-                self._note([answer], outcome)
+                self._note([[answer]], outcome)
                 if isinstance(cause, Transfer) and outcome is None:
                     answer(Status.BUSY, b"")
-        if submitted:
-            self._note([answer for _, answer in submitted], effects.outcomes[-1])
+        if batches:
+            self._note([answers[batch] for batch in batches], effects.outcomes[-1])
         return self._round(effects)
 
-    def _note(self, answers: Sequence[Answer], outcome: Position | Refusal | None) -> None:
+    def _note(self, batches: Sequence[list[Answer]], outcome: Position | Refusal | None) -> None:
         """Keep who waits for the entries that begin at a position, or tell them of a refusal."""
         match outcome:
             case None:
                 return
             case Position(first, term):
-                self._proposed.update({index: (term, answer) for index, answer in enumerate(answers, first)})
+                for index, answers in enumerate(batches, first):
+                    self._proposed[index] = term, answers
+                    self._unanswered += len(answers)
                 return
             case Refusal.NOT_LEADER | Refusal.TRANSFERRING:
                 told = Status.NOT_LEADER, self._place_of(self.core.transferring_to or self.core.leader)
@@ -260,8 +269,8 @@ class RaftMember(Member):
                 told = Status.BUSY, b""
             case Refusal():
                 told = Status.REFUSED, outcome.value.encode()
-        for answer in answers:
-            answer(*told)
+        for answers in batches:
+            _tell(answers, *told)
 
     def _round(self, effects: Effects) -> Round:
         done = Round(early=_letters(effects.early), send=_letters(effects.send))
@@ -301,7 +310,7 @@ class RaftMember(Member):
         for context in effects.failed_reads:
             answer, _ = cast(_Reading, context)
             answer(Status.NOT_LEADER, self._place_of(self.core.leader))
-        if self.core.role is not Role.LEADER:
+        if self.core.role is not _LEADER and (self._proposed or self._changing):
             # Another leader may still commit them, and will tell whoever asks in the same session.
             self._give_up(0)
 
@@ -309,28 +318,30 @@ class RaftMember(Member):
         apply, proposed = self.sessions.apply, self._proposed
         for index, entry in enumerate(entries, first):
             value = entry.value
-            applied = apply(index, value) if isinstance(value, bytes) else None
+            results = [apply(index, one) for one in unpack_batch(value)] if isinstance(value, bytes) else None
             if index in proposed:
-                term, answer = proposed.pop(index)
+                term, answers = proposed.pop(index)
+                self._unanswered -= len(answers)
                 if term != entry.term:
-                    answer(Status.LOST, b"")
-                elif applied is None:
-                    self._changing.append(answer)
+                    _tell(answers, Status.LOST)
+                elif results is None:
+                    self._changing += answers
                 else:
-                    answer(STATUS_OF[applied.verdict], applied.result)
-            if applied is None and isinstance(value, Membership) and not value.is_joint:
+                    for answer, applied in zip(answers, results, strict=True):
+                        answer(STATUS_OF[applied.verdict], applied.result)
+            if isinstance(value, Membership) and not value.is_joint:
                 self._end_change(Status.DONE)
 
     def _give_up(self, first: int) -> None:
         """Tell the clients that wait for an entry at `first` or later that this member will not learn the outcome."""
         for index in [index for index in self._proposed if index >= first]:
-            _, answer = self._proposed.pop(index)
-            answer(Status.UNDECIDED, b"")
+            _, answers = self._proposed.pop(index)
+            self._unanswered -= len(answers)
+            _tell(answers, Status.UNDECIDED)
         self._end_change(Status.UNDECIDED)
 
     def _end_change(self, status: Status) -> None:
-        for answer in self._changing:
-            answer(status, b"")
+        _tell(self._changing, status)
         self._changing.clear()
 
     # Checkpoints -----------------------------------------------------------------------------------------------------
@@ -377,13 +388,17 @@ class RaftMember(Member):
 
     def close(self, reason: str) -> None:
         self._give_up(0)
-        for _, answer in (*self._inputs, *self._commands):
-            if answer is not None:
-                answer(Status.UNDECIDED, b"")
+        _tell([answer for _, answer in self._inputs if answer is not None] + self._answers, Status.UNDECIDED)
+        self._answers.clear()
         self._inputs.clear()
         self._commands.clear()
         if self._trace is not None:
             self._trace.close()
+
+
+def _tell(answers: Sequence[Answer], status: Status, body: bytes = b"") -> None:
+    for answer in answers:
+        answer(status, body)
 
 
 def _letters(messages: Sequence[Message]) -> list[Letter]:

@@ -43,6 +43,8 @@ MAX_WAITING = 10_000
 COMPACT_BYTES = 64 * 2**20
 # A clock that goes on while the machine is suspended, as the leases of a core want it.
 _CLOCK = getattr(time, "CLOCK_BOOTTIME", time.CLOCK_MONOTONIC)
+# Every request reads this, and Python 3.11 is slow to look up a member of an enumeration.
+_STATUS = Kind.STATUS
 
 Result = TypeVar("Result")
 
@@ -95,6 +97,8 @@ class Replica(Receiver):
         self._client = self._protocol.make_client(nodes, cluster, tls, (name, self._request))
         self._writer = ThreadPoolExecutor(1, f"{name}-disk")
         self._is_awake = asyncio.Event()
+        # One timer serves all waits until the next tick.
+        self._timer: asyncio.TimerHandle | None = None
         self._is_stopping = False
         self._stored_bytes = self._bytes_after_checkpoint(b"")
         self._told_leader: str | None = None
@@ -195,7 +199,7 @@ class Replica(Receiver):
     def _request(self, client: str, kind: Kind, body: bytes, answer: Answer) -> None:
         if self._running is None or self._running.done():
             answer(Status.NOT_LEADER, b"")
-        elif kind is Kind.STATUS:
+        elif kind is _STATUS:
             answer(Status.DONE, msgspec.json.encode(self.status()))
         else:
             self._member.request_received(client, kind, body, answer)
@@ -212,10 +216,12 @@ class Replica(Receiver):
         member, reason, is_busy = self._member, "closed", False
         try:
             while not self._is_stopping:
+                # Other tasks get at least one turn of the event loop between two rounds, and more inputs may arrive.
+                turns = GATHERING_TURNS if is_busy else 1
                 if not member.has_work:
                     await self._wait()
-                # Whatever else there is to do, others have their turn of the event loop, and more may arrive.
-                for _ in range(GATHERING_TURNS if is_busy else 1):
+                    turns -= 1
+                for _ in range(turns):
                     await asyncio.sleep(0)
                 is_busy = member.waiting >= BUSY_INPUTS
                 await self._round()
@@ -224,6 +230,8 @@ class Replica(Receiver):
             self.log.critical("stopped", extra={"reason": reason}, exc_info=not isinstance(error, ServiceError))
             raise
         finally:
+            if self._timer is not None:
+                self._timer.cancel()
             member.close(reason)
             await self._transport.close()
             await self._finish_checkpoint()
@@ -233,11 +241,14 @@ class Replica(Receiver):
     async def _wait(self) -> None:
         """Return when something has arrived or a tick is due."""
         self._is_awake.clear()
-        due = self._started_at + (self._ticks + 1) * self._tick_seconds - time.clock_gettime(_CLOCK)
-        if due > 0:
-            timer = asyncio.get_running_loop().call_later(due, self._is_awake.set)
-            await self._is_awake.wait()
-            timer.cancel()
+        if self._timer is None:
+            due = self._started_at + (self._ticks + 1) * self._tick_seconds - time.clock_gettime(_CLOCK)
+            self._timer = asyncio.get_running_loop().call_later(due, self._wake_for_tick)
+        await self._is_awake.wait()
+
+    def _wake_for_tick(self) -> None:
+        self._timer = None
+        self._is_awake.set()
 
     def _due_ticks(self) -> int:
         now = int((time.clock_gettime(_CLOCK) - self._started_at) / self._tick_seconds)

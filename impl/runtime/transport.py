@@ -88,6 +88,7 @@ class Transport:
         self.links: dict[str, Link[Outgoing]] = {}
         self._is_held = False
         self._unsent: list[Connection] = []
+        self._is_flush_due = False
         self._server: asyncio.Server | None = None
 
     async def listen(self, address: str) -> None:
@@ -128,9 +129,14 @@ class Transport:
 
     def will_flush(self, connection: Connection) -> None:
         """There is something to send on `connection`."""
-        if not self._unsent:
-            asyncio.get_running_loop().call_soon(self.flush)
+        if not self._is_flush_due:
+            self._is_flush_due = True
+            asyncio.get_running_loop().call_soon(self._end_turn)
         self._unsent.append(connection)
+
+    def _end_turn(self) -> None:
+        self._is_flush_due = False
+        self.flush()
 
     def flush(self) -> None:
         """Hand over what waits to be sent, which would otherwise leave at the end of this turn of the event loop."""

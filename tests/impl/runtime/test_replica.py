@@ -85,8 +85,8 @@ def test_old_entries_go_and_a_replica_that_was_away_gets_the_state():
             leader = await cluster.leader()
             away = next(name for name in cluster.nodes if name != leader)
             await cluster.stop(away)
-            for _ in range(20):
-                await asyncio.gather(*(cluster.replicas[leader].submit(b"1") for _ in range(300)))
+            for _ in range(3000):  # Commands that arrive together share an entry.
+                await asyncio.gather(*(cluster.replicas[leader].submit(b"1") for _ in range(2)))
             await until(lambda: cluster.replicas[leader].status()["log"][0] > 1000)
             assert sum(map(len, cluster.disks[leader])) < 200_000
             await cluster.start(away)

@@ -36,7 +36,7 @@ async def greet(address, **changes) -> tuple[str, asyncio.StreamReader, asyncio.
     ("changes", "refusal"),
     [
         ({"cluster": "other"}, "it is of the cluster 'other', not of 'default'"),
-        ({"version": 99}, "it speaks comitia 99, not comitia 1"),
+        ({"version": 99}, "it speaks comitia 99, not comitia 2"),
         ({"dest": "n3"}, "it wants 'n3', and this is 'n1'"),
     ],
 )
