@@ -57,7 +57,7 @@ static std::vector<u32> strong_components(const Edges& edges) {
 }
 
 static void mark_cycles(Edges& edges) {
-    std::vector<u32> components = strong_components(edges);
+    const std::vector<u32>& components = edges.components = strong_components(edges);
     edges.cyclic.assign(edges.size());
     edges.returned.assign(state_count);
     for (u64 state = 0; state < state_count; state++) {

@@ -13,11 +13,17 @@ struct BitArray {
     void assign(u64 size) { words.assign((size + 63) / 64, 0); }
     bool operator[](u64 at) const { return words[at / 64] >> at % 64 & 1; }
     void set(u64 at) { words[at / 64] |= u64(1) << at % 64; }
+    // Sets a bit while other workers do so too. Returns whether it was clear.
+    bool claim(u64 at) {
+        u64 *word = &words[at / 64], bit = u64(1) << at % 64;
+        return !(__atomic_load_n(word, __ATOMIC_RELAXED) & bit) && !(__atomic_fetch_or(word, bit, __ATOMIC_RELAXED) & bit);
+    }
 };
 
 struct Edges {
     std::vector<u64> starts;  // by state, then how many there are
     std::vector<u32> targets;
+    std::vector<u32> components;  // by state: the number of its strongly connected component
     BitArray loops;     // the states that some step leads from and to
     BitArray cyclic;    // the edges within a strongly connected component: only these can be taken infinitely often
     BitArray returned;  // the states on a cycle through another state

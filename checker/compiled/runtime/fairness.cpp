@@ -164,26 +164,55 @@ constexpr u64 FEW_NODES = 1024;
 constexpr u64 NO_PLACE = ~u64(0);
 constexpr const char* TOO_LARGE = "a formula whose product with the states is too large";
 
+// The product of the graph with a branch's tableau. Searches of different nodes may share it.
+struct FairProduct {
+    const FairBranch& branch;
+    const Edges& edges;
+    NodeNumbers index;    // of a node while it is visited: the least that it is known to lead to
+    NodeNumbers part_of;  // by node
+
+    explicit FairProduct(const FairBranch& branch)
+        : branch(branch), edges(behaviour_edges()), index(branch.nodes.size()), part_of(branch.nodes.size()) {}
+};
+
 class FairSearch {
 public:
-    explicit FairSearch(const FairBranch& branch)
-        : branch(branch), edges(behaviour_edges()), index(branch.nodes.size()), part_of(branch.nodes.size()) {}
+    explicit FairSearch(FairProduct& of) : branch(of.branch), edges(of.edges), index(of.index), part_of(of.part_of) {}
 
     // Whether the product has a fair cycle that an entry reaches.
     bool finds() { return finds_from(entries()); }
 
-    // False if the product has no fair cycle at all, reachable or not. A fair cycle follows cycles of the graph, and in
-    // many models few states lie on one. Where many do, the answer is true without a search.
-    bool may_find() {
-        std::vector<u64> candidates;
-        for (u64 state = 0; state < state_count; state++) {
-            if (!edges.returned[state] && !may_recur(state)) continue;
-            for (u32 node = 0; node < branch.nodes.size(); node++)
-                if (holds(node, state)) candidates.push_back(node_of(node, state));
-            if (candidates.size() > state_count / 2 + FEW_NODES) return true;
-        }
+    // Calls `take` with each node of a state that may lie on a fair cycle.
+    template <class Take>
+    void for_candidates(u64 state, Take take) const {
+        if (!edges.returned[state] && !may_recur(state)) return;
+        for (u32 node = 0; node < branch.nodes.size(); node++)
+            if (holds(node, state)) take(node_of(node, state));
+    }
+
+    // Marks the fair components that these nodes reach within their components of the graph. Returns whether there are any.
+    bool marks_cycles(const std::vector<u64>& starts) {
         stays_on_cycles = true;
-        return finds_from(candidates);
+        return finds_from(starts);
+    }
+
+    // Whether an entry at this state reaches a marked component through nodes that no worker has seen yet.
+    bool reaches_marked(u64 state, BitArray& seen) {
+        auto visit = [&](u32 node, u64 at) {
+            if (holds(node, at) && seen.claim(node * state_count + at)) path.push_back(node_of(node, at));
+        };
+        if (is_entry(state))
+            for (u32 node : branch.initial) visit(node, state);
+        while (!path.empty()) {
+            u64 node = path.back(), at = state_of(node);
+            path.pop_back();
+            if (part_of[node] > DONE) return true;
+            const TableauNode& from = branch.nodes[tableau_node_of(node)];
+            for (u64 edge = edges.starts[at]; edge < edges.starts[at + 1]; edge++)
+                if (leaves(from, at, edge))
+                    for (u32 following : from.successors) visit(following, edges.targets[edge]);
+        }
+        return false;
     }
 
 private:
@@ -202,8 +231,7 @@ private:
     const FairBranch& branch;
     const Edges& edges;
     bool stays_on_cycles = false;
-    NodeNumbers index;      // of a node while it is visited: the least that it is known to lead to
-    NodeNumbers part_of;    // by node
+    NodeNumbers &index, &part_of;
     std::vector<Frame> frames;
     std::vector<u64> path;  // nodes that are left, but whose component is not complete
     std::vector<Part> parts;
@@ -219,12 +247,13 @@ private:
         return truths == nullptr || truths->hold(state, 0);
     }
 
+    bool is_entry(u64 state) const { return branch.is_anywhere || parents[state] == NO_STATE; }
+
     std::vector<u64> entries() const {
         std::vector<u64> found;
         for (u64 state = 0; state < state_count; state++)
             for (u32 node : branch.initial)
-                if ((branch.is_anywhere || parents[state] == NO_STATE) && holds(node, state))
-                    found.push_back(node_of(node, state));
+                if (is_entry(state) && holds(node, state)) found.push_back(node_of(node, state));
         return found;
     }
 
@@ -527,11 +556,82 @@ public:
     }
 };
 
-bool serve_fairness(const std::vector<u32>& asked) {
+// --- the emptiness test on all workers -------------------------------------------------------------------------------
+
+// A fair cycle stays within a strongly connected component of the graph, and in many models few states lie on one. So
+// the workers first share these components and mark all fair cycles. Then they search for a path from an entry to one.
+class EmptinessTest {
+public:
+    EmptinessTest(const FairBranch& branch, u32 workers)
+        : product(branch), workers(workers), candidates(u64(workers) * workers) {}
+
+    // True only if there is no fair behaviour. False also if so many nodes lie on cycles that a search from the entries,
+    // which skips the unreachable ones, costs less.
+    bool is_surely_empty() {
+        if (any_worker(&EmptinessTest::collects_too_many)) return false;
+        if (!any_worker(&EmptinessTest::marks_cycles)) return true;
+        seen.assign(product.branch.nodes.size() * state_count);
+        return !any_worker(&EmptinessTest::reaches_cycle);
+    }
+
+private:
+    struct alignas(64) Nodes : std::vector<u64> {};
+    using Phase = bool (EmptinessTest::*)(u32 worker);
+
+    FairProduct product;
+    const u32 workers;
+    std::vector<Nodes> candidates;  // by the worker that collects them, then by the one that searches from them
+    BitArray seen;
+    Phase phase;
+    bool outcome;
+
+    bool any_worker(Phase next) {
+        static EmptinessTest* shared;
+        shared = this;
+        phase = next;
+        outcome = false;
+        run_on(workers, [](u32 worker) {
+            if ((shared->*shared->phase)(worker)) __atomic_store_n(&shared->outcome, true, __ATOMIC_RELAXED);
+        });
+        return outcome;
+    }
+
+    u64 first_state(u32 worker) const { return state_count * worker / workers; }
+
+    bool collects_too_many(u32 worker) {
+        FairSearch search(product);
+        u64 count = 0;
+        for (u64 state = first_state(worker), end = first_state(worker + 1); state < end; state++) {
+            search.for_candidates(state, [&](u64 node) {
+                candidates[worker * workers + product.edges.components[state] % workers].push_back(node);
+                count++;
+            });
+            if (count > state_count / std::max(workers, 2u) + FEW_NODES) return true;
+        }
+        return false;
+    }
+
+    bool marks_cycles(u32 worker) {
+        bool is_found = false;
+        for (u32 collector = 0; collector < workers; collector++)
+            is_found |= FairSearch(product).marks_cycles(candidates[collector * workers + worker]);
+        return is_found;
+    }
+
+    bool reaches_cycle(u32 worker) {
+        FairSearch search(product);
+        for (u64 state = first_state(worker), end = first_state(worker + 1); state < end; state++)
+            if (search.reaches_marked(state, seen)) return true;
+        return false;
+    }
+};
+
+bool serve_fairness(u32 workers, const std::vector<u32>& asked) {
     FairBranch branch;
     if (!BranchReading(asked).branch(branch)) return false;
-    FairSearch search(branch);
-    std::vector<u32> states;
-    if (FairSearch(branch).may_find() && search.finds()) states = search.states();
-    return answer_numbers(states);
+    if (EmptinessTest(branch, workers).is_surely_empty()) return answer_numbers({});
+    // One worker finds the counterexample, so that it is always the same.
+    FairProduct product(branch);
+    FairSearch search(product);
+    return answer_numbers(search.finds() ? search.states() : std::vector<u32>{});
 }

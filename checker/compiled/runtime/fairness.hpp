@@ -8,4 +8,4 @@
 
 // `fair 0 COUNT`, then so many numbers that are the branch; see `compiled/fairness.py`. 
 // The states of a fair behaviour answer, in some order; none where there is none.
-bool serve_fairness(const std::vector<u32>& asked);
+bool serve_fairness(u32 workers, const std::vector<u32>& asked);

@@ -481,7 +481,7 @@ static bool serve(u32 workers, const char* what, u64 number, u64 count) {
     if (std::strcmp(what, "states") == 0) return serve_test(workers, u32(number), count, false);
     if (std::strcmp(what, "steps") == 0) return serve_test(workers, u32(number), count, true);
     if (std::strcmp(what, "truths") == 0) return read_numbers(asked, count) && serve_truths(workers, number, asked);
-    if (std::strcmp(what, "fair") == 0) return read_numbers(asked, count) && serve_fairness(asked);
+    if (std::strcmp(what, "fair") == 0) return read_numbers(asked, count) && serve_fairness(workers, asked);
     if (std::strcmp(what, "between") == 0) return read_numbers(asked, count) && answer_between(asked);
     if (std::strcmp(what, "column") == 0) return answer_numbers(column_of(u32(number), false));
     if (std::strcmp(what, "image") == 0) return answer_numbers(column_of(u32(number), true));

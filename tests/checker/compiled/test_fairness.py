@@ -145,6 +145,7 @@ def test_fairness_equals_its_definition_on_a_graph_of_many_components(seed: int,
     expected = violated("Long", InterpretedEngine())
     assert 5 < len(expected) < size - 5
     assert violated("Short", InterpretedEngine()) == violated("Short", CompiledEngine(2)) == expected
+    assert violated("Short", CompiledEngine(1)) == violated("Short", CompiledEngine(5)) == expected
 
 
 # --- one system ------------------------------------------------------------------------------------------------------
