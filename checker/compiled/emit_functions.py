@@ -150,37 +150,56 @@ def function_application(emitter: Emitter, node: ir.FunctionApplication, context
 
 @emits_value(ir.Except)
 def except_(emitter: Emitter, node: ir.Except, context: Context) -> Cpp:
-    result = emitter.value(node.function, context)
-    for update in node.updates:
-        result = update_of(emitter, result, update, 0, context)
-    return result
+    return apply_updates(emitter, emitter.value(node.function, context), node.updates, 0, context)
 
 
-def mark_missing(emitter: Emitter, update: ir.Update) -> None:
-    """Write the other way of a test whether a function has the argument of an EXCEPT: nothing changes."""
-    if emitter.unit.coverage is not None:
-        with emitter.writer.block("else"):
-            emitter.record(emitter.unit.coverage.missing(update), holds=True)
+def apply_updates(emitter: Emitter, value: Cpp, updates: Sequence[ir.Update], step: int, context: Context) -> Cpp:
+    """`value` after each update in turn, whose paths are followed from `step` on.
+
+    Neighbours with the same key, as in `![p].a = 1, ![p].b = 2`, copy the outer function only once.
+    """
+    while updates:
+        first, count = updates[0], 1
+        if step == len(first.path):
+            value = emitter.value(first.value, context.bind({first.at: atom(value)}))
+        elif isinstance(value.kind, Array) and (packed := updated(emitter, value, first, step, context)) is not None:
+            value = packed
+        else:
+            while count < len(updates) and not emitter.unit.counts_all and _share_key(first, updates[count], step):
+                count += 1
+            value = _update_item(emitter, value, updates[:count], step, context)
+        updates = updates[count:]
+    return value
 
 
-def update_of(emitter: Emitter, function: Cpp, update: ir.Update, step: int, context: Context) -> Cpp:
-    """`function` with the value at the rest of the path replaced. Outside the domain nothing changes, as in TLC."""
-    if isinstance(function.kind, Array):
-        changed = updated(emitter, function, update, step, context)
-        if changed is not None:
-            return changed
-    writer = emitter.writer
+def _share_key(one: ir.Update, other: ir.Update, step: int) -> bool:
+    """Whether both paths have the same key at `step`, and go on after it."""
+    return step + 1 < min(len(one.path), len(other.path)) and _is_same_key(one.path[step], other.path[step])
+
+
+def _is_same_key(one: ir.Expr, other: ir.Expr) -> bool:
+    if isinstance(one, ir.LocalRef) and isinstance(other, ir.LocalRef):
+        return one.local is other.local
+    if isinstance(one, ir.Literal) and isinstance(other, ir.Literal):
+        return type(one.value) is type(other.value) and one.value == other.value
+    if isinstance(one, ir.FunctionApplication) and isinstance(other, ir.FunctionApplication):
+        return _is_same_key(one.function, other.function) and _is_same_key(one.arg, other.arg)
+    return False
+
+
+def _update_item(emitter: Emitter, function: Cpp, updates: Sequence[ir.Update], step: int, context: Context) -> Cpp:
+    """`function` after updates that share their key at `step`. Outside the domain nothing changes, as in TLC."""
+    writer, coverage = emitter.writer, emitter.unit.coverage
     old = emitter.keep(function).boxed
-    key = emitter.keep(emitter.value(update.path[step], context)).boxed
+    key = emitter.keep(emitter.value(updates[0].path[step], context)).boxed
     place, result = emitter.fresh("p"), emitter.fresh("w")
     writer.write(f"Place {place} = {'place_in_sequence' if function.kind == 'seq' else 'place_in'}({old}, {key});")
     writer.write(f"V {result} = {place}.function;")
     with writer.block(f"if ({place}.position >= 0)"):
-        inner = Cpp(f"{place}.item()", None, True)
-        if step + 1 < len(update.path):
-            new = update_of(emitter, inner, update, step + 1, context)
-        else:
-            new = emitter.value(update.value, context.bind({update.at: atom(inner)}))
+        new = apply_updates(emitter, Cpp(f"{place}.item()", None, True), updates, step + 1, context)
         writer.write(f"{result} = {place}.with({new.boxed});")
-    mark_missing(emitter, update)
+    if coverage is not None:
+        with writer.block("else"):
+            for update in updates:
+                emitter.record(coverage.missing(update), holds=True)
     return Cpp(result, None, True)

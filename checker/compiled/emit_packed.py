@@ -264,14 +264,14 @@ def _with_field(
 ) -> Cpp:
     """The function with the value in a field replaced by that at the rest of the path."""
     from .emit_coded import coded
-    from .emit_functions import update_of
+    from .emit_functions import apply_updates
 
     layout = function.kind
     assert isinstance(layout, Array)
     part = layout.parts[place]
     inner = decoded(part, _field(layout, function.text, shift, place), simple=True)
     if step + 1 < len(update.path):
-        new = fitted(part, update_of(emitter, inner, update, step + 1, context))
+        new = fitted(part, apply_updates(emitter, inner, [update], step + 1, context))
     else:
         new = coded(emitter, update.value, part, context.bind({update.at: atom(inner)}))
     return Cpp(f"with_field({function.text}, {shift}, {_ones(part)}, {new})", layout)

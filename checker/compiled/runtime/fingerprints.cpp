@@ -125,23 +125,67 @@ static V permuted(V v, u32 permutation) {
     return image;
 }
 
-// Whether one image of a state comes before another. Only the components up to the first difference are permuted.
-static bool is_less(const V* state, u32 permutation, u32 other) {
-    for (u32 i = 0; i < SPECIFICATION.words; i++) {
-        V a = permuted(state[i], permutation), b = permuted(state[i], other);
-        met_incomparable = false;
-        int order = compare(a, b);
-        if (met_incomparable) incomparable();
-        if (order != 0) return order < 0;
-    }
-    return false;
+static int compare_strictly(V a, V b) {
+    met_incomparable = false;
+    int order = compare(a, b);
+    if (met_incomparable) incomparable();
+    return order;
 }
 
-// The least, in TLC's order, of a state and its images.
+// The elements of an image of a set, in order. They are sorted only as far as they are read, and no set is interned.
+struct SortedImage {
+    V* items;
+    u32 size, sorted, permutation;
+
+    void load(const Object* set, u32 by) {
+        if (items != nullptr && permutation == by) return;
+        if (items == nullptr) items = static_cast<V*>(allocate((set->size + 1) * sizeof(V)));
+        for (u32 i = 0; i < set->size; i++) items[i] = permuted(set->items()[i], by);
+        size = set->size;
+        sorted = 0;
+        permutation = by;
+    }
+
+    V at(u32 place) {
+        auto is_before = [](V a, V b) { return compare(a, b) < 0; };
+        if (place < sorted) return items[place];
+        if (place == 0)
+            std::iter_swap(items, std::min_element(items, items + size, is_before));
+        else
+            std::sort(items + sorted, items + size, is_before);
+        sorted = place == 0 ? 1 : size;
+        return items[place];
+    }
+};
+
+// Compares two images of one component. Those of a set of messages, or of a bag, mostly differ in their first elements.
+struct ImageOrder {
+    SortedImage one, other;
+
+    int compare_images(V v, u32 permutation, u32 least) {
+        const Object* keys = is_kind(v, FUNCTION) ? object_of(v)->domain->set : is_kind(v, SET) ? object_of(v) : nullptr;
+        if (keys != nullptr && keys->size > 1 && is_pointer(keys->items()[0])) {
+            if (one.permutation == least) std::swap(one, other);
+            one.load(keys, permutation);
+            other.load(keys, least);
+            for (u32 i = 0; i < keys->size; i++)
+                if (int order = compare_strictly(one.at(i), other.at(i))) return order;
+        }
+        return compare_strictly(permuted(v, permutation), permuted(v, least));
+    }
+};
+
+// The least, in TLC's order, of a state and its images. Only the components up to the first difference are permuted.
 static const V* least_image(const V* state) {
+    auto* orders = static_cast<ImageOrder*>(allocate(SPECIFICATION.words * sizeof(ImageOrder)));
+    std::fill_n(orders, SPECIFICATION.words, ImageOrder{});
     u32 least = 0;
-    for (u32 permutation = 1; permutation < SPECIFICATION.permutation_count; permutation++)
-        if (is_less(state, permutation, least)) least = permutation;
+    for (u32 permutation = 1; permutation < SPECIFICATION.permutation_count; permutation++) {
+        int order = 0;
+        for (u32 i = 0; i < SPECIFICATION.words && order == 0; i++)
+            order = orders[i].compare_images(state[i], permutation, least);
+        if (order < 0) least = permutation;
+    }
     V* image = static_cast<V*>(allocate(SPECIFICATION.words * sizeof(V)));
     for (u32 i = 0; i < SPECIFICATION.words; i++) image[i] = permuted(state[i], least);
     return image;
@@ -159,21 +203,26 @@ struct Sums {
     u64* of_state;      // by permutation
     u64* terms;         // of each component, by permutation
     u64* of_successor;  // of the state at hand
-    u64* term;
+    u64* known_terms;   // under symmetry: rows of a variable, a component, and its terms
     u64* components;    // under symmetry: the words that `terms` belong to
     u64* recent;        // under symmetry: rows of a fingerprint and the words of its state
+    u64 known_rows;
 };
 
 static __thread Sums sums;
 static __thread const V* before;  // the state whose sums are known, or null
 
 constexpr u64 RECENT_ROWS = 1 << 12;
+constexpr u64 KNOWN_TERMS = 1 << 17;
 
 static void make_sums() {
     u64 count = SPECIFICATION.permutation_count, words = SPECIFICATION.words;
     auto row = [](u64 size) { return static_cast<u64*>(zeroed((size + 1) * sizeof(u64))); };
-    sums = Sums{row(count), row(count * words), row(count), row(count), row(words), nullptr};
-    if (count > 1) sums.recent = row(RECENT_ROWS * (words + 1));
+    sums = Sums{row(count), row(count * words), row(count), nullptr, row(words), nullptr, 0};
+    if (count == 1) return;
+    sums.recent = row(RECENT_ROWS * (words + 1));
+    sums.known_rows = std::clamp<u64>(KNOWN_TERMS / count, 16, 1024);
+    sums.known_terms = row(sums.known_rows * (count + 2));
 }
 
 // What a component adds, for each permutation.
@@ -187,6 +236,28 @@ static void write_terms(u32 variable, V v, u64* terms) {
     } else {
         std::fill(terms, terms + count, variable_term(variable, hash_of(v)));
     }
+}
+
+// The same, valid until the next call. Few components recur in many states, so their terms are cached.
+static const u64* terms_of(u32 variable, V v) {
+    u64 at = ((v.word + variable * VARIABLE_FACTOR) * SET_SALT >> 32) * sums.known_rows >> 32;
+    u64* row = sums.known_terms + at * (SPECIFICATION.permutation_count + 2);
+    if (row[0] != variable || row[1] != v.word) {
+        write_terms(variable, v, row + 2);
+        row[0] = variable;
+        row[1] = v.word;
+    }
+    return row + 2;
+}
+
+// Replaces one component's terms in the sums of all permutations. The two lines of the loop become one vector operation.
+static void replace_terms(u64* __restrict total, const u64* __restrict removed, const u64* __restrict added) {
+    u64 count = SPECIFICATION.permutation_count, i = 0;
+    for (; i + 1 < count; i += 2) {
+        total[i] += added[i] - removed[i];
+        total[i + 1] += added[i + 1] - removed[i + 1];
+    }
+    if (i < count) total[i] += added[i] - removed[i];
 }
 
 static u64 fingerprint_of(const u64* of_state) {
@@ -223,11 +294,9 @@ static void add_up(const V* state) {
     for (u32 variable = 0; variable < SPECIFICATION.words; variable++) {
         if (sums.components[variable] == state[variable].word) continue;
         u64* terms = sums.terms + variable * u64(count);
-        write_terms(variable, state[variable], sums.term);
-        for (u32 i = 0; i < count; i++) {
-            sums.of_state[i] += sums.term[i] - terms[i];
-            terms[i] = sums.term[i];
-        }
+        const u64* added = terms_of(variable, state[variable]);
+        replace_terms(sums.of_state, terms, added);
+        std::copy_n(added, count, terms);
         sums.components[variable] = state[variable].word;
     }
 }
@@ -250,9 +319,7 @@ APART static u64 fingerprint_of_symmetric_successor(const V* state, const V* suc
     std::copy(sums.of_state, sums.of_state + count, sums.of_successor);
     for (u32 variable = 0; variable < SPECIFICATION.words; variable++) {
         if (same(state[variable], successor[variable])) continue;
-        const u64* terms = sums.terms + variable * u64(count);
-        write_terms(variable, successor[variable], sums.term);
-        for (u32 i = 0; i < count; i++) sums.of_successor[i] += sums.term[i] - terms[i];
+        replace_terms(sums.of_successor, sums.terms + variable * u64(count), terms_of(variable, successor[variable]));
     }
     std::memcpy(recent + 1, successor, words * sizeof(V));
     return recent[0] = fingerprint_of(sums.of_successor);

@@ -255,6 +255,54 @@ def test_the_view_of_the_least_state(tmp_path: Path, view: str, symmetry: str) -
         assert _facts(CompiledEngine(workers).check(posed)) == expected
 
 
+MAIL = r"""---- MODULE Mail ----
+EXTENDS Integers, FiniteSets, TLC
+CONSTANT P
+VARIABLES mail, last, count
+Message == [from : P, to : P] \cup [from : P]
+Init == mail = EMPTY /\ last \in P /\ count = 0
+Next == count < 3 /\ count' = count + 1 /\ \E m \in Message : mail' = ADDED /\ last' = m.from
+Perms == Permutations(P)
+Shown == <<mail, last = CHOOSE p \in P : TRUE>>
+====
+"""
+
+
+@pytest.mark.parametrize(
+    ("empty", "added"), [("{}", r"mail \cup {m}"), ("<<>>", "(m :> last) @@ mail")], ids=["set", "function"]
+)
+def test_the_least_image_of_a_collection_of_messages(tmp_path: Path, empty: str, added: str) -> None:
+    config = "CONSTANT P = {p1, p2, p3} INIT Init NEXT Next VIEW Shown SYMMETRY Perms CHECK_DEADLOCK FALSE"
+    posed = problem(tmp_path, config, MAIL.replace("EMPTY", empty).replace("ADDED", added))
+    expected = InterpretedEngine().check(posed)
+    assert expected.verdict is Verdict.PASS
+    assert _facts(CompiledEngine(2).check(posed)) == _facts(expected)
+
+
+UPDATES = r"""---- MODULE Updates ----
+EXTENDS Integers, Sequences
+VARIABLES f, count
+Init == f = [p \in 1..2 |-> [a |-> p, b |-> <<0, 0>>, log |-> <<>>]] /\ count = 0
+Step(p, q, m) ==
+    \/ f' = [f EXCEPT ![p].a = @ + 1, ![p].a = 2 * @, ![p].log = Append(@, f[p].a)]
+    \/ f' = [f EXCEPT ![p].a = @ + 1, ![q].a = 3 * @, ![p].b[1] = 7, ![p].b[q] = @ + 1, ![p].absent = 1]
+    \/ f' = [f EXCEPT ![p].b[1] = 5, ![p].b = <<@[2], @[1]>>, ![p].b[2] = @ + 1, ![p] = [@ EXCEPT !.a = 0]]
+    \/ f' = [f EXCEPT ![m.to].a = 9, ![m.to].b[2] = 8, ![m.from].a = @ + 1, ![1].a = @ - 1, ![2].a = @ + 1]
+Next == count < 2 /\ count' = count + 1 /\ \E p, q \in 1..3 : Step(p, q, [from |-> p, to |-> q])
+====
+"""
+
+
+def test_updates_with_a_common_prefix_apply_one_after_the_other(tmp_path: Path) -> None:
+    posed = problem(tmp_path, "INIT Init NEXT Next CHECK_DEADLOCK FALSE", UPDATES)
+    expected, result = (
+        engine.check(posed, options=Options(record_graph=True)) for engine in (InterpretedEngine(), CompiledEngine(1))
+    )
+    assert expected.verdict is Verdict.PASS
+    assert _shown(result.graph) == _shown(expected.graph)
+    assert result.warnings == expected.warnings
+
+
 def _facts(result: CheckResult) -> tuple[object, ...]:
     stats = result.stats
     figures = (stats.generated, stats.distinct, stats.depth, stats.queue, stats.actions)
