@@ -11,6 +11,9 @@ from ..model.collecting import uncollected
 from .interrupts import STOP_REQUESTS, exit_code_of
 from .streams import finish_streams, prepare_streams
 
+CHECK_ALLOCATIONS = 500_000
+"""New objects between two garbage collections. Most checks end sooner, and nearly all their objects stay in use."""
+
 
 def main() -> None:
     """Run the command line of `sys.argv`, and leave with its exit code."""
@@ -21,6 +24,8 @@ def main() -> None:
             from .cli import main as command
 
             gc.freeze()
+        if sys.argv[1:2] == ["check"]:
+            gc.set_threshold(CHECK_ALLOCATIONS)
         command()
     except KeyboardInterrupt as interrupt:
         sys.exit(exit_code_of(interrupt))

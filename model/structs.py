@@ -29,12 +29,12 @@ def field(*, default_factory: Callable[[], T]) -> T:
     return _Factory(default_factory)  # type: ignore[return-value]
 
 
-class _StructType(type):
+class StructMeta(type):
     """Turns the annotations of a class into its slots; its fields are those of its bases, then its own."""
 
     def __new__(
         cls, name: str, bases: tuple[type, ...], namespace: dict[str, Any], *, eq: bool = False, frozen: bool = True
-    ) -> _StructType:
+    ) -> StructMeta:
         own = tuple(namespace.get("__annotations__", ()))
         fields = [field for base in bases for field in getattr(base, "__match_args__", ())] + list(own)
         defaults = {name: default for base in bases for name, default in getattr(base, "_defaults", {}).items()}
@@ -80,7 +80,7 @@ def _hash(self: Any) -> int:
 
 
 @dataclass_transform(eq_default=False, frozen_default=True, field_specifiers=(field,))
-class Struct(metaclass=_StructType):
+class Struct(metaclass=StructMeta):
     """A class with the fields that its annotations name, in order, and those of its base before them.
 
     Objects are known by identity, unless `eq=True`: then by their values. That fields do not change, unless

@@ -33,7 +33,7 @@ RUNTIME_UNITS = tuple(sorted(RUNTIME.glob("unit_*.cpp")))
 PREBUILT = Path(__file__).parent / "prebuilt"
 """Holds these units as they were compiled when the package was built. Only the same compiler and flags use them."""
 RUNTIME_OBJECT = ".runtime.o"
-FLAGS = ("-std=c++17", "-pthread", "-fno-strict-aliasing", "-w", "-pipe")
+FLAGS = ("-std=c++17", "-pthread", "-fno-strict-aliasing", "-ftls-model=local-exec", "-w", "-pipe")
 RUNTIME_OPTIMISATION = "-O2"
 SPECIFICATION_OPTIMISATION = "-O1 -finline-limit=20"
 """What is compiled for each check, with small functions of the runtime as calls: g++ takes a third of the time that -O2
@@ -49,8 +49,23 @@ SPARED_PASSES = (
     "-fno-if-conversion",
     "-fno-if-conversion2",
     "-fno-cprop-registers",
+    "-fno-tree-fre",
+    "-fno-tree-dse",
+    "-fno-tree-sink",
+    "-fno-tree-loop-optimize",
+    "-fno-tree-slsr",
+    "-fno-tree-reassoc",
+    "-fno-forward-propagate",
+    "-fira-region=one",
+    "-fno-ipa-reference",
+    "-fno-ipa-pure-const",
+    "-fno-ipa-modref",
+    "-fno-tree-copy-prop",
+    "-fno-tree-ch",
+    "-fno-compare-elim",
+    "-fstack-reuse=none",
 )
-"""What of -O1 takes g++ a sixth of its instructions, and makes no search execute fewer (by cachegrind, of g++ 12)."""
+"""Passes of -O1 that take g++ 12 about a third of its time, and gain little in generated code."""
 FLAGS_VARIABLE = "COMITIA_CXXFLAGS"
 COMPILERS = ("c++", "g++", "clang++")
 COMPILED_HEADER = ".hpp.gch"
@@ -180,7 +195,7 @@ def build(translation: Translation, compiler: Compiler | None = None) -> Path:
     Raises CompilerMissing, CompilationFailed, and OSError where there is no folder for it.
     """
     compiler = compiler or find_compiler()
-    key = _digest(compiler, SPECIFICATION_OPTIMISATION, *compiler.sparing, translation.text, runtime_text())
+    key = _digest(compiler, SPECIFICATION_OPTIMISATION, *compiler.sparing, translation.text)
     return find_or_make(
         key, PROGRAM, lambda place, folder: _compile_parts(compiler, translation.parts(processors()), folder, place)
     )
@@ -224,7 +239,7 @@ def _headers(compiler: Compiler) -> list[str]:
     """
     if not compiler.is_gnu:
         return []
-    key = _digest(compiler, SPECIFICATION_OPTIMISATION, *compiler.sparing, HEADERS, runtime_text())
+    key = _digest(compiler, SPECIFICATION_OPTIMISATION, *compiler.sparing, HEADERS)
 
     def make(made: Path, folder: Path) -> None:
         header = folder / "runtime.hpp"
@@ -268,7 +283,7 @@ def prebuild() -> None:
 def _runtime_units(compiler: Compiler, obtain: Callable[[str, Make], Path]) -> list[Path]:
     def compiled(unit: Path) -> Path:
         return obtain(
-            _digest(compiler, RUNTIME_OPTIMISATION, unit.name, runtime_text()),
+            _digest(compiler, RUNTIME_OPTIMISATION, unit.name),
             lambda place, _folder: _compile(compiler, RUNTIME_OPTIMISATION, ["-c", str(unit), "-o", str(place)]),
         )
 
@@ -281,9 +296,15 @@ def runtime_text() -> str:
     return "".join(path.read_text(encoding="utf-8") for path in sorted(RUNTIME.iterdir()))
 
 
+@cache
+def _runtime_digest() -> str:
+    return hashlib.sha256(runtime_text().encode()).hexdigest()
+
+
 def _digest(compiler: Compiler, optimisation: str, *texts: str) -> str:
     """Tells apart what differs in anything that a compiler makes a file of, or for."""
-    whole = "\0".join((_machine(), *compiler.command, compiler.version, *compiler.flags(optimisation), *texts))
+    tools = (_machine(), *compiler.command, compiler.version, *compiler.flags(optimisation))
+    whole = "\0".join((*tools, _runtime_digest(), *texts))
     return hashlib.sha256(whole.encode()).hexdigest()[:32]
 
 

@@ -30,10 +30,9 @@ from .narrowing import narrowed
 from .outlining import outlined
 from .writer import Line, Writer
 
+DECLARATION = re.compile(r"V (v_\d+) = (.*);")
 NEXT_VALUE = re.compile(rf"{ASSIGNED}(\d+)")
 """The name of a next value: it begins with the index of its variable."""
-COPIED_WORDS = 6
-"""A successor with that many unchanged words starts as a copy of the state, which compiles faster."""
 
 
 class CppWalk(Walk):
@@ -76,8 +75,15 @@ class CppWalk(Walk):
         with writer.capture() as lines, writer.block("do", "} while (0);"), self.path():
             emit()
             title = self._title()
+        self._hoist_applications(lines)
         if self.is_test or not self._outlined(title, lines):
             writer.replay(lines)
+
+    def _hoist_applications(self, lines: list[Line]) -> None:
+        """Move the applications that begin a disjunct, such as `pc[self]`, before it: later disjuncts reuse them."""
+        while (found := DECLARATION.fullmatch(lines[1].text)) and found[2] in self.emitter.applications:
+            self.emitter.writer.replay([lines.pop(1)], -1)
+            self.emitter.writer.remember(found[2], found[1])
 
     def _title(self) -> str:
         """What the path that is being walked is called in the specification."""
@@ -146,11 +152,6 @@ class CppWalk(Walk):
 
     def differ(self, left: Cpp, right: Cpp) -> str:
         return f"!{equality(left, right)}"
-
-    def changed(self, after: Cpp, before: Cpp) -> str:
-        if isinstance(after.kind, Layout) and after.kind is before.kind:
-            return f"!({after.text} == {before.text})"
-        return f"is_changed({after.boxed}, {before.boxed})"
 
     def argument(self, index: int) -> str:
         is_wide = words_of(self.emitter.unit.layout(index)) > 1
@@ -307,15 +308,13 @@ def finish_state(walk: CppWalk, label: int) -> None:
         return
     if emitter.is_init:
         writer.write(f"if (is_passed_over()) {walk.fail()}")
-    walk.note_change()
-    for index in range(count):
-        name = walk.assigned[index]
-        if name.startswith(ASSIGNED) and emitter.unit.layout(index) is None:
-            writer.write(f"{name} = {'intern' if emitter.is_init else 'interned_later'}({name});")
-    state = emitter.fresh("next")
+        for index, name in sorted(walk.assigned.items()):
+            if name.startswith(ASSIGNED) and emitter.unit.layout(index) is None:
+                writer.write(f"{name} = intern({name});")  # once for all rounds of inner loops
     words = [word for index in range(count) for word in emitter.words_of_state(index, walk.assigned[index])]
     changed = {at: word for at, word in enumerate(words) if word != f"s[{at}]"}
-    is_copied = len(words) - len(changed) >= COPIED_WORDS and bool(changed)
-    writer.write(f"V* {state} = found({label}{', s' if is_copied else ''});")
-    for at, word in changed.items() if is_copied else enumerate(words):
-        writer.write(f"{state}[{at}] = {word};")
+    step = emitter.unit.table("u32", map(str, [label, emitter.unit.hit(walk.change_point()), len(changed), *changed]))
+    values = emitter.fresh("next") if changed else "nullptr"
+    if changed:
+        writer.write(f"V {values}[] = {{{', '.join(changed.values())}}};")
+    writer.write(f"found({'nullptr' if emitter.is_init else 's'}, {step}, {values});")

@@ -141,11 +141,9 @@ def function_application(emitter: Emitter, node: ir.FunctionApplication, context
         item = None if key is None else field_of_value(emitter, function, key)
         if item is not None:
             return item
-    if isinstance(node.arg, ir.Literal) and isinstance(node.arg.value, str):
-        return Cpp(f"field({function.boxed}, {emitter.value(node.arg, context).text}, {emitter.unit.field_cache()})")
     function = emitter.keep(function)
     argument = emitter.value(node.arg, context)
-    return Cpp(f"apply({function.boxed}, {argument.text if argument.kind == 'int' else argument.boxed})")
+    return emitter.applied(function, argument.text if argument.kind == "int" else argument.boxed)
 
 
 @emits_value(ir.Except)
@@ -190,14 +188,19 @@ def _is_same_key(one: ir.Expr, other: ir.Expr) -> bool:
 def _update_item(emitter: Emitter, function: Cpp, updates: Sequence[ir.Update], step: int, context: Context) -> Cpp:
     """`function` after updates that share their key at `step`. Outside the domain nothing changes, as in TLC."""
     writer, coverage = emitter.writer, emitter.unit.coverage
-    old = emitter.keep(function).boxed
+    old = emitter.keep(function if function.type == "V" else Cpp(function.boxed)).text
     key = emitter.keep(emitter.value(updates[0].path[step], context)).boxed
-    place, result = emitter.fresh("p"), emitter.fresh("w")
-    writer.write(f"Place {place} = {'place_in_sequence' if function.kind == 'seq' else 'place_in'}({old}, {key});")
-    writer.write(f"V {result} = {place}.function;")
-    with writer.block(f"if ({place}.position >= 0)"):
-        new = apply_updates(emitter, Cpp(f"{place}.item()", None, True), updates, step + 1, context)
-        writer.write(f"{result} = {place}.with({new.boxed});")
+    first = updates[0]
+    is_last = step + 1 == len(first.path)
+    is_known = is_last and not isinstance(first.value, ir.VariableRef) and emitter.is_safe(first.value, context)
+    if is_known and function.kind != "seq":
+        hit = emitter.unit.hit(None if coverage is None else coverage.missing(first))
+        return emitter.keep(Cpp(f"updated({old}, {key}, {emitter.value(first.value, context).boxed}, {hit})"))
+    result = emitter.fresh("w")
+    writer.write(f"V {result} = {old};")
+    with writer.block(f"if ({'is_sequence_updated' if function.kind == 'seq' else 'is_updated'}({old}, {key}))"):
+        new = apply_updates(emitter, Cpp(f"apply({old}, {key})", None, is_last), updates, step + 1, context)
+        writer.write(f"{result} = updated({old}, {key}, {new.boxed});")
     if coverage is not None:
         with writer.block("else"):
             for update in updates:

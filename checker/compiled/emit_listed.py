@@ -86,6 +86,9 @@ def place_of_listed(emitter: Emitter, layout: Array, key: Cpp) -> str | None:
     own = key.kind
     if layout.keys is not None and own is layout.keys:
         return key.text
+    if layout.low is not None and own == "int" and (values := emitter.unit.ranges.get(key.text)) is not None:
+        is_inside = layout.low <= values.start and values.stop <= layout.low + len(layout.parts)
+        return f"u64({key.text} - {layout.low})" if is_inside else None
     if not isinstance(own, Values):
         return None
     places = [layout.place(value) for value in own.values]

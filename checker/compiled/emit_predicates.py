@@ -30,6 +30,8 @@ CHEAP = frozenset(
 )
 """What is called, on codes alone, by tests that take no longer than looking them up."""
 CHEAP_LINES = 12
+LAST_BIT = 63
+"""Of `unchanged_words` in `runtime/search.hpp`."""
 HOLDS = "return true;"
 
 
@@ -58,10 +60,10 @@ def emit_predicates(unit: Unit, name: str, predicates: Sequence[NamedExpr], *, i
 def _unless_unchanged(unit: Unit, conjunct: ir.Expr, call: str) -> str:
     """What a conjunct was in the state before it is still where no component that it reads has changed."""
     facts = unit.program.analysis.facts(conjunct)
-    if unit.counts_all or facts.impure or not facts.reads or len(facts.reads) > MAX_KEY:
+    if unit.counts_all or facts.impure or not facts.reads:
         return call
-    unchanged = " && ".join(f"same(well_before[{word}], s[{word}])" for word in unit.words(facts.reads))
-    return f"(well_before != nullptr && {unchanged}) || {call}"
+    mask = sum({1 << min(word, LAST_BIT) for word in unit.words(facts.reads)})
+    return f"(~unchanged_words & {mask:#x}u) == 0 || {call}"
 
 
 def _conjunct(unit: Unit, conjunct: ir.Expr, title: str, arguments: str) -> str | None:
@@ -79,20 +81,12 @@ def _conjunct(unit: Unit, conjunct: ir.Expr, title: str, arguments: str) -> str 
     unit.add_function(test)
     if square is None and _is_cheap(test):
         return f"{known}({arguments})"
-    key = [f"{state}[{word}]" for state in ("s", "t")[: 1 + is_action] for word in unit.words(reads)]
-    name = unit.fresh(f"known_{title}")
-    unit.declare(f"static __thread Memo<{len(key)}> {name}_memo;")
-    emitter = Emitter(unit)
-    with emitter.writer.function(f"static bool {name}({STEP if is_action else STATE})", end="}"):
-        emitter.writer.write(f"const V key[] = {{{', '.join(key)}}};")
-        emitter.writer.write(f"auto* row = {name}_memo.find(key);")
-        emitter.writer.write(f"if (row->outcome == UNKNOWN) row->outcome = {known}({arguments}) ? HOLDS : FAILS;")
-        emitter.writer.write("return row->outcome == HOLDS;")
-    unit.add_function(emitter.writer)
+    words = unit.words(reads)
+    call = f"holds({unit.memo()}, {unit.table('u32', map(str, [len(words), *words]))}, {known}, {arguments})"
     if square is None:
-        return f"{name}({arguments})"
+        return call
     same = ir.Unchanged(square.subscript.span, square.subscript)
-    return f"({name}({arguments}) || {emit_test(unit, same, title, is_action=True)}({arguments}))"
+    return f"({call} || {emit_test(unit, same, title, is_action=True)}({arguments}))"
 
 
 def _is_cheap(test: Writer) -> bool:

@@ -90,19 +90,18 @@ def write_recall(unit: Unit, name: str, evaluated: str, header: str, words: list
     """
     arguments = ", ".join(part.rpartition(" ")[2] for part in header.partition("(")[2].removesuffix(")").split(", "))
     call = f"{evaluated}({arguments})"
-    unit.declare(f"static __thread Recalled<{len(words)}> {name}_known;")
-    writer = Writer()
+    cached, writer = f"{unit.memo()}, key, {len(words)}", Writer()
     with writer.function(header.replace(evaluated, name), end="}"):
         thunks = [word.removeprefix("?") for word in words if word.startswith("?")]
         if thunks:
             writer.write(f"if ({' || '.join(f'is_unset({thunk}->value)' for thunk in thunks)}) return {call};")
         key = ", ".join(f"{word[1:]}->value" if word.startswith("?") else word for word in words)
         writer.write(f"const V key[] = {{{key}}};")
-        writer.write(f"V known = {name}_known.find(key);")
+        writer.write(f"V known = known_value({cached});")
         known, value = WORDS_OF_TYPES[type_of_value]
         writer.write(f"if (LIKELY(!is_unset(known))) return {known};")
         writer.write(f"{type_of_value} value = {call};")
-        writer.write(f"{name}_known.put(key, {value});")
+        writer.write(f"keep_value({cached}, {value});")
         writer.write("return value;")
     unit.add_function(writer)
 
@@ -267,6 +266,7 @@ def recalled(emitter: Emitter, node: ir.Expr, context: Context, emit: Callable[[
     words = words_of(emitter, node, context)
     if words is None or (emitter.recalling is not None and not emitter.recalling - frozenset(words)):
         return None
+    emitter.share_long_values(node, context)
     site, key, value = emitter.unit.site(), emitter.fresh("k"), emitter.fresh("v")
     emitter.writer.write(f"const V {key}[] = {{{', '.join(words)}}};")
     emitter.writer.write(f"V {value} = recalled({site}, {key});")

@@ -14,7 +14,7 @@ from .cpp import Cpp, atom
 from .emit_bits import bit, is_empty, mask_constant, mask_type
 from .emit_masks import among, codes_of, membership
 from .emit_packed import Codes, fitted, known_value, layout_of, mask_of_listed, set_of_listed
-from .emitter import Emitter, emits_test, emits_value
+from .emitter import CONSTANT_NUMBER, Emitter, emits_test, emits_value
 from .layouts import Layout, Mask
 from .narrowing import Condition, NarrowedSubsets, narrowed, narrowed_implication
 from .notation import INTEGER_LIMIT
@@ -35,7 +35,7 @@ def loop_domain(emitter: Emitter, node: ir.Expr, context: Context) -> Domain:
     """What a loop over the elements of `node` runs over, evaluated here."""
     if is_interval(node) and emitter.unit.is_original(node):
         low, high = (emitter.number(arg, context) for arg in node.args)
-        return emitter.keep(Cpp(low, "int")).text, emitter.keep(Cpp(high, "int")).text
+        return tuple(emitter.keep(Cpp(end, "int", bool(CONSTANT_NUMBER.fullmatch(end)))).text for end in (low, high))
     if isinstance(node, NarrowedSubsets):
         return (_narrowed_domain(emitter, node, context),)
     if isinstance(node, SiftedSet):
@@ -234,6 +234,8 @@ def value_list(emitter: Emitter, items: Sequence[ir.Expr], context: Context) -> 
 
 @emits_value(ir.SetEnumeration)
 def set_enumeration(emitter: Emitter, node: ir.SetEnumeration, context: Context) -> Cpp:
+    if len(node.elements) == 1:
+        return Cpp(f"singleton({emitter.keep(emitter.value(node.elements[0], context)).boxed})", "set")
     return Cpp(f"make_set({value_list(emitter, node.elements, context)}, {len(node.elements)})", "set")
 
 

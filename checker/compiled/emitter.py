@@ -52,6 +52,14 @@ if TYPE_CHECKING:
 
 FIRST_WORD = re.compile(r"(\w+)\[(\d+)\]")
 """A word of a state."""
+FIXED = re.compile(
+    r"(?:given\(|L\[\d+\]\.values\[)?(?:[sC]\[\d+\]|(?!N\d)\w+_\d+)[])]?"
+    r"|i64\(\d+\)|(?:string|model)_value\(\d+ /\*[^*]*\*/\)"
+)
+"""A constant, a word of the current state, or a name that is declared only once."""
+CONSTANT_NUMBER = re.compile(r"i64\((-?\d+)\)")
+SHARED_SIZE = 12
+"""From this number of nodes on, a thunk compiles faster than a second copy."""
 
 
 class Emitter(Binder[Cpp]):
@@ -80,6 +88,8 @@ class Emitter(Binder[Cpp]):
         """Whether expressions are looked up before they are evaluated (`emit_recall`)."""
         self.recalling: frozenset[str] | None = None
         """The words that what is being looked up depends on."""
+        self.applications: set[str] = set()
+        """The texts that `applied` evaluates once on each path."""
         self.kinds: dict[str, str | Layout | None] = {}
         self.slots: dict[str, tuple[Layout, str]] = {}
         """Slots of values that have codes: their layouts, and the texts of the codes."""
@@ -257,10 +267,6 @@ class Emitter(Binder[Cpp]):
                 f"hits[{2 * self.unit.place_of(point) + (not holds)}] {'+=' if point.is_counted else '='} 1;"
             )
 
-    def is_new(self, point: Point) -> str:
-        """The text of whether this worker has not found a point TRUE yet."""
-        return f"!hits[{2 * self.unit.place_of(point)}]"
-
     def branch(self, node: ir.Expr, context: Context) -> str:
         """`test` of a branch of an expression, counted where all coverage is asked for."""
         text = self.test(node, context)
@@ -312,7 +318,7 @@ class Emitter(Binder[Cpp]):
             return [f"{array[1]}[{int(array[2]) + word}]" for word in range(words)]
         return [component if component == "UNSET" else f"word_of({component}, {word})" for word in range(words)]
 
-    def state_array(self, *, primed: bool) -> str:
+    def state_array(self, *, primed: bool, on_stack: bool = False) -> str:
         """The whole current or next state, for a call."""
         state = self.following if primed or self.is_init else self.current
         if isinstance(state, str):
@@ -323,7 +329,7 @@ class Emitter(Binder[Cpp]):
         indices = range(self.program.variable_count + self.own_variables)
         names = ", ".join(word for i in indices for word in self.words_of_state(i, assigned.get(i, "UNSET")))
         name = self.fresh("t")
-        self.writer.write(f"const V* {name} = state_of({names});")
+        self.writer.write(f"const V {name}[] = {{{names}}};" if on_stack else f"const V* {name} = state_of({names});")
         return name
 
     def whole_next_state(self) -> str:
@@ -394,6 +400,21 @@ class Emitter(Binder[Cpp]):
         self.kinds[text] = kind
         self.writer.remember(key, text)
         return Cpp(text, kind, True)
+
+    def applied(self, function: Cpp, argument: str) -> Cpp:
+        """`function[argument]`. It is evaluated once on each path if both texts always mean the same."""
+        text = f"apply({function.boxed}, {argument})"
+        if self.unit.counts_all or not (FIXED.fullmatch(function.boxed) and FIXED.fullmatch(argument)):
+            return Cpp(text)
+        self.applications.add(text)
+        return self.shared(text, lambda: Cpp(text))
+
+    def share_long_values(self, node: ir.Expr, context: Context) -> None:
+        """Before a conditional block: give thunks to the long LET definitions in it, so that each is written once."""
+        for needed in reversed(list(self._needed([node], context))):
+            is_long = self.analysis.facts(needed.expr).size >= SHARED_SIZE
+            if is_long and self.analysis.uses(needed.name) >= 2:
+                self._prepare_thunk(needed)
 
     def is_held_as_word(self, key: object) -> bool:
         return words_of(self._layout_of_shared(key)) == 1
@@ -473,6 +494,8 @@ class Emitter(Binder[Cpp]):
         function = self.unit.function(definition)
         facts = self.analysis.body(definition)
         texts: list[str] = []
+        if self.is_init and function.kind == "bool" and facts.state and not (args or facts.primed or facts.impure):
+            return Cpp(f"holds_on_stack({function.name}, {self.state_array(primed=False, on_stack=True)})", "bool")
         if facts.state or facts.primed:
             texts.append(self.state_array(primed=context.primed))
         if facts.primed:
@@ -566,7 +589,7 @@ class Emitter(Binder[Cpp]):
             for index, (kind, text) in enumerate(typed):
                 word = f"{arguments}[{index}]"
                 self.writer.write(
-                    f"V {text} = {word};" if kind == "V" else f"{kind} {text} = reinterpret_cast<{kind}>({word}.word);"
+                    f"V {text} = {word};" if kind == "V" else f"{kind} {text} = reinterpret_cast<{kind}>(u64({word}));"
                 )
             self.writer.write(f"return {self.value(definition.body, context.bind(parameters)).boxed};")
 
@@ -633,6 +656,8 @@ class Emitter(Binder[Cpp]):
         name = self.fresh(hint)
         if len(domain) == 2:
             low, high = domain
+            if (first := CONSTANT_NUMBER.fullmatch(low)) and (last := CONSTANT_NUMBER.fullmatch(high)):
+                self.unit.ranges[name] = range(int(first[1]), int(last[1]) + 1)
             header = f"for (i64 {name} = {low}; {name} <= {high}; {name}++)"
             self.innermost = ""
             with self.writer.block(header):

@@ -422,7 +422,7 @@ def _is_ordered(values: tuple[Value, ...]) -> bool:
 
 def model_layouts(problem: Problem, constant_value: Callable[[ir.Node], Value | None]) -> Layouts:
     """The layouts of the variables whose types are found to be finite and short."""
-    types = infer_types(problem, constant_value)
+    types = infer_types(problem, constant_value, of_nodes=False)
     layouts = Layouts(types=types)
     for variable, t in types.variables.items():
         layouts.add_variable(variable.index, t)

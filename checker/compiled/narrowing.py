@@ -7,10 +7,10 @@ each operand is evaluated if some subset satisfies the conjuncts before it, as i
 
 from __future__ import annotations
 
-from dataclasses import dataclass
 from typing import TypeGuard
 
 from ...model.semantics import ir
+from ...model.structs import Struct
 from ..interpreted.bindings import Atom, Context, Deferred, InlineOperator
 from .emit_recall import is_known
 from .emitter import Emitter
@@ -20,8 +20,7 @@ MAX_CONDITIONS = 8
 """As many as `Subsets` of the runtime holds."""
 
 
-@dataclass(frozen=True, slots=True)
-class Condition:
+class Condition(Struct, eq=True):
     """What each subset must satisfy.
 
     `method`: that of `Subsets` in the runtime which narrows by it, given the operand if there is one.

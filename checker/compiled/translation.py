@@ -9,8 +9,15 @@ from ...model.structs import Struct
 HEADERS = '#include "library.hpp"\n#include "search.hpp"\n'
 """What of the runtime a translation unit uses."""
 STATIC = "static "
-PART_CHARACTERS = 7_000
+PART_CHARACTERS = 4_000
 """Of functions: what makes a part of its own worth the while that a compiler takes to begin."""
+FUNCTION_COST, LOOP_COST, TAIL_COST = 12, 10, 50
+"""Rough compile times, in units of one call or branch."""
+
+
+def _cost(function: str) -> int:
+    closures = function.count("[=]") * 3 + function.count("[&]")
+    return function.count("(") + LOOP_COST * function.count("for (") + FUNCTION_COST * (1 + closures)
 
 
 class Translation(Struct, eq=True):
@@ -35,8 +42,11 @@ class Translation(Struct, eq=True):
         if count == 1:
             return [self.text]
         shares: list[list[str]] = [[] for _ in range(count)]
-        for function in sorted(self.functions, key=len, reverse=True):
-            min(shares, key=lambda share: sum(map(len, share))).append(function)
+        costs = [TAIL_COST] + [0] * (count - 1)
+        for index, function in enumerate(sorted(self.functions, key=_cost, reverse=True)):
+            least = index if index < count else costs.index(min(costs))
+            shares[least].append(function)
+            costs[least] += _cost(function)
         return [self._part(share, owns_variables=share is shares[0]) for share in shares]
 
     def _part(self, functions: Sequence[str], *, owns_variables: bool) -> str:

@@ -97,12 +97,14 @@ class Unit:
         self._constants: dict[str, int] = {}
         self._domains: dict[frozenset[str], str] = {}
         self._once: dict[int, tuple[object, str]] = {}
-        self._caches = 0
+        self._memos = 0
         self._tables: dict[tuple[str, str], str] = {}
         self._sites = 0
         self._recalled: dict[ir.Definition, bool] = {}
         self._layouts_of_definitions: dict[ir.Definition, Layout | None] = {}
         self._by_element: dict[tuple[object, ...], tuple[ir.Expr, Sequence[Value | None]]] = {}
+        self.ranges: dict[str, range] = {}
+        """The values of the counters of loops with constant bounds, by name."""
         self.known: set[object] = set()
         """The nodes of which facts are known to tell all that they read (`emit_recall`)."""
 
@@ -243,7 +245,7 @@ class Unit:
             emitter = Emitter(self)
             with emitter.writer.function(f"static V {name}()", end="}"):
                 emitter.writer.write("static __thread V value;")
-                emitter.writer.write("if (LIKELY(value.word != 0)) return value;")
+                emitter.writer.write("if (LIKELY(u64(value) != 0)) return value;")
                 emitter.writer.write("Permanently stays;")
                 text = emitter.value(node, Context({})).boxed
                 is_written_out = type(self.program.constant_value(node)) is frozenset
@@ -296,9 +298,14 @@ class Unit:
             found = self._by_element[key] = (node, self.program.tabulated(node, local, element.values, others))
         return found[1]
 
-    def field_cache(self) -> str:
-        self._caches += 1
-        return f"cache[{self._caches - 1}]"
+    def memo(self) -> str:
+        """A new cache of a definition or a predicate."""
+        self._memos += 1
+        return f"memos[{self._memos - 1}]"
+
+    def hit(self, point: Point | None) -> str:
+        """The index of the counter that says that a point was TRUE."""
+        return "NO_HIT" if point is None else str(2 * self.place_of(point))
 
     # --- functions ----------------------------------------------------------------------------------------------------
 
@@ -423,7 +430,7 @@ class Unit:
         tables = [
             f"static V C[{len(self._constants) + 1}];",
             f"static const Domain* D[{len(self._domains) + 1}];",
-            f"static __thread FieldCache cache[{self._caches + 1}];",
+            f"static __thread Memo memos[{self._memos + 1}];",
             f"static __thread Site sites[{self._sites + 1}];",
             f"static Layout L[{len(self.layouts.all) + 1}];",
         ]
@@ -439,6 +446,8 @@ class Unit:
         names = self.names = string_order()
         types = [core.model_value(name).type or "\0" for name in names]
         permutations = self._permutations()
+        predicates = (*problem.invariants, *problem.initial_properties, *problem.constraints)
+        is_pure = not any(self.program.analysis.facts(predicate.expr).impure for predicate in predicates)
         beyond = "" if self.dependence is Dependence.STATE else f", Dependence::{self.dependence.name}"
         return [
             *self._definitions,
@@ -457,6 +466,7 @@ class Unit:
             "}",
             "",
             "using namespace specification;",
+            f"__thread u64 hits[{2 * len(self.points) + 1}];",
             "extern const Specification SPECIFICATION;",
             "const Specification SPECIFICATION = {",
             f"    {variable_count}, starts, {self.start_of(variable_count)}, layouts,",
@@ -468,7 +478,7 @@ class Unit:
             f"    {'view' if problem.view is not None else 'nullptr'},",
             f"    group, {len(self.group) + 1}, {len(permutations) // (len(self.group) + 1)},",
             f"    {len(self.points)}, {str(self.counts_all).lower()},",
-            f"    state_tests, step_tests{beyond}}};",
+            f"    state_tests, step_tests, {str(is_pure).lower()}{beyond}}};",
             "",
         ]
 

@@ -91,8 +91,17 @@ class PythonWalk(Walk):
     def differ(self, left: Py, right: Py) -> str:
         return f"not {builtins.equality(self.emitter, left, right)}"
 
-    def changed(self, after: Py, before: Py) -> str:
-        return f"is_changed(lambda: {self.differ(after, before)})"
+    def note_change(self) -> None:
+        """Write the test of whether this step changes anything. Values that do not compare count as changed."""
+        point, emitter = self.change_point(), self.emitter
+        if point is None:
+            return
+        with self.when(emitter.is_new(point)):
+            for index, text in self.assigned.items():
+                if text != emitter.component(index, primed=False):
+                    after, before = (emitter.variable(index, primed=primed) for primed in (True, False))
+                    with self.when(f"is_changed(lambda: {self.differ(after, before)})"):
+                        self.record(point, holds=True)
 
     @contextmanager
     def elements(self, index: int, node: ir.Expr, context: Context, *, of_powerset: bool) -> Iterator[Py]:

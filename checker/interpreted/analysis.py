@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Iterable, Sequence
-from typing import Any, TypeVar
+from typing import Any
 
 from ...model.diagnostics import UnsupportedError
 from ...model.semantics import ir
@@ -11,7 +11,6 @@ from ...model.semantics.operators import Operator
 from ...model.structs import Struct, replace
 from .library import Effect, effect_of
 
-T = TypeVar("T")
 TOO_DEEP = "too many definitions refer to each other in turn"
 
 
@@ -102,7 +101,7 @@ class Analysis:
     def is_closed(self, node: ir.Node) -> bool:
         """Whether the node has one value, whatever the state and the bindings."""
         facts = self.facts(node)
-        return not (facts.free or facts.state or facts.primed or facts.impure)
+        return not (facts.free or facts.reads or facts.primed or facts.impure)
 
     def is_let_bound(self, definition: ir.Definition) -> bool:
         return definition in self._let_bound
@@ -117,27 +116,17 @@ class Analysis:
                 return _NOTHING
             case ir.LocalRef():
                 self._uses.setdefault(node.local, set()).add(id(node))
-                return replace(_NOTHING, free=frozenset({node.local}))
+                return Facts(free=frozenset({node.local}))
             case ir.VariableRef():
-                return replace(_NOTHING, reads=frozenset({node.variable.index}))
+                return Facts(reads=frozenset({node.variable.index}))
             case ir.Let():
                 self._let_bound.update(node.definitions)
             case _:
                 pass
-        parts = [self.facts(child) for child in ir.children(node)]
-        found = Facts(
-            _union(part.free for part in parts),
-            _union(part.shared for part in parts),
-            _union(part.reads for part in parts),
-            _union(part.following for part in parts),
-            _union(part.under_prime for part in parts),
-            _union(part.own for part in parts),
-            max((part.impure for part in parts), default=Effect.NONE),
-            1 + sum(part.size for part in parts),
-        )
+        found = _combined(list(map(self.facts, ir.children(node))))
         match node:
-            case ir.Builtin():
-                found = replace(found, impure=max(found.impure, effect_of(node.operator)))
+            case ir.Builtin() if (effect := effect_of(node.operator)) > found.impure:
+                found = replace(found, impure=effect)
             case ir.Prime() | ir.Unchanged() | ir.ActionSubscript() | ir.Fairness():
                 found = replace(found, following=found.reads, under_prime=found.free | found.under_prime)
             case ir.Enabled():
@@ -258,8 +247,25 @@ def _effects(facts: Facts) -> Facts:
     return replace(facts, free=frozenset(), shared=frozenset(), size=1)
 
 
-def _union(sets: Iterable[frozenset[T]]) -> frozenset[T]:
-    return frozenset[T]().union(*sets)
+def _combined(parts: Iterable[Facts]) -> Facts:
+    """The facts of a node that adds nothing to those of its children."""
+    nothing: frozenset[Any] = frozenset()
+    free = shared = reads = following = under_prime = own = nothing
+    impure, size = Effect.NONE, 1
+    for part in parts:
+        size += part.size
+        if part.free:
+            free |= part.free
+        if part.shared:
+            shared |= part.shared
+        if part.reads:
+            reads |= part.reads
+        if part.following or part.under_prime or part.own or part.impure:
+            following |= part.following
+            under_prime |= part.under_prime
+            own |= part.own
+            impure = max(impure, part.impure)
+    return Facts(free, shared, reads, following, under_prime, own, impure, size)
 
 
 def _target(node: ir.Node) -> object:

@@ -245,14 +245,16 @@ class Binder(ABC, Generic[T]):
         `is_thunk`: the closure runs at most once, so what nothing else refers to can stay in it.
         """
         for needed in self._needed(nodes, context):
-            if needed.deferred is None or (is_thunk and self.analysis.uses(needed.name) < 2):
-                continue
-            found = self.writer.find(needed.key)
-            if found is not None and not found.startswith(SLOT):
-                continue
-            if self.is_held_as_word(needed.key) and not self.is_unfinished([needed.expr], needed.context):
-                name = self.declare_thunk(needed.deferred, needed.context.primed, found and found.removeprefix(SLOT))
-                self.writer.remember(needed.key, f"{THUNK}{name}")
+            if not is_thunk or self.analysis.uses(needed.name) >= 2:
+                self._prepare_thunk(needed)
+
+    def _prepare_thunk(self, needed: Needed) -> None:
+        found = self.writer.find(needed.key)
+        if needed.deferred is None or (found is not None and not found.startswith(SLOT)):
+            return
+        if self.is_held_as_word(needed.key) and not self.is_unfinished([needed.expr], needed.context):
+            name = self.declare_thunk(needed.deferred, needed.context.primed, found and found.removeprefix(SLOT))
+            self.writer.remember(needed.key, f"{THUNK}{name}")
 
     def is_unfinished(self, nodes: Sequence[ir.Node], context: Context) -> bool:
         """Whether what `nodes` say depends on a value that the state being made does not have yet."""

@@ -135,10 +135,6 @@ class Walk(ABC):
         """The text of the truth that two values differ."""
 
     @abstractmethod
-    def changed(self, after: Any, before: Any) -> str:
-        """The text of whether a variable has another value than before. Values that do not compare are no error."""
-
-    @abstractmethod
     def elements(
         self, index: int, node: ir.Expr, context: Context, *, of_powerset: bool
     ) -> AbstractContextManager[Any]:
@@ -192,20 +188,12 @@ class Walk(ABC):
         """Write that a point of coverage was TRUE, or FALSE; nothing where there is none."""
         self.emitter.record(point, holds=holds)
 
-    def note_change(self) -> None:
-        """Write, where coverage looks at it, that the action has changed something.
-
-        One that gives no variable a value is meant to leave all as it is.
-        """
-        given = [index for index, name in self.assigned.items() if name.startswith(ASSIGNED)]
-        if self.coverage is None or not self.is_step or self.action is None or not given:
-            return
-        point, emitter = self.coverage.change(self.action), self.emitter
-        with self.when(emitter.is_new(point)):
-            for index in given:
-                after, before = (emitter.variable(index, primed=primed) for primed in (True, False))
-                with self.when(self.changed(after, before)):
-                    self.record(point, holds=True)
+    def change_point(self) -> Point | None:
+        """The point to mark if this step changes anything. A step that computes no value is meant to stutter."""
+        computes = any(name.startswith(ASSIGNED) for name in self.assigned.values())
+        if self.coverage is None or not self.is_step or self.action is None or not computes:
+            return None
+        return self.coverage.change(self.action)
 
     # --- paths --------------------------------------------------------------------------------------------------------
 

@@ -9,10 +9,10 @@ no type (records of different fields in one set, say) are `UNTYPED`, and each of
 from __future__ import annotations
 
 from collections.abc import Iterable
-from dataclasses import dataclass
 from functools import reduce
 from typing import Any, Final
 
+from ...model.structs import Struct
 from ...model.values import Value, expanded
 from ...model.values.core import Bool, Domain, ModelValue, decimal
 from ...model.values.order import display_order
@@ -20,28 +20,24 @@ from ...model.values.sets import is_finite
 from ...model.values.text import FIELD
 
 
-@dataclass(frozen=True, slots=True)
-class Basic:
+class Basic(Struct, eq=True):
     """A type without parts: `name` is Apalache's name for it."""
 
     name: str
 
 
-@dataclass(frozen=True, slots=True)
-class SetOf:
+class SetOf(Struct, eq=True):
     element: ItfType
 
 
-@dataclass(frozen=True, slots=True)
-class Sequence:
+class Sequence(Struct, eq=True):
     """Sequences; `items` has a type for each place where all of them have one length, and is None otherwise."""
 
     element: ItfType
     items: tuple[ItfType, ...] | None
 
 
-@dataclass(frozen=True, slots=True)
-class Function:
+class Function(Struct, eq=True):
     """Functions that are no sequences; `fields` are those of a record where all are over the same field names."""
 
     key: ItfType

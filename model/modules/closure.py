@@ -22,8 +22,6 @@ from ..syntax import tree
 from ..syntax.kept import module_of
 from .library import STANDARD_FOLDER, SUFFIX, Library, standard_text
 
-_INSTANCE = re.compile(r"\bINSTANCE\b")
-
 
 class Closure(Struct, frozen=False):
     """The modules of one specification."""
@@ -199,7 +197,7 @@ def _instances(module: tree.Module) -> Iterator[tree.Ident]:
             yield unit.module
         elif isinstance(unit, tree.Module):
             yield from instanced(unit)
-        elif _INSTANCE.search(unit.span.text):
+        elif "INSTANCE" in unit.span.text:
             # Only a LET can hold an INSTANCE then; such definitions are few, so the walk is not felt.
             yield from _instances_in(unit)
 

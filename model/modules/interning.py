@@ -56,9 +56,10 @@ def strings_of(closure: Closure) -> list[str]:
         if module is None:
             out.update(dict.fromkeys(WORDS.get(name, "").split()))
             continue
-        literals[name] = dict.fromkeys(_literals(module))
-        for kind, text in tokens(_text_of(module)):
-            (literals[name] if kind == "string" else out).setdefault(text)
+        found = dict.fromkeys(tokens(_text_of(module)))
+        out.update({text: None for kind, text in found if kind != "string"})
+        if strings := [text for kind, text in found if kind == "string"]:
+            literals[name] = dict.fromkeys([*_literals(module), *strings])
     for name in closure.dependencies_first():
         out.update(literals.get(name, {}))
     return list(out)
@@ -76,7 +77,7 @@ def _literals(module: tree.Module) -> Iterator[str]:
         elif isinstance(item, tree.SetMap):
             stack.extend((item.element, item.bounds))
         elif isinstance(item, tree.Node):
-            stack.extend(getattr(item, name) for name in reversed(item.__match_args__) if name != "span")
+            stack += [getattr(item, name) for name in reversed(item.__match_args__) if name != "span"]
 
 
 def _text_of(module: tree.Module) -> str:

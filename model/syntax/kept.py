@@ -27,18 +27,22 @@ SOURCE = "source"
 
 def module_of(source: Source, name: str) -> tree.Module:
     """As `parse_module` of `parser`; `name` tells apart the modules of one file. Raises ParseError."""
-    from .parser import parse_module
-
     if source.path is None or len(source.text) < FEWEST_CHARACTERS:
-        return parse_module(source)
+        return _parsed(source)
     place = f"{source.path.absolute()}!{name}".encode(errors="surrogateescape")
     origin = f"{_version()}\n{source.text}".encode(errors="surrogatepass")
     try:
         return _Reader(
-            cached(f"tree-{zlib.crc32(place):08x}", origin, lambda: _written(parse_module(source))), source
+            cached(f"tree-{zlib.crc32(place):08x}", origin, lambda: _written(_parsed(source))), source
         ).load()
     except RecursionError:  # too deep to be written
-        return parse_module(source)
+        return _parsed(source)
+
+
+def _parsed(source: Source) -> tree.Module:
+    from .parser import parse_module  # slow to import
+
+    return parse_module(source)
 
 
 @cache

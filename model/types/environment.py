@@ -3,10 +3,10 @@
 from __future__ import annotations
 
 from collections.abc import Iterable, Mapping
-from dataclasses import dataclass, field
 from typing import Any
 
 from ..semantics import ir
+from ..structs import Struct, field
 from ..values.core import Value
 from .types import Type
 from .unions import join
@@ -14,8 +14,7 @@ from .unions import join
 Name = ir.Local | ir.Definition
 
 
-@dataclass(eq=False, slots=True)
-class Lazy:
+class Lazy(Struct, frozen=False):
     """An argument, or a definition of a LET without parameters: evaluated where it was written, when asked for.
 
     `types` holds what guards have told: of its value, and (True) of its value in the next state. A guard that narrows
@@ -34,16 +33,14 @@ class Lazy:
         return Lazy(self.expr, self.env, {**self.types, primed: t}, self.origin or self)
 
 
-@dataclass(eq=False, slots=True)
-class Closure:
+class Closure(Struct, frozen=False):
     """An operator handed over as an argument, and the names in it."""
 
     operator: ir.Lambda | ir.OperatorRef
     env: Env
 
 
-@dataclass(eq=False, slots=True)
-class Scope:
+class Scope(Struct, frozen=False):
     """Where a recursive definition of a LET was met: one for each time the LET is entered."""
 
     env: Env
@@ -52,8 +49,7 @@ class Scope:
 Binding = Type | Lazy | Closure | Scope
 
 
-@dataclass(eq=False, slots=True)
-class Env:
+class Env(Struct, frozen=False):
     """The bindings of names; the variables' types now and in the next state (None: no value yet).
 
     `unsure` are the variables that have a next value on some of the paths only. `primed`: under a prime, or in Init,
@@ -69,7 +65,7 @@ class Env:
     everywhere: Mapping[ir.Local, frozenset[Value]] = field(default_factory=dict)
 
     def changed(self, **fields: Any) -> Env:
-        """A copy with other values in some fields. Inference makes so many that `dataclasses.replace` is too slow."""
+        """A copy with other values in some fields. Inference makes so many that `structs.replace` is too slow."""
         copy = Env(self.locals, self.now, self.next, self.unsure, self.primed, self.everywhere)
         for name, value in fields.items():
             setattr(copy, name, value)

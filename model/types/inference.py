@@ -114,21 +114,22 @@ class Types:
         return {variable: unknown for variable, unknown in found.items() if unknown is not None}
 
 
-def infer_types(problem: Checked, constant_value: ConstantValue | None = None) -> Types:
+def infer_types(problem: Checked, constant_value: ConstantValue | None = None, *, of_nodes: bool = True) -> Types:
     """The types of a problem's variables, and of all that is evaluated in checking it.
 
     `constant_value` gives values of constant definitions that are worth more than what is inferred of them. Values in
-    the types compare as long as `values.set_string_order` is not called again.
+    the types compare as long as `values.set_string_order` is not called again. Without `of_nodes`, the pass that finds
+    the types of nodes, locals and definitions is left out.
     """
     with _deep_recursion():
         first = _Analysis(problem, constant_value, {})
         first.run()
         tags = choose_tags(first.records_made())
         if not tags:
-            return first.result()
+            return first.result(of_nodes=of_nodes)
         second = _Analysis(problem, constant_value, tags)
         second.run()
-        return second.result()
+        return second.result(of_nodes=of_nodes)
 
 
 @contextmanager
@@ -289,14 +290,16 @@ class _Analysis:
 
     # --- the result ---------------------------------------------------------------------------------------------------
 
-    def result(self) -> Types:
+    def result(self, *, of_nodes: bool) -> Types:
         """A last pass over all that is evaluated, with what it finds recorded."""
         interpreter = self.interpreter
-        interpreter.forget()
-        records = interpreter.records = Records()
-        self.step()
-        self._predicates()
-        interpreter.records = None
+        records = Records()
+        if of_nodes:
+            interpreter.forget()
+            interpreter.records = records
+            self.step()
+            self._predicates()
+            interpreter.records = None
         constants = {
             constant: interpreter.value(ir.Call(constant.span, constant), self.start(primed=False))  # type: ignore[arg-type]
             for constant in self.problem.module.constants.values()

@@ -9,12 +9,12 @@ covered.
 from __future__ import annotations
 
 from collections.abc import Callable, Mapping, Sequence
-from dataclasses import dataclass, field
 from typing import Any, Final, Protocol, TypeVar
 
 from ..semantics import ir
 from ..semantics.operators import Operator
 from ..source import Span
+from ..structs import Struct, field
 from ..values.core import Domain, Value
 from .environment import Binding, Closure, Env, Lazy, Name, Scope
 from .membership import UNKNOWN, exact_value, universe
@@ -78,8 +78,7 @@ ConstantValue = Callable[[ir.Expr], Value | None]
 """The value of a closed expression; None where it has none, or is not closed."""
 
 
-@dataclass(slots=True)
-class Records:
+class Records(Struct, frozen=False):
     """What an analysis found of each node, name and definition: joined over all ways in which they are reached."""
 
     nodes: dict[ir.Node, Type] = field(default_factory=dict)
@@ -93,8 +92,7 @@ class Records:
             table[key] = t if known is None else join(known, t)
 
 
-@dataclass(slots=True)
-class _Activation:
+class _Activation(Struct, frozen=False):
     """A recursive definition under analysis: the types it is called with, and the type of its value so far."""
 
     args: tuple[Type, ...]
@@ -319,11 +317,14 @@ class Interpreter:
                 if isinstance(arg, Lazy):
                     self.force(arg, env)
             return native
-        if definition.is_recursive:
-            return self._recursive_call(definition, args, node, env)
-        key = self._key(definition, args, env)
+        key = None if definition.is_recursive and self._active else self._key(definition, args, env)
         if key is not None and key in self._known:
             return self._known[key]
+        if definition.is_recursive:
+            result = self._recursive_call(definition, args, node, env)
+            if key is not None and not any(isinstance(arg, Closure) for arg in args):
+                self._known[key] = result
+            return result
         consulted = self._consulted
         result = self.value(definition.body, self.enter_bound(definition.params, args, definition, env))
         if self.records is not None:

@@ -13,7 +13,7 @@ from .environment import Env, Lazy
 from .functions import matching
 from .interpreter import Interpreter
 from .membership import UNKNOWN, exact_value
-from .types import NEVER, AnyType, MapType, SeqType, StructType, Type, parts_of
+from .types import NEVER, AnyType, MapType, SeqType, StructType, Type, UnionType
 from .unions import join_all, struct
 
 Change = Callable[[Type], Type]
@@ -103,7 +103,9 @@ def _each_key(node: ir.Expr, env: Env) -> frozenset[Value] | None:
 
 def narrow_at(function: Type, key: Type, each: frozenset[Value] | None, change: Change) -> Type:
     """The functions that may have at `key` what passes the test, and at each key in `each` nothing else."""
-    return join_all(_narrow_part(part, key, each, change) for part in parts_of(function))
+    if type(function) is not UnionType:
+        return _narrow_part(function, key, each, change)
+    return join_all([_narrow_part(part, key, each, change) for part in function.parts])
 
 
 def _narrow_part(part: Type, key: Type, each: frozenset[Value] | None, change: Change) -> Type:
@@ -121,12 +123,19 @@ def _narrow_part(part: Type, key: Type, each: frozenset[Value] | None, change: C
 
 
 def _narrow_struct(part: StructType, key: Type, each: frozenset[Value] | None, change: Change) -> Type:
+    if (exact := exact_value(key)) is not UNKNOWN:
+        old = part.at(exact)
+        if old is None or (new := change(old)) is NEVER:
+            return NEVER
+        return part if new is old else _with_results(part, {exact: new})
     hits = dict(matching(part, key))
     changed = {t: change(t) for t in dict.fromkeys(hits.values())}
     if all(t is NEVER for t in changed.values()):
         return NEVER
-    certain = {k for k in hits if exact_value(key) is not UNKNOWN or (each is not None and k in each)}
-    if not certain or all(old is new for old, new in changed.items()):
+    if each is None or each.isdisjoint(hits) or all(old is new for old, new in changed.items()):
         return part
-    pairs = zip(part.domain, part.pointwise, strict=True)
-    return struct(part.domain, tuple([changed[t] if k in certain else t for k, t in pairs]), part.tag)
+    return _with_results(part, {k: changed[t] for k, t in hits.items() if k in each})
+
+
+def _with_results(part: StructType, results: dict[Value, Type]) -> Type:
+    return struct(part.domain, tuple(map(results.get, part.domain, part.pointwise)), part.tag)

@@ -3,22 +3,20 @@
 from __future__ import annotations
 
 from collections.abc import Callable
-from dataclasses import dataclass
 
 from ..semantics import ir
 from ..semantics.operators import Operator
+from ..structs import Struct
 
 
-@dataclass(frozen=True, slots=True)
-class Reads:
+class Reads(Struct, eq=True):
     """The variables read; whether a prime, or something with a hidden prime, is among what is evaluated."""
 
     variables: tuple[int, ...]
     has_prime: bool
 
 
-@dataclass(slots=True)
-class _Direct:
+class _Direct(Struct, frozen=False):
     variables: set[int]
     has_prime: bool
     callees: set[ir.Definition]

@@ -8,11 +8,11 @@ where their domains are unknown (`MapType`). `unions.join_all` is what makes uni
 from __future__ import annotations
 
 from collections.abc import Iterable
-from dataclasses import dataclass, fields
 from typing import Any, Final, TypeVar
 from weakref import WeakValueDictionary
 
 from ..source import Span
+from ..structs import Struct, StructMeta, values_of
 from ..values.core import BOOLEANS, FALSE, TRUE, Bool, Domain, ModelValue, Value, sequence_domain
 
 T = TypeVar("T")
@@ -28,7 +28,7 @@ TAG_LIMIT: Final = 24
 _made: WeakValueDictionary[tuple[object, ...], Any] = WeakValueDictionary()
 
 
-class _Interned(type):
+class _Interned(StructMeta):
     """Makes a class give the same object for the same fields, which are given by place. Types compare by identity."""
 
     def __call__(cls: type[T], *args: object) -> T:
@@ -39,12 +39,15 @@ class _Interned(type):
         return found
 
 
-@dataclass(frozen=True, eq=False, slots=True, weakref_slot=True)
-class Type(metaclass=_Interned):
+class _WeaklyReferable:
+    __slots__ = ("__weakref__",)
+
+
+class Type(Struct, _WeaklyReferable, metaclass=_Interned):
     """A set of TLA+ values."""
 
     def __reduce__(self) -> tuple[type[Type], tuple[object, ...]]:
-        return type(self), tuple(getattr(self, field.name) for field in fields(self))
+        return type(self), tuple(values_of(self).values())
 
     def __str__(self) -> str:
         from .text import show  # what a type reads like is defined over this module
@@ -52,8 +55,7 @@ class Type(metaclass=_Interned):
         return show(self)
 
 
-@dataclass(frozen=True, slots=True)
-class Reason:
+class Reason(Struct, eq=True):
     """Why a type is not known: what stands at `span`."""
 
     text: str
@@ -65,21 +67,18 @@ class Reason:
         return ("", 0, 0, self.text) if span is None else (span.source.name, span.line, span.column, self.text)
 
 
-@dataclass(frozen=True, eq=False, slots=True)
 class AnyType(Type):
     """Every value: inference has no answer, for the reason given."""
 
     reason: Reason
 
 
-@dataclass(frozen=True, eq=False, slots=True)
 class BoolType(Type):
     """One or both of TRUE and FALSE."""
 
     values: frozenset[Bool]
 
 
-@dataclass(frozen=True, eq=False, slots=True)
 class IntType(Type):
     """The integers from `low` to `high`; None is no bound."""
 
@@ -87,21 +86,18 @@ class IntType(Type):
     high: int | None
 
 
-@dataclass(frozen=True, eq=False, slots=True)
 class StrType(Type):
     """These strings; every string where `atoms` is None."""
 
     atoms: frozenset[str] | None
 
 
-@dataclass(frozen=True, eq=False, slots=True)
 class ModelType(Type):
     """These model values; every model value where `atoms` is None."""
 
     atoms: frozenset[ModelValue] | None
 
 
-@dataclass(frozen=True, eq=False, slots=True)
 class SetType(Type):
     """The sets of elements of type `element`.
 
@@ -114,7 +110,6 @@ class SetType(Type):
     is_segment: bool
 
 
-@dataclass(frozen=True, eq=False, slots=True)
 class StructType(Type):
     """The functions with this domain, known key by key: records, tuples, and functions over a constant set.
 
@@ -151,14 +146,12 @@ class StructType(Type):
         return next(iter(atoms)) if atoms is not None and len(atoms) == 1 else None
 
 
-@dataclass(frozen=True, eq=False, slots=True)
 class SeqType(Type):
     """The sequences, of any length, of elements of this type."""
 
     element: Type
 
 
-@dataclass(frozen=True, eq=False, slots=True)
 class MapType(Type):
     """The functions with any finite domain within `key`, whose values are in `result`."""
 
@@ -166,7 +159,6 @@ class MapType(Type):
     result: Type
 
 
-@dataclass(frozen=True, eq=False, slots=True)
 class UnionType(Type):
     """The values of each of the parts; of none, where there are none."""
 

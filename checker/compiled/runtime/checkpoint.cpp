@@ -73,11 +73,11 @@ void Saver::put_bytes(const void* bytes, u64 size) {
 
 // A word that means the same in another process: in place of an address the number of the object.
 u64 Saver::portable(V v) {
-    if (!is_pointer(v)) return v.word;
+    if (!is_pointer(v)) return u64(v);
     u32 number;
-    if (!objects.find(v.word, number)) {
+    if (!objects.find(u64(v), number)) {
         write_object(object_of(v));
-        number = objects.number(v.word);
+        number = objects.number(u64(v));
     }
     return u64(number) << TAG_BITS;
 }

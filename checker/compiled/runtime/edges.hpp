@@ -23,7 +23,9 @@ struct BitArray {
 struct Edges {
     std::vector<u64> starts;  // by state, then how many there are
     std::vector<u32> targets;
+    std::vector<u32> sources;     // of every 64th edge
     std::vector<u32> components;  // by state: the number of its strongly connected component
+    BitArray lasts;     // the last edge of each state
     BitArray loops;     // the states that some step leads from and to
     BitArray cyclic;    // the edges within a strongly connected component: only these can be taken infinitely often
     BitArray returned;  // the states on a cycle through another state

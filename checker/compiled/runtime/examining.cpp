@@ -12,7 +12,8 @@
 #include "graph.hpp"
 #include "violations.hpp"
 
-bool only_new_states_count;
+__thread u64 unchanged_words;
+bool only_new_states_count, hashes_steps;
 u64 stop_position;
 InOrder in_order;
 
@@ -55,17 +56,25 @@ struct Candidate {
     bool is_inside;
     bool is_known;  // found before, at an earlier place
     u64 fingerprint;
-    const u64* words;  // further ones, once they are needed
+    const u64* words;  // further ones
 };
 
 static bool has_any(PredicateKind kind) { return SPECIFICATION.predicate_counts[kind] != 0; }
 
+static void find_unchanged_words(const Candidate& candidate) {
+    u64 unchanged = 0;
+    if (!keeps_going && candidate.before != nullptr)
+        for (u32 i = std::min(SPECIFICATION.words, 63u); i-- > 0;)
+            unchanged = 2 * unchanged + same(candidate.before[i], candidate.state[i]);
+    unchanged_words = unchanged;
+}
+
 static bool holds_constraints(const Candidate& candidate) {
     if (!has_any(CONSTRAINTS)) return true;
     const u8* skipped = skipped_predicates(CONSTRAINTS, candidate.place);
-    well_before = keeps_going ? nullptr : candidate.before;
+    find_unchanged_words(candidate);
     bool holds = SPECIFICATION.constraints(candidate.state, skipped) < 0;
-    well_before = nullptr;
+    unchanged_words = 0;
     return holds;
 }
 
@@ -105,11 +114,11 @@ static int broken_predicate(PredicateKind kind, const Candidate& candidate, F te
 }
 
 static void check_state(const Candidate& candidate) {
-    well_before = keeps_going ? nullptr : candidate.before;
+    find_unchanged_words(candidate);
     int broken = broken_predicate(INVARIANTS, candidate, [&](const u8* skipped) {
         return SPECIFICATION.invariants(candidate.state, skipped);
     });
-    well_before = nullptr;
+    unchanged_words = 0;
     if (broken >= 0) {
         note(finding_of(Found::INVARIANT, candidate, 0, broken), candidate.state);
         return;
@@ -131,18 +140,22 @@ static void check_step(const Candidate& candidate) {
     if (broken >= 0) note(finding_of(Found::ACTION, candidate, 1, broken), candidate.state);
 }
 
+COLD static void note_fault(const Candidate& candidate, u8 phase, const Fault& fault) {
+    depth = 0;
+    unchanged_words = 0;
+    in_step = false;
+    Finding finding = finding_of(Found::EXAMINATION_FAULT, candidate, phase, 0);
+    finding.fault = fault;
+    note(finding, candidate.state);
+}
+
 template <class F>
 static bool without_fault(const Candidate& candidate, u8 phase, F examine) {
     try {
         examine();
         return true;
     } catch (const Fault& fault) {
-        depth = 0;
-        well_before = nullptr;
-        in_step = false;
-        Finding finding = finding_of(Found::EXAMINATION_FAULT, candidate, phase, 0);
-        finding.fault = fault;
-        note(finding, candidate.state);
+        note_fault(candidate, phase, fault);
         return false;
     }
 }
@@ -150,7 +163,7 @@ static bool without_fault(const Candidate& candidate, u8 phase, F examine) {
 // Fingerprints that this worker has met lately, which need not be looked for in large tables: it takes places in
 // ascending order, so each has been found at an earlier place.
 struct Recent {
-    static constexpr u64 SIZE = 1 << 12;  // fits into the nearest cache but one
+    static constexpr u64 SIZE = 1 << 13;  // fits into the nearest cache but one
     u64 round;
     u64 known[SIZE];
 
@@ -166,40 +179,38 @@ struct Recent {
 static __thread Recent recent;
 static u64 round_of_search;  // places ascend in each
 
+void note_known(u64 fingerprint) { recent.add(fingerprint); }
+
 static bool is_same_state(const V* a, const V* b) {
     for (u32 i = 0; i < SPECIFICATION.words; i++)
         if (!same(a[i], b[i])) return false;
     return true;
 }
 
-// Fills in the fingerprint, and whether the state need not be looked for: it is no other than the one before, or has
-// been met lately. A VIEW that depends on the level may tell a state from itself.
-static void fingerprint_candidate(Candidate& candidate) {
-    bool is_view_of_more = SPECIFICATION.view != nullptr && SPECIFICATION.dependence != Dependence::STATE;
-    if (candidate.before != nullptr && !is_view_of_more) {
-        candidate.is_known = is_same_state(candidate.before, candidate.state);
-        if (candidate.is_known && !is_recorded) return;
-    }
-    if (SPECIFICATION.view != nullptr) {
-        Known known = known_by_view(candidate.state);
-        candidate.fingerprint = known.fingerprint;
-        candidate.words = known.words;
+// Fills in what identifies a state. A VIEW that depends on the level may tell a state from itself.
+INLINED static void fingerprint_candidate(Candidate& candidate, u64 index) {
+    if (hashes_steps && candidate.before != nullptr) {
+        candidate.fingerprint = successors.fingerprints[index];
     } else {
-        candidate.fingerprint = candidate.before == nullptr ? fingerprint(candidate.state)
-                                                            : fingerprint_of_successor(candidate.before, candidate.state);
-        if (is_recorded) candidate.words = further_words_of(candidate.state);
+        bool is_view_of_more = SPECIFICATION.view != nullptr && SPECIFICATION.dependence != Dependence::STATE;
+        candidate.is_known = candidate.before != nullptr && !is_view_of_more && is_same_state(candidate.before, candidate.state);
+        if (candidate.is_known && !is_recorded) return;
+        if (SPECIFICATION.view != nullptr) {
+            Known known = known_by_view(candidate.state);
+            candidate.fingerprint = known.fingerprint;
+            candidate.words = known.words;
+        } else if (candidate.before == nullptr) {
+            candidate.fingerprint = fingerprint(candidate.state);
+        } else {
+            candidate.fingerprint = fingerprint_of_symmetric_successor(candidate.before, candidate.state);
+        }
     }
-    if (further_words() == 0 && recent.has(candidate.fingerprint)) candidate.is_known = true;
-}
-
-static Novelty novelty_of(const Candidate& candidate) {
-    if (!candidate.is_inside) return Novelty::NEW;
-    if (candidate.is_known) return Novelty::OLD;
-    const u64* words = candidate.words != nullptr ? candidate.words : further_words_of(candidate.state);
-    Novelty novelty = add_state(Origin{candidate.place, candidate.fingerprint, candidate.label}, words, candidate.state);
-    if (is_recorded && candidate.before == nullptr) record_initial(candidate.place, words);
-    recent.add(candidate.fingerprint);
-    return novelty;
+    if (LIKELY(identity == Identity::WORD)) {
+        candidate.is_known |= recent.has(candidate.fingerprint);
+        recent.add(candidate.fingerprint);
+    } else if (candidate.words == nullptr) {
+        candidate.words = further_words_of(candidate.state);
+    }
 }
 
 // States are looked up some at a time, so that the memory they lie in is fetched meanwhile.
@@ -227,9 +238,8 @@ static bool starts_recording(const Expanded& from) {
     return true;
 }
 
-// Whether a state is in the model, and what it is known by; whether there was no fault.
-static bool identify_one(const Expanded& from, u64 i, bool is_recording) {
-    Candidate& candidate = pending.candidates[i];
+// Tests the constraints, unless only new states need that, and identifies the state. Returns false after a fault.
+INLINED static bool identify_one(const Expanded& from, u64 i, bool is_recording, Candidate& candidate) {
     candidate = Candidate{from.before,
                           successors.states + i * SPECIFICATION.words,
                           place_of_state(from.position, from.ordinal + i - from.first),
@@ -238,35 +248,71 @@ static bool identify_one(const Expanded& from, u64 i, bool is_recording) {
                           false,
                           0,
                           nullptr};
-    bool is_well = without_fault(candidate, 0, [&] {
-        bool inside = is_inside(candidate);
-        if (inside) fingerprint_candidate(candidate);
-        candidate.is_inside = inside;
-    });
-    if (is_well && is_recording) {
+    try {
+        if (only_new_states_count || is_inside(candidate)) {
+            fingerprint_candidate(candidate, i);
+            candidate.is_inside = true;
+        }
+    } catch (const Fault& fault) {
+        note_fault(candidate, 0, fault);
+        return false;
+    }
+    if (is_recording) {
         u64 fingerprint = candidate.is_inside ? candidate.fingerprint : OUTSIDE;
         record_step(from.position, i - from.first, RecordedStep{fingerprint, candidate.label}, candidate.words);
     }
-    return is_well;
+    return true;
 }
 
-// Which states of a batch are in the model, and what they are known by. Behind a fault nothing is looked at.
-static void identify(Expanded& from) {
-    bool is_recording = starts_recording(from);
-    expect_successors();
-    for (u64 i = from.first; i < from.end; i++) {
-        if (!identify_one(from, i, is_recording)) {
-            from.end = i;
-            return;
-        }
-        const Candidate& candidate = pending.candidates[i];
-        if (candidate.is_inside && !candidate.is_known) prefetch_state(candidate.fingerprint);
+// The same as `identify` where nothing is left to evaluate. No branch depends on a fingerprint.
+static Candidate* filter_recent(const Expanded& from, bool is_recording, Candidate* end) {
+    const Successors all = successors;
+    u64 place = place_of_state(from.position, from.ordinal), words = SPECIFICATION.words;
+    for (u64 i = from.first; i < from.end; i++, place++) {
+        u64 fingerprint = all.fingerprints[i];
+        *end = Candidate{from.before, all.states + i * words, place, all.labels[i], true, false, fingerprint, nullptr};
+        end += !recent.has(fingerprint);
+        recent.add(fingerprint);
     }
+    for (u64 i = from.first; is_recording && i < from.end; i++)
+        record_step(from.position, i - from.first, RecordedStep{all.fingerprints[i], all.labels[i]}, nullptr);
+    return end;
 }
 
-static void intern_components(const V* state) {
-    V* components = const_cast<V*>(state);  // a row of `successors`
-    for (u32 i = 0; i < SPECIFICATION.words; i++) components[i] = intern(components[i]);
+// Appends the successors that need further work, up to the first fault. Returns the new end.
+static Candidate* identify(const Expanded from, Candidate* end) {
+    bool is_recording = starts_recording(from), checks_steps = has_any(STEPS);
+    if (only_new_states_count && from.before != nullptr) return filter_recent(from, is_recording, end);
+    expect_successors();
+    for (u64 i = from.first; i < from.end && identify_one(from, i, is_recording, *end); i++)
+        end += checks_steps | !end->is_known;
+    return end;
+}
+
+static bool may_be_new(const Candidate& candidate) { return candidate.is_inside && !candidate.is_known; }
+
+// Marks the candidates that a table has, and drops those that need no further work. Returns the new end.
+template <class Prefetch, class Has>
+INLINED static Candidate* look_up(Candidate* first, Candidate* end, Prefetch prefetch, Has has) {
+    for (Candidate* candidate = first; candidate != end; candidate++)
+        if (may_be_new(*candidate)) prefetch(candidate->fingerprint);
+    Candidate* kept = first;
+    for (Candidate* candidate = first; candidate != end; candidate++) {
+        if (may_be_new(*candidate) && has(Known{candidate->fingerprint, candidate->words}, candidate->place)) {
+            if (!has_any(STEPS)) continue;
+            candidate->is_known = true;
+        }
+        *kept++ = *candidate;
+    }
+    return kept;
+}
+
+// Calls `take` with each component that waits to be interned.
+template <class F>
+static void for_waiting(const Candidate& candidate, F take) {
+    V* components = const_cast<V*>(candidate.state);  // a row of `successors`
+    for (u32 i = 0; i < SPECIFICATION.words; i++)
+        if (!is_word_of_value(components[i])) take(components[i]);
 }
 
 // Whether a state that is found in two places of a level is looked at in one of them: it is the same state.
@@ -274,12 +320,18 @@ static bool is_examined_once() {
     return !keeps_going && SPECIFICATION.view == nullptr && SPECIFICATION.permutation_count <= 1;
 }
 
-static void examine(const Candidate& candidate) {
+static Novelty novelty_of(const Candidate& candidate) {
+    if (!candidate.is_inside) return Novelty::NEW;
+    if (candidate.is_known) return Novelty::LATER;
+    if (is_recorded && candidate.before == nullptr) record_initial(candidate.place, candidate.words);
+    return add_state(Origin{candidate.place, candidate.fingerprint, candidate.label}, candidate.words, candidate.state);
+}
+
+static void examine(Candidate& candidate) {
     if (only_new_states_count) {
-        if (candidate.is_known) return;
-        recent.add(candidate.fingerprint);
-        if (is_found(candidate.fingerprint, candidate.place)) return;
-        intern_components(candidate.state);
+        for_waiting(candidate, [](V& component) { component = intern_slow(component); });
+        candidate.is_inside = false;  // for the finding, if there is a fault
+        if (!without_fault(candidate, 0, [&] { candidate.is_inside = holds_constraints(candidate); })) return;
     }
     Novelty novelty = novelty_of(candidate);
     if (is_ordered()) in_order.held = novelty == Novelty::NEW && candidate.is_inside && candidate.before != nullptr;
@@ -287,6 +339,21 @@ static void examine(const Candidate& candidate) {
         without_fault(candidate, 0, [&] { check_state(candidate); });
     bool is_over = is_ordered() && in_order.noted > 0;
     if (has_any(STEPS) && !is_over) without_fault(candidate, 1, [&] { check_step(candidate); });
+}
+
+// Each stage fetches the memory of all candidates before it reads any. Most duplicates are in the same level.
+FLATTENED static Candidate* drop_known(Candidate* first, Candidate* end) {
+    end = look_up(first, end, [](u64 hash) { prefetch_in_level(hash); },
+                  [](const Known& known, u64 place) { return is_found_before(known, place); });
+    return look_up(first, end, [](u64 hash) { prefetch_in_earlier_levels(hash); },
+                   [](const Known& known, u64) { return is_of_earlier_level(known); });
+}
+
+static void examine_all(Candidate* first, Candidate* end) {
+    end = drop_known(first, end);
+    if (only_new_states_count)
+        for (Candidate* candidate = first; candidate != end; candidate++) for_waiting(*candidate, prefetch_interned);
+    for (Candidate* candidate = first; candidate != end; candidate++) examine(*candidate);
 }
 
 V* room_for_pending() {
@@ -306,7 +373,7 @@ static void examine_in_order(const Expanded& from) {
         in_order.generated++;
         in_order.state = successors.states + i * SPECIFICATION.words;
         in_order.label = successors.labels[i];
-        if (identify_one(from, i, is_recording)) examine(pending.candidates[i]);
+        if (identify_one(from, i, is_recording, pending.candidates[0])) examine_all(pending.candidates, pending.candidates + 1);
         in_order.state = nullptr;
         in_order.held = 0;
     }
@@ -314,13 +381,14 @@ static void examine_in_order(const Expanded& from) {
 
 void examine_pending() {
     start_pending();
+    if (hashes_steps && pending.size != 0 && pending.states[0].before != nullptr) finish_fingerprints();
     is_examining = true;
     if (is_ordered()) {
         for (u64 i = 0; i < pending.size; i++) examine_in_order(pending.states[i]);
     } else {
-        for (u64 i = 0; i < pending.size; i++) identify(pending.states[i]);
-        for (u64 i = 0; i < pending.size; i++)
-            for (u64 at = pending.states[i].first; at < pending.states[i].end; at++) examine(pending.candidates[at]);
+        Candidate* end = pending.candidates;
+        for (u64 i = 0; i < pending.size; i++) end = identify(pending.states[i], end);
+        examine_all(pending.candidates, end);
     }
     is_examining = false;
     pending.size = successors.size = 0;
@@ -329,13 +397,12 @@ void examine_pending() {
 
 // --- rounds ----------------------------------------------------------------------------------------------------------
 
-static bool do_only_new_states_count() {
-    for (PredicateKind kind : {STEPS, CONSTRAINTS, STEP_CONSTRAINTS})
-        if (has_any(kind)) return false;
-    return !is_recorded && further_words() == 0 && SPECIFICATION.view == nullptr && SPECIFICATION.permutation_count <= 1;
+void start_examining() {
+    hashes_steps = SPECIFICATION.view == nullptr && SPECIFICATION.permutation_count <= 1;
+    bool tests_each_step = has_any(STEPS) || has_any(STEP_CONSTRAINTS) || SPECIFICATION.counts_all ||
+                           (has_any(CONSTRAINTS) && (keeps_going || !SPECIFICATION.has_pure_predicates));
+    only_new_states_count = hashes_steps && identity == Identity::WORD && !tests_each_step;
 }
-
-void start_examining() { only_new_states_count = do_only_new_states_count(); }
 
 void start_round() {
     stop_position = findings.empty() ? ~u64(0) : parent_of_place(findings[0].place);
@@ -364,7 +431,7 @@ static bool fails_again(const Finding& finding, bool is_initial) {
         return false;
     } catch (const Fault&) {
         depth = 0;
-        well_before = nullptr;
+        unchanged_words = 0;
         is_examining = in_step = false;
         return true;
     }

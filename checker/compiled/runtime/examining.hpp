@@ -22,6 +22,7 @@ struct Finding {
 constexpr Finding NOTHING_FOUND{Found::NONE, ~u64(0), 0, 0, 0, false, 0, nullptr, Fault{}};
 
 extern bool only_new_states_count;  // nothing is asked of a state that is not new: its components need not be interned
+extern bool hashes_steps;           // without VIEW and SYMMETRY, a successor is hashed by the words that its action sets
 extern u64 stop_position;           // positions behind it need not be expanded
 
 void start_examining();  // before a search
@@ -46,6 +47,7 @@ struct Expanded {
 
 constexpr u64 BATCH = 64;  // so many may be pending
 
+void note_known(u64 fingerprint);  // of a state of an earlier level
 V* room_for_pending();  // for a state that is about to be expanded
 void add_pending(const Expanded& expanded);
 u64 pending_count();

@@ -24,8 +24,8 @@ static u64 finished(u64 sum) {
 static u64* const UNMOVED = reinterpret_cast<u64*>(8);  // every permutation leaves the hash as it is
 
 static u64 atom_hash(V v, u32 permutation) {
-    if (tag_of(v) != MODEL || place_of(v) >= SPECIFICATION.permuted_places) return mix(v.word);
-    return mix(model_value(SPECIFICATION.permutations[permutation * SPECIFICATION.permuted_places + place_of(v)]).word);
+    if (tag_of(v) != MODEL || place_of(v) >= SPECIFICATION.permuted_places) return mix(u64(v));
+    return mix(u64(model_value(SPECIFICATION.permutations[permutation * SPECIFICATION.permuted_places + place_of(v)])));
 }
 
 static u64* hashes_of(Object* object);
@@ -118,7 +118,7 @@ static V permuted(V v, u32 permutation) {
     constexpr u64 KEPT = 1 << 18;
     static __thread Image* known;
     if (UNLIKELY(known == nullptr)) known = static_cast<Image*>(new_rows(nullptr, KEPT, sizeof(Image)));
-    Image& kept = known[((v.word * SET_SALT >> 32) + permutation) % KEPT];
+    Image& kept = known[((u64(v) * SET_SALT >> 32) + permutation) % KEPT];
     if (same(kept.of, v) && kept.permutation == permutation) return kept.image;
     V image = intern(permuted_object(object_of(v), permutation));
     kept = Image{v, image, permutation};
@@ -215,10 +215,21 @@ static __thread const V* before;  // the state whose sums are known, or null
 constexpr u64 RECENT_ROWS = 1 << 12;
 constexpr u64 KNOWN_TERMS = 1 << 17;
 
+// A word that a step sets. Hashing has a long latency, so the words of a whole batch are hashed in one loop.
+struct Change {
+    u64 seed;  // of the hash of the new value
+    u32 word, successor;
+};
+
+constexpr u32 MOST_CHANGES = 1024;
+static __thread Change* changes;  // with room for one more step
+static __thread u32 change_count;
+
 static void make_sums() {
     u64 count = SPECIFICATION.permutation_count, words = SPECIFICATION.words;
     auto row = [](u64 size) { return static_cast<u64*>(zeroed((size + 1) * sizeof(u64))); };
     sums = Sums{row(count), row(count * words), row(count), nullptr, row(words), nullptr, 0};
+    changes = static_cast<Change*>(zeroed((MOST_CHANGES + words) * sizeof(Change)));
     if (count == 1) return;
     sums.recent = row(RECENT_ROWS * (words + 1));
     sums.known_rows = std::clamp<u64>(KNOWN_TERMS / count, 16, 1024);
@@ -240,12 +251,12 @@ static void write_terms(u32 variable, V v, u64* terms) {
 
 // The same, valid until the next call. Few components recur in many states, so their terms are cached.
 static const u64* terms_of(u32 variable, V v) {
-    u64 at = ((v.word + variable * VARIABLE_FACTOR) * SET_SALT >> 32) * sums.known_rows >> 32;
+    u64 at = ((u64(v) + variable * VARIABLE_FACTOR) * SET_SALT >> 32) * sums.known_rows >> 32;
     u64* row = sums.known_terms + at * (SPECIFICATION.permutation_count + 2);
-    if (row[0] != variable || row[1] != v.word) {
+    if (row[0] != variable || row[1] != u64(v)) {
         write_terms(variable, v, row + 2);
         row[0] = variable;
-        row[1] = v.word;
+        row[1] = u64(v);
     }
     return row + 2;
 }
@@ -268,7 +279,7 @@ static u64 fingerprint_of(const u64* of_state) {
     return finished(sum);
 }
 
-static u64 term_of(u32 variable, V v) { return variable_term(variable, hash_of(v)); }
+INLINED static u64 term_of(u32 variable, V v) { return variable_term(variable, hash_of(v)); }
 
 // Without symmetry.
 static void add_up_alone(const V* state) {
@@ -278,12 +289,31 @@ static void add_up_alone(const V* state) {
     sums.of_state[0] = sum;
 }
 
-static u64 fingerprint_of_successor_alone(const V* state, const V* successor) {
-    u64 sum = sums.of_state[0];
-    for (u32 variable = 0; variable < SPECIFICATION.words; variable++)
-        if (!same(state[variable], successor[variable]))
-            sum += term_of(variable, successor[variable]) - sums.terms[variable];
-    return finished(sum);
+APART static void add_changes() {
+    u64* totals = successors.fingerprints;
+    for (const Change *change = changes, *end = changes + change_count; change != end; change++)
+        totals[change->successor] += variable_term(change->word, mix(change->seed));
+    change_count = 0;
+}
+
+void begin_fingerprint(u64 index, const V* values, const u32* words, u32 count) {
+    u64 total = sums.of_state[0];
+    const u64* terms = sums.terms;
+    if (UNLIKELY(change_count >= MOST_CHANGES)) add_changes();
+    Change* added = changes + change_count;
+    change_count += count;
+    for (u32 i = 0; i < count; i++) {
+        V value = values[i];
+        total -= terms[words[i]];
+        u64 seed = is_pointer(value) ? sum_of(object_of(value)) + salt_of(object_of(value)->kind) : u64(value);
+        added[i] = Change{seed, words[i], u32(index)};
+    }
+    successors.fingerprints[index] = total;
+}
+
+void finish_fingerprints() {
+    add_changes();
+    for (u64 *sum = successors.fingerprints, *end = sum + successors.size; sum != end; sum++) *sum = finished(*sum);
 }
 
 static void add_up(const V* state) {
@@ -292,12 +322,12 @@ static void add_up(const V* state) {
     if (count == 1) return add_up_alone(state);
     // Neighbours in a level share most components. These are interned, and no value is the word 0.
     for (u32 variable = 0; variable < SPECIFICATION.words; variable++) {
-        if (sums.components[variable] == state[variable].word) continue;
+        if (sums.components[variable] == u64(state[variable])) continue;
         u64* terms = sums.terms + variable * u64(count);
         const u64* added = terms_of(variable, state[variable]);
         replace_terms(sums.of_state, terms, added);
         std::copy_n(added, count, terms);
-        sums.components[variable] = state[variable].word;
+        sums.components[variable] = u64(state[variable]);
     }
 }
 
@@ -309,13 +339,18 @@ u64 fingerprint(const V* state) {
 
 void expect_successors() { before = nullptr; }
 
-APART static u64 fingerprint_of_symmetric_successor(const V* state, const V* successor) {
+u64 fingerprint_of_symmetric_successor(const V* state, const V* successor) {
     u32 count = SPECIFICATION.permutation_count, words = SPECIFICATION.words;
+    if (UNLIKELY(sums.terms == nullptr)) make_sums();
     // Actions that commute produce the very same state again soon.
     u64 hash = 0;
-    for (u32 i = 0; i < words; i++) hash = (hash ^ successor[i].word) * SET_SALT;
+    for (u32 i = 0; i < words; i++) hash = (hash ^ u64(successor[i])) * SET_SALT;
     u64* recent = sums.recent + (hash >> 48) % RECENT_ROWS * (words + 1);
-    if (recent[0] != 0 && std::memcmp(recent + 1, successor, words * sizeof(V)) == 0) return recent[0];
+    u64 difference = 0;
+    for (u32 i = 0; i < words; i++) difference |= recent[i + 1] ^ u64(successor[i]);
+    if (difference == 0 && recent[0] != 0) return recent[0];
+    if (before != state) add_up(state);
+    before = state;
     std::copy(sums.of_state, sums.of_state + count, sums.of_successor);
     for (u32 variable = 0; variable < SPECIFICATION.words; variable++) {
         if (same(state[variable], successor[variable])) continue;
@@ -323,13 +358,6 @@ APART static u64 fingerprint_of_symmetric_successor(const V* state, const V* suc
     }
     std::memcpy(recent + 1, successor, words * sizeof(V));
     return recent[0] = fingerprint_of(sums.of_successor);
-}
-
-u64 fingerprint_of_successor(const V* state, const V* successor) {
-    if (before != state) add_up(state);
-    before = state;
-    if (SPECIFICATION.permutation_count == 1) return fingerprint_of_successor_alone(state, successor);
-    return fingerprint_of_symmetric_successor(state, successor);
 }
 
 // --- further words ---------------------------------------------------------------------------------------------------
@@ -363,7 +391,7 @@ static void write_least_words(const V* state, u64* words) {
         if (identity == Identity::TWO_WORDS)
             other[0] = second;
         else
-            for (u32 i = 0; i < width; i++) other[i] = permuted(state[i], permutation).word;
+            for (u32 i = 0; i < width; i++) other[i] = u64(permuted(state[i], permutation));
         if (is_first || std::lexicographical_compare(other, other + width, words, words + width))
             std::memcpy(words, other, width * sizeof(u64));
         is_first = false;
@@ -372,7 +400,7 @@ static void write_least_words(const V* state, u64* words) {
 
 // A second hash of a value that is interned, which has nothing in common with the first but the value.
 static u64 second_hash(V v) {
-    if (!is_pointer(v)) return mix((v.word + 1) * SECOND_FACTOR);
+    if (!is_pointer(v)) return mix((u64(v) + 1) * SECOND_FACTOR);
     const Object* object = object_of(v);
     u64 known = __atomic_load_n(&second_hash_of(object_of(v)), __ATOMIC_RELAXED);
     if (LIKELY(known != 0)) return known;
@@ -406,7 +434,7 @@ Known known_by_view(const V* state) {
     V view = view_of(state);
     if (identity == Identity::WORD) return Known{finished(hash_of(view)), nullptr};
     u64* words = room_for_words();
-    words[0] = intern(view).word;
+    words[0] = u64(intern(view));
     return Known{finished(hash_of(view)), words};
 }
 

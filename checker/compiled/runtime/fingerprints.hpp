@@ -13,9 +13,12 @@ struct Known {
 Known known_by_view(const V* state);
 u64 fingerprint(const V* state);  // where there is no VIEW
 
-// The same for what differs in few components from a state: what is known of that is kept from one call to the next,
-// until `expect_successors` tells that states are in other places.
-u64 fingerprint_of_successor(const V* state, const V* successor);
+// Without symmetry, for one of `successors` that differs only in these words from the last argument of `fingerprint`.
+void begin_fingerprint(u64 index, const V* values, const u32* words, u32 count);
+void finish_fingerprints();  // of all `successors`
+
+// Under symmetry. The sums of `state` are reused until `expect_successors` says that its address holds another state.
+u64 fingerprint_of_symmetric_successor(const V* state, const V* successor);
 void expect_successors();
 
 // What tells states apart beside that: nothing, a second word, or all that the state is (its components, its VIEW, or the

@@ -1,6 +1,7 @@
 // The queue of states.
 #include "frontier.hpp"
 
+#include <pthread.h>
 #include <unistd.h>
 
 #include <algorithm>
@@ -180,7 +181,7 @@ void log_state(const Origin& origin, const V* state) {
     log.is_at_start = false;
     Block& block = log.blocks.back();
     put_origin(block.origins + block.size * origin_words, origin);
-    std::memcpy(block.states + block.size * SPECIFICATION.words, state, row_bytes());
+    copy_values(block.states + block.size * SPECIFICATION.words, state, SPECIFICATION.words);
     block.size++;
     log.size++;
 }

@@ -2,7 +2,7 @@
 #include "functions.hpp"
 
 #include "interning.hpp"
-#include "sets.hpp"
+#include "search.hpp"
 
 [[noreturn]] COLD void not_a_function() { fault("not a function"); }
 [[noreturn]] COLD void outside_domain() { fault("a function is applied outside its domain"); }
@@ -10,12 +10,13 @@
 
 // --- application -----------------------------------------------------------------------------------------------------
 
-APART i64 search_domain(const Domain* domain, V key) {
+APART static i64 search_keys(const Domain* domain, V key) {
     if (domain->lookup == BY_HASH) {
         u64 last = domain->span - 1, slot = hash_of(key) & last;
         for (; domain->positions[slot] != 0; slot = (slot + 1) & last) {
             u32 position = domain->positions[slot] - 1u;
-            if (same(domain->keys[position], key) || equal_values(domain->keys[position], key)) return position;
+            V known = domain->keys[position];
+            if (same(known, key) || (!is_word_of_value(key) && equal_values(known, key))) return position;
         }
         return -1;
     }
@@ -32,21 +33,54 @@ APART i64 search_domain(const Domain* domain, V key) {
     return -1;
 }
 
-APART V apply_slow(V function, V argument) {
-    if (is_kind(function, LAZY_FUNCTION)) {
-        auto* lazy = static_cast<LazyFunction*>(object_of(function));
-        return apply_lazy(lazy, argument);
+// Functions of two arguments are common, and hashing a new pair is slow. So each worker remembers their positions.
+static i64 search_pair(const Domain* domain, V pair, V first, V second) {
+    struct Position {
+        const Domain* domain;
+        V first, second;
+        i64 position;
+    };
+    constexpr int KEPT_BITS = 10;
+    static __thread Position known[1 << KEPT_BITS];
+    Position& kept = known[((u64(first) + u64(domain)) * SET_SALT + u64(second) * PLACE_FACTOR) >> (64 - KEPT_BITS)];
+    if (kept.domain != domain || !same(kept.first, first) || !same(kept.second, second))
+        kept = Position{domain, first, second, search_keys(domain, pair)};
+    return kept.position;
+}
+
+APART i64 search_domain(const Domain* domain, V key) {
+    if (domain->lookup == BY_PLACE) return -1;
+    if (domain->lookup == BY_RANGE) return offset_in(domain, key) < domain->span ? i64(offset_in(domain, key)) : -1;
+    if (is_kind(key, SEQUENCE) && object_of(key)->size == 2) {
+        const V* items = object_of(key)->items();
+        if (is_word_of_value(items[0]) && is_word_of_value(items[1])) return search_pair(domain, key, items[0], items[1]);
     }
+    return search_keys(domain, key);
+}
+
+// The position of an argument from 1 where a table or arithmetic gives it; else 0.
+INLINED static u64 direct_position(V function, V argument) {
+    if (UNLIKELY(!is_pointer(function))) return 0;
+    const Object* object = object_of(function);
+    if (object->kind == FUNCTION) {
+        u64 offset = offset_in(object->domain, argument);
+        return LIKELY(offset < object->domain->places) ? object->domain->positions[offset] : 0;
+    }
+    u64 position = u64(int_of(argument));
+    return LIKELY(object->kind == SEQUENCE && is_int(argument) && position <= object->size) ? position : 0;
+}
+
+APART static V apply_slow(V function, V argument) {
+    if (is_kind(function, LAZY_FUNCTION)) return apply_lazy(object_of(function), argument);
     if (!is_function(function)) not_a_function();
-    outside_domain();
+    i64 position = position_of(function, argument);
+    if (position < 0) outside_domain();
+    return object_of(function)->items()[position];
 }
 
 V apply(V function, V argument) {
-    if (LIKELY(is_expanded_function(function))) {
-        i64 position = position_of(function, argument);
-        if (LIKELY(position >= 0)) return object_of(function)->items()[position];
-    }
-    return apply_slow(function, argument);
+    u64 position = direct_position(function, argument);
+    return LIKELY(position != 0) ? object_of(function)->items()[position - 1] : apply_slow(function, argument);
 }
 
 V apply(V function, i64 argument) {
@@ -57,35 +91,17 @@ V apply(V function, i64 argument) {
     return apply(function, integer(argument));
 }
 
-V field(V record, V name, FieldCache& cache) {
-    if (LIKELY(is_kind(record, FUNCTION))) {
-        if (LIKELY(cache.domain == object_of(record)->domain->number)) return object_of(record)->items()[cache.position];
-    }
-    return field_slow(record, name, cache);
-}
-
-APART V field_slow(V record, V name, FieldCache& cache) {
-    if (is_kind(record, FUNCTION)) {
-        const Domain* domain = object_of(record)->domain;
-        i64 position = find_in(domain, name);
-        if (position < 0) outside_domain();
-        cache = FieldCache{u32(position), domain->number};
-        return object_of(record)->items()[position];
-    }
-    return apply_slow(record, name);
-}
-
 // --- making ----------------------------------------------------------------------------------------------------------
 
 V make_sequence(const V* items, u64 size) {
     Object* object = new_object(SEQUENCE, size);
-    std::memcpy(object->items(), items, size * sizeof(V));
+    copy_values(object->items(), items, size);
     return value_of(object);
 }
 
 V make_record(const Domain* domain, const V* items) {
     Object* object = new_function(domain);
-    std::memcpy(object->items(), items, domain->size * sizeof(V));
+    copy_values(object->items(), items, domain->size);
     return value_of(object);
 }
 
@@ -123,9 +139,9 @@ V function_of_pairs(V* keys, V* values, u32 size) {
     }
     if (met_incomparable) incomparable();
     Object* set = new_object(SET, size);
-    std::memcpy(set->items(), keys, size * sizeof(V));
+    copy_values(set->items(), keys, size);
     FunctionBuilder made(sorted_set(set, size));
-    std::memcpy(made.object->items(), values, size * sizeof(V));
+    copy_values(made.object->items(), values, size);
     return value_of(made.object);
 }
 
@@ -134,7 +150,6 @@ V with_item(V function, i64 position, V item) {
     V before = old->items()[position];
     if (same(before, item)) return function;
     u64 sum = 0;
-    if (interns_later && is_explicit(item) && !is_interned(item)) item = interned_where_known(item);
     bool is_plain = (old->flags & (INTERNED | PLAIN)) && is_word_of_value(item);
     if (old->flags & HASHED) {
         u64 was = hash_of(before), is = hash_of(item);
@@ -142,27 +157,15 @@ V with_item(V function, i64 position, V item) {
             sum = old->sum - place_term(u64(position) + 1, was) + place_term(u64(position) + 1, is);
         else
             sum = old->sum - pair_term(old->domain->mixes[position], was) + pair_term(old->domain->mixes[position], is);
-        if (is_plain && (old->flags & INTERNED) && !interns_later) {
-            V known = interned_with_item(old, u64(position), item, sum);
-            if (!is_unset(known)) return known;
-        }
     }
     Object* made = new_object(Kind(old->kind), old->size);
     made->domain = old->domain;
-    std::memcpy(made->items(), old->items(), old->size * sizeof(V));
+    copy_values(made->items(), old->items(), old->size);
     made->items()[position] = item;
     made->sum = sum;
     made->flags |= old->flags & HASHED;
     if (is_plain) made->flags |= PLAIN;
     return value_of(made);
-}
-
-V Place::with(V item) const {
-    if (LIKELY(!is_kind(function, LAZY_FUNCTION))) return with_item(function, position, item);
-    V base = function, changed = argument;
-    return lazy_function(static_cast<LazyFunction*>(object_of(function))->domain_set, [=](V, V key) -> V {
-        return equal_values(key, changed) ? item : apply_lazy(object_of(base), key);
-    });
 }
 
 static const Object* key_set(V function) {
@@ -171,24 +174,48 @@ static const Object* key_set(V function) {
     return object_of(interval(1, object->size));
 }
 
-void absent(V argument, V function) { member(argument, value_of(key_set(function))); }
-
-Place place_in(V function, V argument) {
-    if (UNLIKELY(is_kind(function, LAZY_FUNCTION))) {
-        V domain = static_cast<LazyFunction*>(object_of(function))->domain_set;
-        if (!is_finite(domain)) return {function, member(argument, domain) ? 0 : -1, argument};
-    }
-    V in = as_function(function);
-    i64 position = position_of(in, argument);
-    if (UNLIKELY(position < 0)) absent(argument, in);
-    return {in, position, argument};
+// The domain of a function that cannot be expanded; UNSET for any other value.
+static V infinite_domain(V function) {
+    if (!is_kind(function, LAZY_FUNCTION)) return UNSET;
+    V domain = static_cast<LazyFunction*>(object_of(function))->domain_set;
+    return is_finite(domain) ? UNSET : domain;
 }
 
-Place place_in_sequence(V function, V argument) {
-    V in = as_function(function);
-    i64 position = position_of(in, argument);
-    if (UNLIKELY(position < 0) && !is_int(argument)) not_integer();
-    return {in, position, argument};
+APART static bool is_updated_slow(V function, V argument) {
+    if (V domain = infinite_domain(function); !is_unset(domain)) return member(argument, domain);
+    V expanded = as_function(function);
+    if (position_of(expanded, argument) >= 0) return true;
+    member(argument, value_of(key_set(expanded)));
+    return false;
+}
+
+bool is_updated(V function, V argument) {
+    return LIKELY(direct_position(function, argument) != 0) || is_updated_slow(function, argument);
+}
+
+bool is_sequence_updated(V function, V argument) {
+    if (LIKELY(position_of(as_function(function), argument) >= 0)) return true;
+    if (!is_int(argument)) not_integer();
+    return false;
+}
+
+APART static V updated_slow(V function, V argument, V item) {
+    V domain = infinite_domain(function);
+    if (is_unset(domain)) return with_item(as_function(function), position_of(as_function(function), argument), item);
+    return lazy_function(domain, [=](V, V key) -> V {
+        return equal_values(key, argument) ? item : apply_lazy(object_of(function), key);
+    });
+}
+
+V updated(V function, V argument, V item) {
+    u64 position = direct_position(function, argument);
+    return LIKELY(position != 0) ? with_item(function, i64(position) - 1, item) : updated_slow(function, argument, item);
+}
+
+V updated(V function, V argument, V item, u32 hit) {
+    if (LIKELY(is_updated(function, argument))) return updated(function, argument, item);
+    if (hit != NO_HIT) hits[hit] = 1;
+    return function;
 }
 
 V domain_set(V function) {
@@ -254,17 +281,10 @@ V append(V sequence, V item) {
     if (tag_of(sequence) == STRING && tag_of(item) == STRING) return joined_strings(sequence, item);
     Object* old = object_of(as_sequence(sequence));
     u64 sum = 0;
-    if (interns_later && is_explicit(item) && !is_interned(item)) item = interned_where_known(item);
     bool is_plain = (old->flags & (INTERNED | PLAIN)) && is_word_of_value(item);
-    if (old->flags & HASHED) {
-        sum = old->sum + place_term(old->size + 1, hash_of(item));
-        if (is_plain && (old->flags & INTERNED) && !interns_later) {
-            V known = interned_with_more(old, item, sum);
-            if (!is_unset(known)) return known;
-        }
-    }
+    if (old->flags & HASHED) sum = old->sum + place_term(old->size + 1, hash_of(item));
     Object* made = new_object(SEQUENCE, old->size + 1);
-    std::memcpy(made->items(), old->items(), old->size * sizeof(V));
+    copy_values(made->items(), old->items(), old->size);
     made->items()[old->size] = item;
     made->sum = sum;
     made->flags |= old->flags & HASHED;
@@ -276,8 +296,8 @@ V concatenate(V a, V b) {
     if (tag_of(a) == STRING && tag_of(b) == STRING) return joined_strings(a, b);
     Object *x = object_of(as_sequence(a)), *y = object_of(spelled(b));
     Object* made = new_object(SEQUENCE, u64(x->size) + y->size);
-    std::memcpy(made->items(), x->items(), x->size * sizeof(V));
-    std::memcpy(made->items() + x->size, y->items(), y->size * sizeof(V));
+    copy_values(made->items(), x->items(), x->size);
+    copy_values(made->items() + x->size, y->items(), y->size);
     return value_of(made);
 }
 

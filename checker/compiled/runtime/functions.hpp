@@ -8,13 +8,13 @@ struct Domain {
     u32 size;
     u32 number;      // tells domains apart in 32 bits
     u8 lookup;       // how `find` works: see Lookup
-    u8 tag;          // of all keys, where they are found by place
-    u64 base;        // the least place or number of a key
+    u64 base;        // the least word of a key, where all are atoms of one kind
+    u64 places;      // BY_PLACE: `span`; else 0
     u64 span;        // how many there are from there to the greatest
     Object* set;     // the keys as a set
     const V* keys;
     const u64* mixes;       // key_mix of each key
-    const u16* positions;   // BY_PLACE: place - base -> position from 1; BY_HASH: slots, a power of two
+    const u16* positions;   // BY_PLACE: offset -> position from 1; BY_HASH: slots, a power of two
     const u64** permuted;   // the mixes under each permutation of the symmetry group, once asked for
 };
 
@@ -24,18 +24,16 @@ const Domain* domain_of(V set);  // of a set that is not 1..n; its elements must
 const Domain* domain_of_keys(const V* keys, u32 size);  // keys in order
 i64 search_domain(const Domain* domain, V key);
 
+// How far a key lies behind the least one. The difference of the tags moves to the top, so other kinds lie far outside.
+INLINED u64 offset_in(const Domain* domain, V key) {
+    u64 difference = u64(key) - domain->base;
+    return difference >> TAG_BITS | difference << (64 - TAG_BITS);
+}
+
 // The position of a key from 0, or -1.
 INLINED i64 find_in(const Domain* domain, V key) {
-    if (LIKELY(domain->lookup == BY_PLACE)) {
-        u64 place = (key.word >> TAG_BITS) - domain->base;
-        if (tag_of(key) != domain->tag || place >= domain->span) return -1;
-        return i64(domain->positions[place]) - 1;
-    }
-    if (domain->lookup == BY_RANGE) {
-        u64 place = u64(int_of(key)) - domain->base;
-        return is_int(key) && place < domain->span ? i64(place) : -1;
-    }
-    return search_domain(domain, key);
+    u64 offset = offset_in(domain, key);
+    return LIKELY(offset < domain->places) ? i64(domain->positions[offset]) - 1 : search_domain(domain, key);
 }
 
 V expand_function(V function);  // a lazy function as an array; a fault for what is no function
@@ -54,22 +52,9 @@ INLINED i64 position_of(V function, V argument) {
     return find_in(object->domain, argument);
 }
 
-V apply_slow(V function, V argument);
-
 V apply(V function, V argument);
 
 V apply(V function, i64 argument);
-
-// Where a worker found a field last.
-struct FieldCache {
-    u32 position;
-    u32 domain;  // its number
-};
-
-V field_slow(V record, V name, FieldCache& cache);
-
-// `record.name`.
-V field(V record, V name, FieldCache& cache);
 
 // --- making ----------------------------------------------------------------------------------------------------------
 
@@ -115,24 +100,13 @@ V merged_functions(V a, V b, F combine) {
     return function_of_pairs(keys, values, size);
 }
 
-// Where EXCEPT puts a value: in a function that is expanded, at a position from 0, or nowhere (-1). In one by rule, over an
-// infinite domain, the position is 0 for every argument.
-struct Place {
-    V function;
-    i64 position;
-    V argument;
-    V item() const {
-        if (UNLIKELY(is_kind(function, LAZY_FUNCTION))) return apply_lazy(object_of(function), argument);
-        return object_of(function)->items()[position];
-    }
-    V with(V item) const;  // the function with another value there
-};
+// Whether the argument of an EXCEPT is in the domain; TLC's error where it cannot tell.
+bool is_updated(V function, V argument);
+bool is_sequence_updated(V function, V argument);      // of a sequence, not a function that happens to be empty
+V updated(V function, V argument, V item);             // `argument` is in the domain
+V updated(V function, V argument, V item, u32 hit);    // it may be outside, which marks that counter of coverage
+V with_item(V function, i64 position, V item);         // of a function that is expanded
 
-V with_item(V function, i64 position, V item);  // the same of a function that is expanded
-
-Place place_in(V function, V argument);
-Place place_in_sequence(V function, V argument);  // the same of what is a sequence, not a function that happens to be empty
-void absent(V argument, V function);  // EXCEPT outside the domain: TLC's error where it cannot tell that it is outside
 inline V as_function(V v) { return LIKELY(is_expanded_function(v)) ? v : expand_function(v); }
 
 V domain_set(V function);        // DOMAIN

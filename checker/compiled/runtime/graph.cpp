@@ -124,7 +124,7 @@ void expect_states(u64 count) {
 
 void record_state(const Origin& origin, const V* state, bool is_initial) {
     add_key(new_keys, origin.fingerprint, words_of_state(origin.place, is_initial));
-    for (u32 i = 0; i < SPECIFICATION.words; i++) new_words[i].push_back(state[i].word);
+    for (u32 i = 0; i < SPECIFICATION.words; i++) new_words[i].push_back(u64(state[i]));
     parents.push_back(is_initial ? NO_STATE : u32(level_start + parent_of_place(origin.place)));
     parent_labels.push_back(origin.label);
 }
@@ -223,7 +223,7 @@ static void add_steps(u32) {
         } else {
             u64 word = column - 2;
             extend(image_columns[word], [word](const RecordedStep&, u64 position, u64 at) {
-                return component_numbers[word].number(explored[position].batch->states[at * SPECIFICATION.words + word].word);
+                return component_numbers[word].number(u64(explored[position].batch->states[at * SPECIFICATION.words + word]));
             });
         }
     }
@@ -291,7 +291,7 @@ void restore_graph(Loader& loader, u64 size) {
         for (u64 count = loader.get(); count > 0; count--) {
             V word;
             loader.get_values(&word, 1);
-            component_numbers[i].number(word.word);
+            component_numbers[i].number(u64(word));
         }
         loader.get_items(columns[i]);
         loader.get_items(image_columns[i]);
@@ -392,7 +392,14 @@ static void load_row(const std::vector<std::vector<u32>>& rows, u64 number, V* s
     for (u32 i = 0; i < SPECIFICATION.words; i++) state[i] = V{component_numbers[i].keys[rows[i][number]]};
 }
 
-void load_end(u64 end, V* state) {
+void load_words(u64 end, const std::vector<u32>& words, V* state) {
+    const std::vector<u32>* rows = (end < state_count ? columns : image_columns).data();
+    const Numbering* numbers = component_numbers.data();
+    u64 row = end < state_count ? end : end - state_count;
+    for (u32 word : words) state[word] = V{numbers[word].keys[rows[word][row]]};
+}
+
+static void load_end(u64 end, V* state) {
     if (end < state_count)
         load_row(columns, end, state);
     else

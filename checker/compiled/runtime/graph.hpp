@@ -42,7 +42,9 @@ extern std::vector<std::vector<u32>> columns, image_columns;  // by word of a st
 extern std::vector<u32> step_counts;                          // by state: how many steps begin there
 extern std::vector<u32> targets;                              // by step, in the order of its origin
 extern std::vector<u32> parents;                              // by state: where it was found first, or NO_STATE
-void load_end(u64 end, V* state);  // a state of that number; from the number of states on, that of a step
+
+// Some words of the state of that number; from the number of states on, of the image of a step.
+void load_words(u64 end, const std::vector<u32>& words, V* state);
 
 bool answer_bytes(const void* bytes, u64 size);
 bool answer_numbers(const std::vector<u32>& numbers);

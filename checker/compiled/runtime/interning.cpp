@@ -88,6 +88,11 @@ static Object* add_interned(Object* made, u64 hash) {
     return made;
 }
 
+void prefetch_interned(V v) {
+    u64 hash = hash_of(v);
+    if (Slots* table = __atomic_load_n(&table_of(hash), __ATOMIC_ACQUIRE)) fetch(&table->slots[hash & (table->capacity - 1)]);
+}
+
 V interned_like(V v) {
     if (is_interned(v)) return v;
     Object* found = find_interned(v, hash_of(v));
@@ -114,50 +119,28 @@ static V interned_if_possible(V v) {
 V written_out(V v) { return is_written_out(v) ? v : interned_if_possible(v); }
 V shared_constant(V v) { return is_written_out(v) ? interned_if_possible(v) : v; }
 
-// The interned object of that kind, size and sum that `matches`.
-template <class F>
-static V find_like(const Object* base, u64 size, u64 sum, F matches) {
-    u64 hash = mix(sum + salt_of(base->kind));
+// Whether a set is `base` and one more element.
+static bool has_one_more(const Object* set, const Object* base, V element) {
+    if (set->kind != SET || set->size != base->size + 1) return false;
+    const V *items = set->items(), *others = base->items();
+    u64 place = 0;
+    while (place < base->size && same(items[place], others[place])) place++;
+    return same(items[place], element) && std::memcmp(items + place + 1, others + place, (base->size - place) * sizeof(V)) == 0;
+}
+
+V interned_with_element(const Object* base, V element) {
+    u64 hash = mix(base->sum + element_term(hash_of(element)) + SET_SALT);
     Slots* table = __atomic_load_n(&table_of(hash), __ATOMIC_ACQUIRE);
     if (table == nullptr) return UNSET;
     u64 at = hash & (table->capacity - 1);
     while (const Object* object = object_in(table->slots[at])) {
-        if (table->slots[at].hash == hash && object->kind == base->kind && object->size == size && matches(object))
-            return value_of(object);
+        if (table->slots[at].hash == hash && has_one_more(object, base, element)) return value_of(object);
         at = (at + 1) & (table->capacity - 1);
     }
     return UNSET;
 }
 
-static bool is_run(const V* a, const V* b, u64 size) { return std::memcmp(a, b, size * sizeof(V)) == 0; }
-
-V interned_with_item(const Object* base, u64 place, V item, u64 sum) {
-    return find_like(base, base->size, sum, [=](const Object* object) {
-        if (base->kind == FUNCTION && object->domain != base->domain) return false;
-        const V *items = object->items(), *others = base->items();
-        return same(items[place], item) && is_run(items, others, place) &&
-               is_run(items + place + 1, others + place + 1, base->size - place - 1);
-    });
-}
-
-V interned_with_more(const Object* base, V item, u64 sum) {
-    return find_like(base, base->size + u64(1), sum, [=](const Object* object) {
-        const V *items = object->items(), *others = base->items();
-        u64 place = 0;
-        while (place < base->size && same(items[place], others[place])) place++;
-        if (base->kind == SEQUENCE && place < base->size) return false;
-        return same(items[place], item) && is_run(items + place + 1, others + place, base->size - place);
-    });
-}
-
-V interned_without(const Object* base, u64 place, u64 sum) {
-    return find_like(base, base->size - u64(1), sum, [=](const Object* object) {
-        const V *items = object->items(), *others = base->items();
-        return is_run(items, others, place) && is_run(items + place, others + place + 1, base->size - place - 1);
-    });
-}
-
-static V copied(Object* object, u64 hash) {
+APART static V copied(Object* object, u64 hash) {
     // The children first, since a fault must not leave half an object behind.
     u32 size = object->size;
     V children[16];
@@ -173,7 +156,7 @@ static V copied(Object* object, u64 hash) {
     made->sum = object->sum;
     made->size = size;
     made->kind = object->kind;
-    made->flags = u8((object->flags & ~(INTERNED | WAITING)) | PERMANENT);
+    made->flags = u8((object->flags & ~INTERNED) | PERMANENT);
     made->detail = 0;
     made->domain = object->kind == FUNCTION ? object->domain : nullptr;
     std::memcpy(made->items(), items, size * sizeof(V));
@@ -183,7 +166,7 @@ static V copied(Object* object, u64 hash) {
 
 V intern_slow(V v) {
     if (is_set(v)) {
-        if (!is_finite(v)) fault("an infinite set in a state");
+        if (!is_kind(v, SET) && !is_finite(v)) fault("an infinite set in a state");
         Object* set = explicit_set(v);
         require_comparable(set);
         v = value_of(set);
@@ -201,25 +184,18 @@ V intern_slow(V v) {
 
 __thread bool interns_later;
 static __thread Arena waiting;
-constexpr u32 MOST_LOOKED_AT = 16;
 
-// Whether interning an object is sure to cause no fault.
-static bool is_plain(const Object* object) {
-    if (object->flags & PLAIN) return true;
-    if (object->kind > FUNCTION || object->size > MOST_LOOKED_AT || (object->flags & UNORDERED)) return false;
-    for (u32 i = 0; i < object->size; i++)
-        if (!is_word_of_value(object->items()[i])) return false;
-    return true;
-}
-
+// Parts whose interning may cause a fault are interned now. The others are copied, since the arena is reset meanwhile.
 V wait_to_intern(V v) {
-    Object* object = object_of(v);
-    if (!interns_later || !is_plain(object)) return intern_slow(v);
-    if (object->flags & (WAITING | PERMANENT)) return v;
-    u64 size = sizeof(Object) + object->size * sizeof(V);
-    sum_of(object);
-    Object* copy = static_cast<Object*>(std::memcpy(allocate_in(waiting, size), object, size));
-    copy->flags |= WAITING;
+    const Object* object = object_of(v);
+    if (!interns_later || object->kind > FUNCTION || (object->flags & UNORDERED)) return intern_slow(v);
+    Object* copy = static_cast<Object*>(allocate_in(waiting, sizeof(Object) + object->size * sizeof(V)));
+    *copy = *object;
+    copy->flags &= u8(~PERMANENT);
+    if (object->flags & PLAIN)
+        copy_values(copy->items(), object->items(), object->size);
+    else
+        for (u32 i = 0; i < object->size; i++) copy->items()[i] = interned_later(object->items()[i]);
     return value_of(copy);
 }
 
@@ -244,7 +220,7 @@ static bool index_by_range(Domain* domain) {
     for (u32 i = 0; i < domain->size; i++)
         if (!is_int(keys[i]) || int_of(keys[i]) != int_of(keys[0]) + i64(i)) return false;
     domain->lookup = BY_RANGE;
-    domain->base = u64(int_of(keys[0]));
+    domain->base = u64(keys[0]);
     domain->span = domain->size;
     return true;
 }
@@ -255,7 +231,7 @@ static bool index_by_place(Domain* domain) {
     if (tag == POINTER) return false;
     for (u32 i = 0; i < domain->size; i++) {
         if (tag_of(keys[i]) != tag) return false;
-        u64 place = keys[i].word >> TAG_BITS;
+        u64 place = u64(keys[i]) >> TAG_BITS;
         low = place < low ? place : low;
         high = place > high ? place : high;
     }
@@ -263,11 +239,10 @@ static bool index_by_place(Domain* domain) {
     u64 span = high - low + 1;
     u16* positions = permanent_array<u16>(span);
     std::memset(positions, 0, span * sizeof(u16));
-    for (u32 i = 0; i < domain->size; i++) positions[(keys[i].word >> TAG_BITS) - low] = u16(i + 1);
+    for (u32 i = 0; i < domain->size; i++) positions[(u64(keys[i]) >> TAG_BITS) - low] = u16(i + 1);
     domain->lookup = BY_PLACE;
-    domain->tag = u8(tag);
-    domain->base = low;
-    domain->span = span;
+    domain->base = low << TAG_BITS | tag;
+    domain->places = domain->span = span;
     domain->positions = positions;
     return true;
 }
@@ -300,7 +275,8 @@ static Domain* make_domain(Object* set) {
     u64* mixes = permanent_array<u64>(set->size);
     for (u32 i = 0; i < set->size; i++) mixes[i] = key_mix(hash_of(domain->keys[i]));
     domain->mixes = mixes;
-    if (!index_by_range(domain) && !index_by_place(domain)) index_by_hash(domain);
+    domain->base = domain->places = 0;
+    if (!index_by_place(domain) && !index_by_range(domain)) index_by_hash(domain);
     return domain;
 }
 

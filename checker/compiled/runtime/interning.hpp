@@ -24,11 +24,8 @@ inline V intern(V v) {
     return intern_slow(v);
 }
 
-// Objects that differ in one item from an interned one are looked for before they are made: the interned object with that
-// item at a place, with one more item there, or without that there, or UNSET. `sum` is what the sum of its hash would be.
-V interned_with_item(const Object* base, u64 place, V item, u64 sum);
-V interned_with_more(const Object* base, V item, u64 sum);
-V interned_without(const Object* base, u64 place, u64 sum);
+V interned_with_element(const Object* base, V element);  // an interned set with one more element, or UNSET
+void prefetch_interned(V v);                             // before `intern`
 
 // Whether objects are looked for only where that is sure to be needed: components of successors are hashed first.
 extern __thread bool interns_later;

@@ -37,12 +37,12 @@ void make_values(Layout& layout, V values) {
     while (slots < list->size * u64(2)) slots *= 2;
     layout.mask = slots - 1;
     layout.codes = static_cast<Code*>(zeroed(slots * sizeof(Code)));
-    for (u64 i = 0; i < slots; i++) layout.codes[i] = Code{UNSET.word, 0};
+    for (u64 i = 0; i < slots; i++) layout.codes[i] = Code{u64(UNSET), 0};
     for (u32 i = 0; i < list->size; i++) {
         V value = layout.values[i] = intern(list->items()[i]);
-        u64 at = (value.word * 0x9e3779b97f4a7c15u >> 32) & layout.mask;
-        while (layout.codes[at].word != UNSET.word) at = (at + 1) & layout.mask;
-        layout.codes[at] = Code{value.word, i};
+        u64 at = (u64(value) * 0x9e3779b97f4a7c15u >> 32) & layout.mask;
+        while (layout.codes[at].word != u64(UNSET)) at = (at + 1) & layout.mask;
+        layout.codes[at] = Code{u64(value), i};
     }
 }
 
@@ -84,7 +84,7 @@ static void add_elements(Collector& found, const Layout& layout, u64 mask, u64 f
     for (; mask != 0; mask &= mask - 1) found.add(unpacked(*layout.element, first + u64(__builtin_ctzll(mask))));
 }
 
-static V decode(const Layout& layout, u64 code) {
+APART static V decode(const Layout& layout, u64 code) {
     if (layout.form == Form::MASK) {
         Collector found;
         add_elements(found, layout, code, 0);
@@ -99,12 +99,16 @@ static V decode(const Layout& layout, u64 code) {
     return intern(value_of(built.object));
 }
 
-V unpacked_slow(const Layout& layout, u64 code) {
+V unpacked(const Layout& layout, u64 code) {
+    if (layout.form == Form::TRUTHS) return boolean(code);
+    if (layout.form == Form::NUMBERS) return integer(layout.low + i64(code));
+    if (layout.form == Form::VALUES) return layout.values[code];
     if (layout.values != nullptr) {
-        u64 known = __atomic_load_n(&layout.values[code].word, __ATOMIC_ACQUIRE);
+        u64* entry = reinterpret_cast<u64*>(&layout.values[code]);
+        u64 known = __atomic_load_n(entry, __ATOMIC_ACQUIRE);
         if (LIKELY(known != 0)) return V{known};
         V value = decode(layout, code);
-        __atomic_store_n(&layout.values[code].word, value.word, __ATOMIC_RELEASE);
+        __atomic_store_n(entry, u64(value), __ATOMIC_RELEASE);
         return value;
     }
     if (UNLIKELY(decoded == nullptr)) decoded = static_cast<Decoded*>(zeroed(KEPT * sizeof(Decoded)));
@@ -167,12 +171,12 @@ bool write_mask(const Layout& layout, V v, u64* words) {
     return true;
 }
 
-static i64 code_of_set(const Layout& layout, V v) {
+APART static i64 code_of_set(const Layout& layout, V v) {
     u64 mask = 0;
     return write_mask(layout, v, &mask) ? i64(mask) : -1;
 }
 
-static i64 code_of_function(const Layout& layout, V v) {
+APART static i64 code_of_function(const Layout& layout, V v) {
     if (!is_function(v)) return -1;
     const Object* function = object_of(as_function(v));
     bool is_over_keys = layout.domain == nullptr ? function->kind == SEQUENCE && function->size == layout.size
@@ -195,7 +199,7 @@ static V by_word(V v) {
     return intern(v);
 }
 
-i64 code_slow(const Layout& layout, V v) {
+i64 code_in(const Layout& layout, V v) {
     switch (layout.form) {
         case Form::TRUTHS: return tag_of(v) == BOOL ? i64(bool_of(v)) : -1;
         case Form::NUMBERS: {
@@ -204,14 +208,20 @@ i64 code_slow(const Layout& layout, V v) {
         }
         case Form::VALUES: {
             if (is_pointer(v)) v = by_word(v);
-            for (u64 at = (v.word * 0x9e3779b97f4a7c15u >> 32) & layout.mask;; at = (at + 1) & layout.mask) {
-                if (layout.codes[at].word == UNSET.word) return -1;
-                if (layout.codes[at].word == v.word) return i64(layout.codes[at].code);
+            for (u64 at = (u64(v) * 0x9e3779b97f4a7c15u >> 32) & layout.mask;; at = (at + 1) & layout.mask) {
+                if (layout.codes[at].word == u64(UNSET)) return -1;
+                if (layout.codes[at].word == u64(v)) return i64(layout.codes[at].code);
             }
         }
         case Form::MASK: return code_of_set(layout, v);
         default: return code_of_function(layout, v);
     }
+}
+
+u64 coded(const Layout& layout, V v) {
+    i64 code = code_in(layout, v);
+    if (UNLIKELY(code < 0)) misfit();
+    return u64(code);
 }
 
 // --- keys ------------------------------------------------------------------------------------------------------------
@@ -224,7 +234,34 @@ i64 code_slow(const Layout& layout, V v) {
 COLD void no_place_to_change(const Layout& layout, u64 code, V key) {
     V function = unpacked(layout, code);
     if (layout.domain == nullptr)
-        place_in_sequence(function, key);
+        is_sequence_updated(function, key);
     else
-        place_in(function, key);
+        is_updated(function, key);
+}
+
+i64 place_of_key(const Layout& layout, V key) {
+    if (layout.domain != nullptr) return find_in(layout.domain, key);
+    u64 place = u64(int_of(key)) - 1;
+    return is_int(key) && place < layout.size ? i64(place) : -1;
+}
+
+u64 place_or_fault(const Layout& layout, u64 code, V key) {
+    i64 place = place_of_key(layout, key);
+    if (UNLIKELY(place < 0)) no_place(layout, code, key);
+    return u64(place);
+}
+
+// --- masks -----------------------------------------------------------------------------------------------------------
+
+bool is_in_mask(const Layout& layout, u64 mask, V v) {
+    i64 code = code_in(*layout.element, v);
+    if (LIKELY(code >= 0)) return mask >> code & 1;
+    return member(v, unpacked(layout, mask));
+}
+
+u64 bit_of(const Layout& layout, u64 mask, V v) {
+    i64 code = code_in(*layout.element, v);
+    if (LIKELY(code >= 0)) return u64(1) << code;
+    member(v, unpacked(layout, mask));
+    return 0;
 }

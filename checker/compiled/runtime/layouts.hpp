@@ -33,7 +33,7 @@ struct Layout {
 };
 
 SMALL V packed(u64 code) { return V{(code << TAG_BITS) | PACKED}; }
-SMALL u64 code_of(V component) { return component.word >> TAG_BITS; }
+SMALL u64 code_of(V component) { return u64(component) >> TAG_BITS; }
 
 [[noreturn]] COLD void unassigned();  // a variable used before it has a value
 // A component, and the code of one, where the state may be one that is being made.
@@ -45,36 +45,9 @@ inline u64 code_of_given(V component) { return code_of(given(component)); }
 
 [[noreturn]] COLD void misfit();  // a value that its layout has no code for: the search ends, to be made without layouts
 
-V unpacked_slow(const Layout& layout, u64 code);
-
-// The value of a code.
-inline V unpacked(const Layout& layout, u64 code) {
-    switch (layout.form) {
-        case Form::TRUTHS: return boolean(code);
-        case Form::NUMBERS: return integer(layout.low + i64(code));
-        case Form::VALUES: return layout.values[code];
-        default: return unpacked_slow(layout, code);
-    }
-}
-
-i64 code_slow(const Layout& layout, V v);
-
-// The code of a value, or -1.
-inline i64 code_in(const Layout& layout, V v) {
-    if (LIKELY(layout.form == Form::VALUES && !is_pointer(v))) {
-        for (u64 at = (v.word * 0x9e3779b97f4a7c15u >> 32) & layout.mask;; at = (at + 1) & layout.mask) {
-            if (LIKELY(layout.codes[at].word == v.word)) return i64(layout.codes[at].code);
-            if (layout.codes[at].word == UNSET.word) return -1;
-        }
-    }
-    return code_slow(layout, v);
-}
-
-inline u64 coded(const Layout& layout, V v) {
-    i64 code = code_in(layout, v);
-    if (UNLIKELY(code < 0)) misfit();
-    return u64(code);
-}
+V unpacked(const Layout& layout, u64 code);  // the value of a code
+i64 code_in(const Layout& layout, V v);      // the code of a value, or -1
+u64 coded(const Layout& layout, V v);        // the same, where -1 is a misfit
 
 SMALL u64 coded_number(i64 number, i64 low, u64 count) {
     u64 code = u64(number) - u64(low);
@@ -85,20 +58,12 @@ SMALL u64 coded_number(i64 number, i64 low, u64 count) {
 // --- arrays ----------------------------------------------------------------------------------------------------------
 
 // The place of a key from 0, or -1.
-inline i64 place_of_key(const Layout& layout, V key) {
-    if (layout.domain != nullptr) return find_in(layout.domain, key);
-    u64 place = u64(int_of(key)) - 1;
-    return is_int(key) && place < layout.size ? i64(place) : -1;
-}
+i64 place_of_key(const Layout& layout, V key);
 
 [[noreturn]] COLD void no_place(const Layout& layout, u64 code, V key);  // a fault, that of an application
 COLD void no_place_to_change(const Layout& layout, u64 code, V key);     // the same of EXCEPT, which may be none
 
-inline u64 place_or_fault(const Layout& layout, u64 code, V key) {
-    i64 place = place_of_key(layout, key);
-    if (UNLIKELY(place < 0)) no_place(layout, code, key);
-    return u64(place);
-}
+u64 place_or_fault(const Layout& layout, u64 code, V key);
 
 // The same where the keys are so many integers from the lowest on.
 SMALL i64 place_in_range(i64 key, i64 low, u64 size) { return u64(key) - u64(low) < size ? key - low : -1; }
@@ -131,19 +96,10 @@ SMALL u64 with_field(u64 code, u64 shift, u64 ones, u64 field) { return (code & 
 // --- masks -----------------------------------------------------------------------------------------------------------
 
 // `v \in set`, as `member` has it.
-inline bool is_in_mask(const Layout& layout, u64 mask, V v) {
-    i64 code = code_in(*layout.element, v);
-    if (LIKELY(code >= 0)) return mask >> code & 1;
-    return member(v, unpacked(layout, mask));
-}
+bool is_in_mask(const Layout& layout, u64 mask, V v);
 
 // The element as a mask; nothing where it is none, but a fault where TLC does not compare it with those of `mask`.
-inline u64 bit_of(const Layout& layout, u64 mask, V v) {
-    i64 code = code_in(*layout.element, v);
-    if (LIKELY(code >= 0)) return u64(1) << code;
-    member(v, unpacked(layout, mask));
-    return 0;
-}
+u64 bit_of(const Layout& layout, u64 mask, V v);
 
 // --- masks of some words ---------------------------------------------------------------------------------------------
 

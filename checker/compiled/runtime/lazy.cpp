@@ -476,6 +476,19 @@ Generator* generator_of(V v) {
     return generator_by_rule(v);
 }
 
+Each::Each(V set) : at(nullptr), end(nullptr), value(UNSET), generator(nullptr) {
+    if (LIKELY(is_kind(set, SET))) {
+        const Object* object = object_of(set);
+        if (UNLIKELY(object->flags & UNORDERED)) incomparable();
+        at = object->items();
+        end = at + object->size;
+    } else {
+        generator = generator_of(set);
+    }
+}
+
+bool Each::generate() { return generator != nullptr && generator->next(generator, value); }
+
 static void add_all(Collector& found, V set) {
     const Object* object = explicit_set(set);
     for (u32 i = 0; i < object->size; i++) found.add(object->items()[i]);

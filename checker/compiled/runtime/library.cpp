@@ -133,7 +133,7 @@ static V count_of(V element, V bag, bool& is_there) {
     i64 position = position_of(function, element);
     is_there = position >= 0;
     if (is_there) return object_of(function)->items()[position];
-    absent(element, function);
+    member(element, domain_set(function));
     return integer(0);
 }
 

@@ -1,6 +1,7 @@
-// Locks that are held for a few instructions only.
+// Locks that are held for a few instructions only, and a barrier.
 #pragma once
 
+#include <pthread.h>
 #include <sched.h>
 
 // Tells the processor, where it can be told, that this is a loop that waits.
@@ -43,3 +44,29 @@ struct Holding {
     Holding(SpinLock& lock, Taken) : held(lock) {}
     ~Holding() { held.unlock(); }
 };
+
+// Workers wait until the last one arrives. Waking a thread takes longer than most waits, so they spin first.
+struct Barrier {
+    static constexpr unsigned SPINS = Patience::MOST + 1024;
+    pthread_mutex_t lock = PTHREAD_MUTEX_INITIALIZER;
+    pthread_cond_t all_there = PTHREAD_COND_INITIALIZER;
+    unsigned waiting = 0;
+    unsigned round = 0;
+
+    void wait(unsigned workers) {
+        unsigned now = __atomic_load_n(&round, __ATOMIC_ACQUIRE);
+        bool is_last = __atomic_add_fetch(&waiting, 1, __ATOMIC_ACQ_REL) == workers;
+        for (Patience patience; !is_last && patience.waited < SPINS; patience.wait())
+            if (__atomic_load_n(&round, __ATOMIC_ACQUIRE) != now) return;
+        pthread_mutex_lock(&lock);
+        if (is_last) {
+            __atomic_store_n(&waiting, 0, __ATOMIC_RELAXED);
+            __atomic_store_n(&round, now + 1, __ATOMIC_RELEASE);
+            pthread_cond_broadcast(&all_there);
+        }
+        while (now == round) pthread_cond_wait(&all_there, &lock);
+        pthread_mutex_unlock(&lock);
+    }
+};
+
+pthread_t start_thread(void* (*body)(void*), void* argument);

@@ -17,6 +17,7 @@
 #include "foreign.hpp"
 #include "graph.hpp"
 #include "initial.hpp"
+#include "locks.hpp"
 #include "run.hpp"
 #include "simulation.hpp"
 #include "states.hpp"
@@ -225,7 +226,6 @@ static void* first_worker(void*) {
     static Text answer;
     pthread_t progress = start_thread(report_progress, nullptr);
     or_give_up([&] {
-        start_worker();
         Loader* loader = resumed_from();
         start_constants();
         start_states(options.workers, is_recorded);

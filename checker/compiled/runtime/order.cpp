@@ -142,10 +142,15 @@ static Likeness likeness(V a, V b) {
     return Likeness::EQUAL;
 }
 
-bool equal_slow(V a, V b) {
+APART bool equal_slow(V a, V b) {
     Likeness found = same(a, b) ? Likeness::EQUAL : likeness(a, b);
     if (LIKELY(found != Likeness::UNDECIDED)) return found == Likeness::EQUAL;
     return equal_values(a, b) || (!compare_by_shape(a, b) && differ(a, b));
+}
+
+bool equal(V a, V b) {
+    if (tag_of(a) == tag_of(b) && !is_pointer(a) && (tag_of(a) != MODEL || is_untyped_model(a))) return same(a, b);
+    return same(a, b) || equal_slow(a, b);
 }
 
 // --- order -----------------------------------------------------------------------------------------------------------
@@ -167,11 +172,11 @@ static int compare_kinds(V a, V b) {
 
 static int compare_models(V a, V b) {
     if (tag_of(a) == tag_of(b)) {
-        u64 x = model_type(a).word, y = model_type(b).word;
+        u64 x = u64(model_type(a)), y = u64(model_type(b));
         if (x != 0 && y != 0 && x != y) met_incomparable = true;
         return place_of(a) < place_of(b) ? -1 : 1;
     }
-    if (model_type(tag_of(a) == MODEL ? a : b).word != 0) return compare_kinds(a, b);
+    if (u64(model_type(tag_of(a) == MODEL ? a : b)) != 0) return compare_kinds(a, b);
     return tag_of(a) == MODEL ? -1 : 1;
 }
 
@@ -208,9 +213,9 @@ int compare(V a, V b) {
     if (same(a, b)) return 0;
     u64 tag = tag_of(a);
     if (tag == tag_of(b)) {
-        if (tag == INT) return i64(a.word) < i64(b.word) ? -1 : 1;
+        if (tag == INT) return i64(u64(a)) < i64(u64(b)) ? -1 : 1;
         if (tag == MODEL) return compare_models(a, b);
-        if (tag != POINTER) return a.word < b.word ? -1 : 1;
+        if (tag != POINTER) return u64(a) < u64(b) ? -1 : 1;
         if (is_function(a) != is_function(b)) return compare_kinds(a, b);
         if (is_function(a)) return compare_functions(object_of(as_function(a)), object_of(as_function(b)));
         return compare_sets(explicit_set(a), explicit_set(b));

@@ -16,11 +16,7 @@ bool equal_slow(V a, V b);
 [[noreturn]] COLD void incomparable();
 
 // `a = b`, TLC's error included.
-inline bool equal(V a, V b) {
-    if (same(a, b)) return true;
-    if (tag_of(a) == tag_of(b) && tag_of(a) != POINTER && tag_of(a) != MODEL) return false;
-    return equal_slow(a, b);
-}
+bool equal(V a, V b);
 
 inline bool equal(V a, i64 b) {
     if (LIKELY(is_int(a))) return int_of(a) == b;

@@ -1,10 +1,104 @@
-// What expressions of actions were.
+// Caches of definitions, predicates and expressions of actions.
 #include "recall.hpp"
 
 #include <algorithm>
 #include <cstdlib>
 
 #include "interning.hpp"
+
+// --- definitions and predicates --------------------------------------------------------------------------------------
+
+constexpr u32 MOST_MEMO_DOUBLINGS = 3;
+
+COLD static void grow(Memo& memo, u32 width) {
+    u64 size = memo.rows == nullptr ? FIRST_ROWS : (memo.mask + 1) * 4;
+    memo.misses = 0;
+    if (size > MOST_ROWS) return;
+    memo.rows = static_cast<V*>(new_rows(memo.rows, size, width * sizeof(V)));
+    memo.mask = u32(size - 1);
+}
+
+// A row is `head` words, then its key.
+template <class Key>
+INLINED static V* row_of(Memo& memo, u32 head, u32 size, Key key) {
+    if (UNLIKELY(memo.misses >= memo.mask)) grow(memo, head + size);
+    u64 hash = 0;
+    for (u32 i = 0; i < size; i++) hash = (hash ^ u64(key(i))) * SET_SALT;
+    return memo.rows + (hash / (~u64(0) / MOST_ROWS + 1) & memo.mask) * (head + size);
+}
+
+template <class Key>
+INLINED static bool is_key(const V* stored, u32 size, Key key) {
+    u64 difference = 0;
+    for (u32 i = 0; i < size; i++) difference |= u64(stored[i]) ^ u64(key(i));
+    return difference == 0;
+}
+
+static bool is_resting(Memo& memo) { return memo.resting != 0 && memo.resting-- != 0; }
+
+// `least_hits`: with fewer in a trial, the cache rests.
+static void count_miss(Memo& memo, u32 least_hits) {
+    memo.misses++;
+    if (LIKELY(++memo.missed < TRIAL)) return;
+    bool is_useful = memo.hits >= least_hits;
+    if (!is_useful) memo.resting = REST << memo.trials;
+    memo.trials = memo.hits >= least_hits / 4 ? 0 : std::min(memo.trials + 1, MOST_MEMO_DOUBLINGS);
+    memo.hits = memo.missed = 0;
+}
+
+// Calls `body` with the size of a key, as a constant where it is small, so that its loops are unrolled.
+template <class F>
+INLINED static auto with_size(u32 size, F body) {
+    return size == 1 ? body(1) : size == 2 ? body(2) : size == 3 ? body(3) : body(size);
+}
+
+// The head of a row: NEVER, FOREVER or the epoch of the arena; then the value.
+FLATTENED V known_value(Memo& memo, const V* key, u32 size) {
+    if (is_resting(memo)) return UNSET;
+    auto word = [key](u32 i) { return key[i]; };
+    return with_size(size, [&](u32 words) {
+        const V* row = row_of(memo, 2, words, word);
+        if (!is_key(row + 2, words, word) || (u64(row[0]) != FOREVER && u64(row[0]) != epoch)) return UNSET;
+        memo.hits++;
+        return row[1];
+    });
+}
+
+void keep_value(Memo& memo, const V* key, u32 size, V value) {
+    if (memo.resting != 0) return;
+    V* row = row_of(memo, 2, size, [key](u32 i) { return key[i]; });
+    row[0] = V{stays(value) && std::all_of(key, key + size, stays) ? FOREVER : epoch};
+    row[1] = value;
+    copy_values(row + 2, key, size);
+    count_miss(memo, TRIAL / 16);
+}
+
+// No value is the word 0, so an empty row has no key.
+template <class Key, class Test>
+INLINED static bool cached_test(Memo& memo, u32 size, Key key, Test test) {
+    if (is_resting(memo)) return test();
+    V* row = row_of(memo, 1, size, key);
+    if (is_key(row + 1, size, key)) {
+        memo.hits++;
+    } else {
+        row[0] = boolean(test());
+        for (u32 i = 0; i < size; i++) row[i + 1] = key(i);
+        count_miss(memo, TRIAL / 2);
+    }
+    return bool_of(row[0]);
+}
+
+FLATTENED bool holds(Memo& memo, const u32* reads, bool (*test)(const V*), const V* state) {
+    auto key = [=](u32 i) { return state[reads[i + 1]]; };
+    return with_size(reads[0], [&](u32 size) { return cached_test(memo, size, key, [=] { return test(state); }); });
+}
+
+bool holds(Memo& memo, const u32* reads, bool (*test)(const V*, const V*), const V* state, const V* following) {
+    auto key = [=](u32 i) { return (i % 2 == 0 ? state : following)[reads[i / 2 + 1]]; };
+    return cached_test(memo, 2 * reads[0], key, [=] { return test(state, following); });
+}
+
+// --- expressions of actions ------------------------------------------------------------------------------------------
 
 constexpr u64 FIRST_SITE_ROWS = 1 << 6;
 constexpr u64 MOST_SITE_ROWS = 1 << 13;
@@ -21,8 +115,8 @@ constexpr u32 width_of(u32 size) { return size < 2 ? 2 : size < 4 ? 4 : 8; }
 template <u32 N>
 static V* row_of(const Site& site, const V* key) {
     u64 hash = 0;
-    for (u32 i = 0; i < N; i++) hash = (hash ^ key[i].word) * 0x9e3779b97f4a7c15u;
-    return site.rows + ((hash >> 32) & site.mask) * width_of(N);
+    for (u32 i = 0; i < N; i++) hash = (hash ^ u64(key[i])) * 0x9e3779b97f4a7c15u;
+    return site.rows + ((hash >> 48) & site.mask) * width_of(N);
 }
 
 template <u32 N>
@@ -31,7 +125,7 @@ V recalled(Site& site, const V (&key)[N]) {
     const V* row = row_of<N>(site, key);
     for (u32 i = 0; i < N; i++)
         if (!same(row[i + 1], key[i])) return UNSET;
-    if (row[0].word == 0) return UNSET;
+    if (u64(row[0]) == 0) return UNSET;
     site.hits++;
     return row[0];
 }

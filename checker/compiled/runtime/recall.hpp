@@ -13,60 +13,30 @@
 constexpr u32 TRIAL = TRIAL_MISSES, REST = 32 * TRIAL;
 constexpr u32 MOST_DOUBLINGS = 8;  // of the rest
 
+constexpr u64 FIRST_ROWS = 1 << 9, MOST_ROWS = 1 << 15;
+enum Outcome : u64 { UNKNOWN, HOLDS, FAILS };
+
 constexpr u64 NEVER = 0, FOREVER = ~u64(0);
 
 inline bool stays(V v) { return !is_pointer(v) || (object_of(v)->flags & PERMANENT); }
 
 void* new_rows(void* old, u64 size, u64 row_size);
 
-// One worker's. A row gives way to another; the table grows as long as many do.
-template <u32 N>
-struct Recalled {
-    struct Row {
-        u64 epoch;  // NEVER, FOREVER, or that of the arena
-        V value;
-        V key[N];
-    };
-    static constexpr u64 FIRST = 64, MOST = 1 << 16;
-    Row* rows;
-    u64 mask;
-    u64 misses;
-
-    INLINED Row* row_of(const V (&key)[N]) {
-        u64 hash = 0;
-        for (u32 i = 0; i < N; i++) hash = (hash ^ key[i].word) * 0x9e3779b97f4a7c15u;
-        return &rows[(hash >> 32) & mask];
-    }
-
-    // UNSET where it is not known.
-    V find(const V (&key)[N]) {
-        if (UNLIKELY(rows == nullptr)) return UNSET;
-        const Row* row = row_of(key);
-        if (row->epoch != FOREVER && row->epoch != epoch) return UNSET;
-        for (u32 i = 0; i < N; i++)
-            if (!same(row->key[i], key[i])) return UNSET;
-        return row->value;
-    }
-
-    void put(const V (&key)[N], V value) {
-        if (UNLIKELY(misses >= mask)) grow();
-        bool lasts = stays(value);
-        for (u32 i = 0; i < N; i++) lasts = lasts && stays(key[i]);
-        Row* row = row_of(key);
-        row->epoch = lasts ? FOREVER : epoch;
-        row->value = value;
-        for (u32 i = 0; i < N; i++) row->key[i] = key[i];
-        misses++;
-    }
-
-    COLD void grow() {
-        u64 size = rows == nullptr ? FIRST : (mask + 1) * 4;
-        misses = 0;
-        if (size > MOST) return;
-        rows = static_cast<Row*>(new_rows(rows, size, sizeof(Row)));
-        mask = size - 1;
-    }
+// One worker's cache. A row gives way to another, and the table grows while many do. It rests while it seldom hits.
+struct Memo {
+    V* rows;
+    u32 mask, misses;  // since it grew
+    u32 hits, missed;  // in this trial
+    u32 resting;       // how many times nothing is looked up
+    u32 trials;        // in vain, one after another
 };
+
+V known_value(Memo& memo, const V* key, u32 size);  // of a definition; UNSET where it is not known
+void keep_value(Memo& memo, const V* key, u32 size, V value);
+
+// A test of a state or a step, cached by the components that it reads. `reads`: how many words, then their indices.
+bool holds(Memo& memo, const u32* reads, bool (*test)(const V*), const V* state);
+bool holds(Memo& memo, const u32* reads, bool (*test)(const V*, const V*), const V* state, const V* following);
 
 // --- expressions of actions ------------------------------------------------------------------------------------------
 

@@ -20,7 +20,7 @@
 
 __thread Successors successors;
 __thread u32 composed;
-__thread const V* well_before;
+static __thread bool is_hashing;  // whether successors get their fingerprints as they are found
 
 [[noreturn]] COLD void incomplete() { fault("a variable gets no value"); }
 [[noreturn]] COLD void unassigned() { fault("a variable is used before it has a value"); }
@@ -29,26 +29,30 @@ __thread const V* well_before;
 [[noreturn]] COLD void assertion_failed() { fault("Assert"); }
 [[noreturn]] COLD void unsupported() { fault("not supported"); }
 
-COLD bool is_changed(V after, V before) {
-    try {
-        return !equal(after, before);
-    } catch (const Fault&) {
-        return true;
-    }
-}
-
-V* found(u32 label, const V* state) {
-    return static_cast<V*>(std::memcpy(found(label), state, SPECIFICATION.words * sizeof(V)));
-}
-
-COLD void grow_successors() {
+COLD static void grow_successors() {
     u64 capacity = successors.capacity == 0 ? 256 : successors.capacity * 2;
     if (capacity > ORDINALS) throw Fault{FaultKind::MEMORY, "more successors of a state than a search can tell apart"};
     u64 row = SPECIFICATION.words * sizeof(V);
     successors.states = static_cast<V*>(std::realloc(successors.states, capacity * row));
     successors.labels = static_cast<u32*>(std::realloc(successors.labels, capacity * sizeof(u32)));
-    if (successors.states == nullptr || successors.labels == nullptr) throw Fault{FaultKind::MEMORY, "out of memory"};
+    successors.fingerprints = static_cast<u64*>(std::realloc(successors.fingerprints, capacity * sizeof(u64)));
+    if (successors.states == nullptr || successors.labels == nullptr || successors.fingerprints == nullptr)
+        throw Fault{FaultKind::MEMORY, "out of memory"};
     successors.capacity = capacity;
+}
+
+FLATTENED void found(const V* state, const u32* step, V* values) {
+    if (UNLIKELY(successors.size == successors.capacity)) grow_successors();
+    const u32 hit = step[1], count = step[2], *words = step + 3;
+    u64 index = successors.size;
+    V* successor = successors.states + index * SPECIFICATION.words;
+    if (state != nullptr) copy_values(successor, state, SPECIFICATION.words);
+    for (u32 i = 0; i < count; i++) successor[words[i]] = values[i] = interned_later(values[i]);
+    if (hit != NO_HIT && UNLIKELY(hits[hit] == 0))
+        for (u32 i = 0; i < count; i++) hits[hit] |= !equal_values(successor[words[i]], state[words[i]]);
+    if (is_hashing) begin_fingerprint(index, values, words, count);
+    successors.labels[index] = step[0];
+    successors.size = index + 1;
 }
 
 void* new_rows(void* old, u64 size, u64 row_size) {
@@ -98,16 +102,18 @@ void enumerate(const V* state) {
 // Adds the successors of a state to the batch; returns how many were generated.
 static u32 expand(u64 position) {
     V* state = room_for_pending();
-    std::memcpy(state, state_at(position), SPECIFICATION.words * sizeof(V));
+    copy_values(state, state_at(position), SPECIFICATION.words);
     u64 first = successors.size;
     Fault met{FaultKind::EVALUATION, nullptr};
     interns_later = only_new_states_count;
+    is_hashing = hashes_steps;
+    if (is_hashing) note_known(fingerprint(state));
     try {
         enumerate_more(state);
     } catch (const Fault& fault) {
         met = fault;
     }
-    interns_later = false;
+    interns_later = is_hashing = false;
     add_pending(Expanded{state, position, 0, first, successors.size});
     u64 count = successors.size - first;
     if (met.what != nullptr)
@@ -138,7 +144,7 @@ static void expand_chunk(u64 start) {
         generated += successors.size - before;
         expanded++;
         for (u64 i = before; i < successors.size; i++) labels[successors.labels[i]]++;
-        if (pending_count() == most || successors.size >= BATCH) examine_pending();
+        if (pending_count() == most || successors.size >= 2 * BATCH) examine_pending();
     }
     examine_pending();
     if (is_ordered()) in_order.generated += composed;

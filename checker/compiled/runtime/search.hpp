@@ -1,8 +1,6 @@
 // What generated code gives to the search, and what it calls while it runs.
 #pragma once
 
-#include <pthread.h>
-
 #include "interning.hpp"
 #include "layouts.hpp"
 #include "recall.hpp"
@@ -47,6 +45,7 @@ struct Specification {
     bool counts_all;  // whether each evaluation is counted, so that none may be spared or repeated
     bool (*const* state_tests)(const V* state, u32 number);  // what is asked about the behaviour graph: see graph.hpp
     bool (*const* step_tests)(const V* state, const V* following, u32 number);
+    bool has_pure_predicates;  // whether invariants and constraints depend on the state alone, and print nothing
     Dependence dependence;
 };
 
@@ -59,29 +58,21 @@ inline bool is_ordered() { return SPECIFICATION.dependence == Dependence::ORDER;
 struct Successors {
     V* states;
     u32* labels;
+    u64* fingerprints;  // where they are computed at once: see `hashes_steps`
     u64 size;
     u64 capacity;
 };
 
 extern __thread Successors successors;
 extern __thread u32 composed;  // states between the parts of composed actions, that count as generated
-COLD void grow_successors();
 
-// Room for a state found by the action `label`; its components must be interned, or wait to be.
-inline V* found(u32 label) {
-    if (UNLIKELY(successors.size == successors.capacity)) grow_successors();
-    successors.labels[successors.size] = label;
-    return successors.states + SPECIFICATION.words * successors.size++;
-}
-
-V* found(u32 label, const V* state);  // the same, filled with a copy of `state`
+// Adds `state` (null in Init) with new values in some words. `step` holds the label, the counter of coverage to mark if
+// anything changes, the number of these words, and their indices.
+void found(const V* state, const u32* step, V* values);
 
 [[noreturn]] COLD void incomplete();   // an action that gives some variable no value
 [[noreturn]] COLD void unassigned();   // a variable used before it has one
 [[noreturn]] COLD void choose_failed();
-
-// Whether a value differs from the one before; one of another kind does.
-COLD bool is_changed(V after, V before);
 [[noreturn]] COLD void no_case();
 [[noreturn]] COLD void assertion_failed();
 [[noreturn]] COLD void unsupported();  // what is refused where it is reached
@@ -153,8 +144,9 @@ inline bool is_passed_over() { return initial_pass.mode != InitialMode::WHOLE &&
 
 // --- coverage --------------------------------------------------------------------------------------------------------
 
-extern __thread u64* hits;  // two for each point: how often, or whether at all, it was TRUE, and FALSE
-extern u64* all_hits;       // of all workers, as they come to the end of a level
+constexpr u32 NO_HIT = ~u32(0);
+extern __thread u64 hits[];  // two for each point: how often, or whether at all, it was TRUE, and FALSE
+extern u64* all_hits;        // of all workers, as they come to the end of a level
 
 // A test that is counted.
 inline bool counted(u32 point, bool holds) {
@@ -166,99 +158,17 @@ u64* no_hits();  // to begin with
 
 // --- workers ---------------------------------------------------------------------------------------------------------
 
-// All of so many workers wait until the last one is there.
-struct Barrier {
-    pthread_mutex_t lock = PTHREAD_MUTEX_INITIALIZER;
-    pthread_cond_t all_there = PTHREAD_COND_INITIALIZER;
-    u32 waiting = 0;
-    u64 round = 0;
-
-    void wait(u32 workers) {
-        pthread_mutex_lock(&lock);
-        u64 now = round;
-        if (++waiting == workers) {
-            waiting = 0;
-            round++;
-            pthread_cond_broadcast(&all_there);
-        }
-        while (now == round) pthread_cond_wait(&all_there, &lock);
-        pthread_mutex_unlock(&lock);
-    }
-};
-
 void start_constants();
 void enumerate(const V* state);  // the initial states, or the successors of a state
-pthread_t start_thread(void* (*body)(void*), void* argument);
-void start_worker();
 void merge_hits();                // of the calling worker into those of all
 void start_helpers(u32 workers);  // all but the first
 const char* name_of_fault(FaultKind kind);
 
-// --- memoised predicates ---------------------------------------------------------------------------------------------
+// --- predicates ------------------------------------------------------------------------------------------------------
 
-// The state before the one at hand, where all invariants and constraints are known to hold in it; null elsewhere. A
-// conjunct that reads none of the components that changed need not be evaluated.
-extern __thread const V* well_before;
-
-enum Outcome : u64 { UNKNOWN, HOLDS, FAILS };
-
-// What a predicate was for the components it reads, by their addresses. An entry gives way to another.
-template <u32 N>
-struct Memo {
-    struct Row {
-        V key[N];
-        u64 outcome;
-    };
-    Row* rows;
-    u64 mask;
-    u64 misses;   // since it grew
-    u32 missed;   // since it was looked at whether it pays
-    u32 hits;
-    u32 resting;  // how many times nothing is looked for
-    Row spare;
-
-    // A row of this key; where it has been of little use, one that is good for this time.
-    Row* find(const V (&key)[N]) {
-        if (UNLIKELY(resting > 0)) {
-            resting--;
-            spare.outcome = UNKNOWN;
-            return &spare;
-        }
-        if (UNLIKELY(misses >= mask)) grow();
-        u64 hash = 0;
-        for (u32 i = 0; i < N; i++) hash = (hash ^ key[i].word) * 0x9e3779b97f4a7c15u;
-        Row* row = &rows[(hash >> 32) & mask];
-        bool is_known = true;
-        for (u32 i = 0; i < N; i++) is_known = is_known && same(row->key[i], key[i]);
-        if (!is_known) {
-            for (u32 i = 0; i < N; i++) row->key[i] = key[i];
-            row->outcome = UNKNOWN;
-            misses++;
-            if (UNLIKELY(++missed == TRIAL)) look();
-        } else {
-            hits++;
-        }
-        return row;
-    }
-
-    COLD void grow();
-    COLD void look() {
-        if (hits < missed / 2) resting = REST;
-        hits = missed = 0;
-    }
-};
-
-constexpr u64 FIRST_ROWS = 1 << 10;
-constexpr u64 MOST_ROWS = 1 << 15;
-
-template <u32 N>
-COLD void Memo<N>::grow() {
-    u64 size = rows == nullptr ? FIRST_ROWS : (mask + 1) * 4;
-    misses = 0;
-    if (size > MOST_ROWS) return;
-    rows = static_cast<Row*>(new_rows(rows, size, sizeof(Row)));
-    mask = size - 1;
-}
+// Bit i is set if word i is as in the state before, in which all invariants and constraints hold. A conjunct that reads
+// only such words is not evaluated. The last bit stands for all further words, and is never set.
+extern __thread u64 unchanged_words;
 
 // --- small things of generated code ----------------------------------------------------------------------------------
 
@@ -269,4 +179,12 @@ inline const V* state_of(Components... components) {
     u32 at = 0;
     ((state[at++] = components), ...);
     return state;
+}
+
+// A test of components on the caller's stack. Cached lazy values may refer to them, so these expire afterwards.
+inline bool holds_on_stack(bool (*test)(const V*), const V* state) {
+    struct Expiring {
+        ~Expiring() { epoch++; }
+    } expiring;
+    return test(state);
 }

@@ -32,6 +32,12 @@ static void insertion_sort(V* items, u64 size) {
     }
 }
 
+V singleton(V element) {
+    Object* object = new_object(SET, 1);
+    object->items()[0] = element;
+    return value_of(object);
+}
+
 V make_set(V* items, u64 size) {
     met_incomparable = false;
     if (!is_ascending(items, size)) {
@@ -47,7 +53,7 @@ V make_set(V* items, u64 size) {
     }
     bool is_unordered = met_incomparable;
     Object* object = new_object(SET, size);
-    std::memcpy(object->items(), items, size * sizeof(V));
+    copy_values(object->items(), items, size);
     if (is_unordered) object->flags |= UNORDERED;
     return value_of(object);
 }
@@ -58,13 +64,18 @@ COLD void Collector::grow() {
     if (size >= BUILT_LIMIT) fault("a set with too many elements");
     capacity = std::min(capacity * 4, BUILT_LIMIT);
     V* larger = static_cast<V*>(allocate(capacity * sizeof(V)));
-    std::memcpy(larger, items, size * sizeof(V));
+    copy_values(larger, items, size);
     items = larger;
+}
+
+void Collector::add(V item) {
+    if (UNLIKELY(size == capacity)) grow();
+    items[size++] = item;
 }
 
 V Collector::filtered() {
     Object* object = new_object(SET, size);
-    std::memcpy(object->items(), items, size * sizeof(V));
+    copy_values(object->items(), items, size);
     return value_of(object);
 }
 
@@ -175,7 +186,7 @@ static void require_difference(V a, V b) {
         differ(a, b);
         return;
     }
-    Pair& pair = known[((a.word ^ (b.word << 20)) * 0x9e3779b97f4a7c15u >> 32) % KEPT];
+    Pair& pair = known[((u64(a) ^ (u64(b) << 20)) * 0x9e3779b97f4a7c15u >> 32) % KEPT];
     if (same(pair.a, a) && same(pair.b, b)) return;
     differ(a, b);
     pair = Pair{a, b};
@@ -188,7 +199,7 @@ static bool is_known_member(V value, V set) {
     };
     constexpr u64 KEPT = 1 << 11;
     static __thread Pair known[KEPT];
-    Pair& pair = known[((value.word ^ (set.word << 20)) * 0x9e3779b97f4a7c15u >> 32) % KEPT];
+    Pair& pair = known[((u64(value) ^ (u64(set) << 20)) * 0x9e3779b97f4a7c15u >> 32) % KEPT];
     if (same(pair.value, value) && same(pair.set, set)) return true;
     if (!member_of_lazy(value, object_of(set))) return false;
     pair = Pair{value, set};
@@ -206,7 +217,7 @@ APART static bool is_interned_member(V value, Object* set) {
     };
     constexpr int KEPT_BITS = 10;
     static __thread Answer known[1 << KEPT_BITS];
-    Answer& answer = known[(value.word ^ reinterpret_cast<u64>(set) << 20) * SET_SALT >> (64 - KEPT_BITS)];
+    Answer& answer = known[(u64(value) ^ reinterpret_cast<u64>(set) << 20) * SET_SALT >> (64 - KEPT_BITS)];
     u64 lifetime = set->flags & PERMANENT ? FOREVER : epoch;
     if (same(answer.value, value) && answer.set == set && answer.epoch == lifetime) return answer.is_member;
     bool is_member = found_in(value, set) || not_found(value, set);
@@ -221,7 +232,7 @@ bool member(V value, V set) {
         if (object->size <= 8 && !is_pointer(value)) {
             for (u32 i = 0; i < object->size; i++)
                 if (same(items[i], value)) return true;
-        } else if (is_pointer(value) && is_interned(value) && !(object->flags & WAITING)) {
+        } else if (is_pointer(value) && is_interned(value)) {
             return object->size != 0 && is_interned_member(value, object);
         } else if (found_in(value, object)) {
             return true;
@@ -297,7 +308,7 @@ static V with_element(Object* set, V value) {
     bool is_by_word = (set->flags & INTERNED) && is_word_of_value(value) && set->size <= SCANNED_BY_WORD;
     if (is_by_word) {
         if (is_among(value, set)) return value_of(set);
-        V known = interns_later ? UNSET : interned_with_more(set, value, sum_of(set) + element_term(hash_of(value)));
+        V known = interns_later ? UNSET : interned_with_element(set, value);
         if (!is_unset(known)) return known;
     }
     bool is_found;
@@ -307,9 +318,9 @@ static V with_element(Object* set, V value) {
     bool is_unordered = met_incomparable || (set->flags & UNORDERED);
     Object* made = new_object(SET, u64(set->size) + 1);
     u64 before = u64(place - set->items());
-    std::memcpy(made->items(), set->items(), before * sizeof(V));
+    copy_values(made->items(), set->items(), before);
     made->items()[before] = value;
-    std::memcpy(made->items() + before + 1, place, (set->size - before) * sizeof(V));
+    copy_values(made->items() + before + 1, place, set->size - before);
     if (is_unordered) made->flags |= UNORDERED;
     else if ((set->flags & (INTERNED | PLAIN)) && is_word_of_value(value)) made->flags |= PLAIN;
     if (set->flags & HASHED) {
@@ -320,17 +331,13 @@ static V with_element(Object* set, V value) {
 }
 
 static V without_element(Object* set, V value) {
-    bool is_found;
-    const V* place = place_for(set, value, is_found);
+    bool is_found = set->size > 0 && same(set->items()[0], value);  // as in a recursion with CHOOSE
+    const V* place = is_found ? set->items() : place_for(set, value, is_found);
     if (!is_found) return value_of(set);
     u64 before = u64(place - set->items());
-    if ((set->flags & INTERNED) && !interns_later) {
-        V known = interned_without(set, before, sum_of(set) - element_term(hash_of(*place)));
-        if (!is_unset(known)) return known;
-    }
     Object* made = new_object(SET, set->size - 1);
-    std::memcpy(made->items(), set->items(), before * sizeof(V));
-    std::memcpy(made->items() + before, place + 1, (set->size - before - 1) * sizeof(V));
+    copy_values(made->items(), set->items(), before);
+    copy_values(made->items() + before, place + 1, set->size - before - 1);
     made->flags |= set->flags & UNORDERED;
     if ((set->flags & (INTERNED | PLAIN)) && !(set->flags & UNORDERED)) made->flags |= PLAIN;
     if (set->flags & HASHED) {

@@ -35,6 +35,7 @@ constexpr u64 BUILT_LIMIT = 2000000;  // when it is built one by one (interprete
 V make_set(V* items, u64 size);         // in any order, repetitions allowed; `items` is sorted
 V sorted_set(Object* object, u64 size);  // an object whose first `size` items are in order and differ
 V empty_set();
+V singleton(V element);
 V interval(i64 low, i64 high);
 V subset_of(V base);
 V function_set(V domain, V range);
@@ -126,17 +127,7 @@ struct Each {
     V value;
     Generator* generator;
 
-    explicit Each(V set) : at(nullptr), end(nullptr), value(UNSET), generator(nullptr) {
-        if (LIKELY(is_kind(set, SET))) {
-            const Object* object = object_of(set);
-            if (UNLIKELY(object->flags & UNORDERED)) incomparable();
-            at = object->items();
-            end = at + object->size;
-        } else {
-            generator = generator_of(set);
-        }
-    }
-
+    explicit Each(V set);
     explicit Each(Generator* elements) : at(nullptr), end(nullptr), value(UNSET), generator(elements) {}
 
     INLINED bool next() {
@@ -144,8 +135,9 @@ struct Each {
             value = *at++;
             return true;
         }
-        return generator != nullptr && generator->next(generator, value);
+        return generate();
     }
+    bool generate();
 
     // Passes over so many elements, or those that are left; returns how many.
     u64 pass(u64 count) {
@@ -169,10 +161,7 @@ struct Collector {
     Collector() : items(few), size(0), capacity(FEW) {}
     Collector(const Collector&) = delete;
     COLD void grow();
-    void add(V item) {
-        if (UNLIKELY(size == capacity)) grow();
-        items[size++] = item;
-    }
+    void add(V item);
     V set() { return make_set(items, size); }
     V sequence() { return make_sequence(items, size); }
     V filtered();  // of elements added in order, from a set

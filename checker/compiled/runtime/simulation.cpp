@@ -17,6 +17,7 @@
 #include "answer.hpp"
 #include "closures.hpp"
 #include "foreign.hpp"
+#include "locks.hpp"
 #include "numbering.hpp"
 #include "violations.hpp"
 
@@ -198,7 +199,8 @@ static Behaviour find_initial_states() {
     check_found(behaviour, nullptr, inside);
     Numbering known(SPECIFICATION.words);
     for (u64 ordinal : inside)
-        if (known.number(&found_state(ordinal)->word) == initial_states.size()) initial_states.push_back(visit_of(ordinal));
+        if (known.number(reinterpret_cast<const u64*>(found_state(ordinal))) == initial_states.size())
+            initial_states.push_back(visit_of(ordinal));
     return behaviour;
 }
 
@@ -220,7 +222,6 @@ static void simulate_next() {
 }
 
 static void* simulation_helper(void*) {
-    start_worker();
     for (;;) {
         barrier_of_rounds.wait(u32(worker_count));
         simulate_next();
@@ -325,7 +326,6 @@ static void write_simulation(Text& text, const Behaviour& last) {
 
 static void* first_simulator(void*) {
     or_give_up([&] {
-        start_worker();
         start_constants();
         Behaviour last = simulate_all();
         merge_hits();

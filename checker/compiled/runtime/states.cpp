@@ -44,13 +44,14 @@ static u64 slot_in(u64 capacity, u64 fingerprint) {
 
 // The slot of a state, or the empty one that it would take; each is `width` words. `is_known`: which of the two it was
 // when it was seen, since another worker may fill an empty one at any time, and with another state.
-static u64* find_slot(u64* slots, u64 capacity, u64 width, u64 fingerprint, const u64* words, bool& is_known) {
-    u64 at = slot_in(capacity, fingerprint);
-    for (;; at = at + 1 == capacity ? 0 : at + 1) {
-        u64* slot = slots + at * width;
-        u64 found = __atomic_load_n(slot, __ATOMIC_ACQUIRE);
-        is_known = found != 0;
-        if (!is_known || (found == fingerprint && is_equal(slot + 1, words, further))) return slot;
+INLINED static u64* find_slot(u64* slots, u64 capacity, u64 width, u64 fingerprint, const u64* words, bool& is_known) {
+    u64 *slot = slots + slot_in(capacity, fingerprint) * width, *end = slots + capacity * width;
+    for (;; slot = slots) {
+        for (; LIKELY(slot != end); slot += width) {
+            u64 found = __atomic_load_n(slot, __ATOMIC_ACQUIRE);
+            is_known = found != 0;
+            if (!is_known || (found == fingerprint && is_equal(slot + 1, words, further))) return slot;
+        }
     }
 }
 
@@ -331,19 +332,27 @@ static void make_room_for_place(u64 part, Places* full) {
     }
 }
 
-void prefetch_state(u64 fingerprint) {
-    u64 part = part_of(fingerprint);
-    if (seen[part].capacity != 0) prefetch_seen(seen[part], fingerprint);
-    Places* table = __atomic_load_n(&places[part], __ATOMIC_ACQUIRE);
-    if (table == nullptr || __atomic_load_n(&table->reserved, __ATOMIC_RELAXED) == 0) return;
-    fetch(table->slots + slot_in(table->capacity, fingerprint) * place_width());
+// A search often runs on into the next cache line.
+static void prefetch_run(const u64* slot) {
+    fetch(slot);
+    fetch(slot + 7);
 }
 
-static bool is_found_before(u64 part, u64 fingerprint, const u64* words, u64 place) {
-    Places* table = __atomic_load_n(&places[part], __ATOMIC_ACQUIRE);
+void prefetch_in_earlier_levels(u64 fingerprint) {
+    const Seen& part = seen[part_of(fingerprint)];
+    if (part.capacity != 0) prefetch_run(part.slots + slot_in(part.capacity, fingerprint) * seen_width());
+}
+
+void prefetch_in_level(u64 fingerprint) {
+    Places* table = __atomic_load_n(&places[part_of(fingerprint)], __ATOMIC_ACQUIRE);
+    if (table != nullptr) prefetch_run(table->slots + slot_in(table->capacity, fingerprint) * place_width());
+}
+
+bool is_found_before(const Known& known, u64 place) {
+    Places* table = __atomic_load_n(&places[part_of(known.fingerprint)], __ATOMIC_ACQUIRE);
     if (table == nullptr) return false;
     bool is_known;
-    u64* slot = find_place(table, fingerprint, words, is_known);
+    u64* slot = find_place(table, known.fingerprint, known.words, is_known);
     return is_known && place_of(slot) <= place;
 }
 
@@ -414,15 +423,8 @@ static Novelty put_place(u64 part, u64 fingerprint, const u64* words, u64 place)
     }
 }
 
-bool is_found(u64 fingerprint, u64 place) {
-    return is_seen(fingerprint, nullptr) || is_found_before(part_of(fingerprint), fingerprint, nullptr, place);
-}
-
 Novelty add_state(const Origin& origin, const u64* words, const V* state) {
-    if (is_seen(origin.fingerprint, words)) return Novelty::OLD;
-    u64 part = part_of(origin.fingerprint);
-    if (is_found_before(part, origin.fingerprint, words, origin.place)) return Novelty::LATER;
-    Novelty novelty = put_place(part, origin.fingerprint, words, origin.place);
+    Novelty novelty = put_place(part_of(origin.fingerprint), origin.fingerprint, words, origin.place);
     if (novelty != Novelty::LATER) log_state(origin, state);
     return novelty;
 }

@@ -12,12 +12,13 @@
 #include "fingerprints.hpp"
 #include "frontier.hpp"
 
-enum class Novelty : u8 { OLD, NEW, LATER, EARLIER };  // LATER, EARLIER: found in this level already, at another place
+enum class Novelty : u8 { NEW, LATER, EARLIER };  // LATER, EARLIER: found in this level already, at another place
 
 void start_states(u32 workers, bool keeps_fingerprints);  // of origins: see frontier.hpp
-void prefetch_state(u64 fingerprint);
-bool is_found(u64 fingerprint, u64 place);  // before that place; where states are known by fingerprints alone
-Novelty add_state(const Origin& origin, const u64* words, const V* state);
+void prefetch_in_level(u64 fingerprint);
+bool is_found_before(const Known& known, u64 place);  // in the level being filled
+void prefetch_in_earlier_levels(u64 fingerprint);
+Novelty add_state(const Origin& origin, const u64* words, const V* state);  // one that is of no earlier level
 bool is_found_at(u64 fingerprint, u64 place);        // of the level being filled
 u64 place_found(u64 fingerprint, const u64* words);  // of a state of the level being filled
 u64 level_size();                                    // states found so far in the level being filled

@@ -208,7 +208,7 @@ V Subsets::element() {
     for (u64 i = 0; i < fixed_count; i++) mask |= u64(1) << elements->fixed[i];
     for (u64 i = 0; i < elements->size; i++) mask |= u64(1) << elements->free[elements->chosen[i]];
     V& made = known->made[mask];
-    if (UNLIKELY(made.word == 0)) made = intern(elements->element());
+    if (UNLIKELY(u64(made) == 0)) made = intern(elements->element());
     return made;
 }
 

@@ -157,12 +157,9 @@ public:
         : is_of_edges(of.truths.of_edges),
           edges(of.edges),
           memos(of.tests),
-          before(SPECIFICATION.words + 1),
-          after(SPECIFICATION.words + 1),
+          before(SPECIFICATION.words + 1, UNSET),
+          after(SPECIFICATION.words + 1, UNSET),
           key(2 * SPECIFICATION.words + 1) {}
-
-    // Begins a block of items, whose words follow in order.
-    void begin_block(u64 item) { source = is_of_edges ? edges.state_of(item) : 0; }
 
     // Goes on to the 64 states or edges from `item` on.
     void begin_word(u64 item) {
@@ -186,7 +183,7 @@ public:
             case PredicateForm::TRUTHS: {
                 const Truths& truths = truths_of(predicate.number);
                 if (truths.of_edges == is_of_edges) return wanted & truths.bits.words[first / 64];
-                return each(wanted, [&] { return truths.bits[state]; });
+                return wanted & edges_from(truths.bits);
             }
             case PredicateForm::CYCLIC: return wanted & edges.cyclic.words[first / 64];
             case PredicateForm::CHANGES: return each(wanted, [&] { return changes(predicate); });
@@ -202,20 +199,30 @@ private:
     const Edges& edges;
     u64 state, edge;  // the item being evaluated
     u64 first;        // item of the word
-    u64 source;       // no edge of this word or a later one begins at an earlier state
     u32 sources[64];  // of the edges of the word
     bool knows_sources;
     std::vector<TestMemo> memos;
     std::vector<V> before, after;
-    u64 loaded = NO_STATE;  // what `before` is
+    u64 loaded = NO_STATE;  // the state in `before`, as far as `loaded_for` reads it
+    const Predicate* loaded_for = nullptr;
     std::vector<u32> key;
 
     void find_sources() {
-        for (u64 item = first; item < std::min(first + 64, edges.size()); item++) {
-            while (item >= edges.starts[source + 1]) source++;
-            sources[item - first] = u32(source);
-        }
+        u64 lasts = edges.lasts.words[first / 64];
+        for (u32 i = 0, source = edges.sources[first / 64]; i < 64; i++, source += lasts & 1, lasts >>= 1) sources[i] = source;
         knows_sources = true;
+    }
+
+    // The edges of the word that begin at one of these states.
+    u64 edges_from(const BitArray& states) const {
+        u64 lasts = edges.lasts.words[first / 64], found = 0, done = 0;
+        for (u64 source = edges.sources[first / 64]; done != ~u64(0) && source < state_count; source++) {
+            u64 until_last = lasts ^ (lasts - 1);
+            found |= (until_last ^ done) & -u64(states[source]);
+            done = until_last;
+            lasts &= lasts - 1;
+        }
+        return found;
     }
 
     template <class Test>
@@ -260,10 +267,11 @@ private:
     bool evaluate(const Predicate& predicate) {
         reset(arena);
         depth = 0;
-        if (loaded != state) load_end(state, before.data());
+        if (loaded != state || loaded_for != &predicate) load_words(state, predicate.words, before.data());
         loaded = state;
+        loaded_for = &predicate;
         if (!is_of_edges) return SPECIFICATION.state_tests[predicate.number](before.data(), predicate.number);
-        load_end(edges.end_of(state, edge), after.data());
+        load_words(edges.end_of(state, edge), predicate.words, after.data());
         return SPECIFICATION.step_tests[predicate.number](before.data(), after.data(), predicate.number);
     }
 };
@@ -293,7 +301,6 @@ static void evaluate_blocks(Evaluation& evaluation) {
     Evaluator evaluator(evaluation);
     u64 start;
     while ((start = __atomic_fetch_add(&evaluation.next, PER_BLOCK, __ATOMIC_RELAXED)) < evaluation.size) {
-        evaluator.begin_block(start);
         for (u64 first = start; first < std::min(start + PER_BLOCK, evaluation.size); first += 64) {
             evaluator.begin_word(first);
             evaluate_word(evaluation, evaluator, first, evaluation.size - first);

@@ -6,5 +6,4 @@
 #include "truths.cpp"
 #include "fairness.cpp"
 #include "simulation.cpp"
-#include "examining.cpp"
 #include "main.cpp"

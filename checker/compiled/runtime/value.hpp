@@ -29,15 +29,14 @@ typedef std::int64_t i64;
 #define COLD __attribute__((cold, noinline))
 #define APART __attribute__((noinline))
 #define INLINED inline __attribute__((always_inline))
+#define FLATTENED __attribute__((flatten))
 #define LIKELY(x) __builtin_expect(!!(x), 1)
 #define UNLIKELY(x) __builtin_expect(!!(x), 0)
 
 struct Object;
 struct Domain;
 
-struct V {
-    u64 word;
-};
+enum class V : u64 {};  // a scalar, which compiles much faster than a struct
 
 enum Tag : u64 { POINTER = 0, INT = 1, BOOL = 2, STRING = 3, MODEL = 4, PACKED = 5, MARK = 7 };
 constexpr u64 TAG_MASK = 7;
@@ -47,17 +46,17 @@ constexpr V FALSE_VALUE{BOOL};
 constexpr V TRUE_VALUE{(1u << TAG_BITS) | BOOL};
 constexpr V UNSET{MARK};  // what has not been evaluated yet, and a variable without a next value
 
-inline u64 tag_of(V v) { return v.word & TAG_MASK; }
+inline u64 tag_of(V v) { return u64(v) & TAG_MASK; }
 inline bool is_pointer(V v) { return tag_of(v) == POINTER; }
 inline bool is_int(V v) { return tag_of(v) == INT; }
-inline bool is_unset(V v) { return v.word == UNSET.word; }
-inline bool same(V a, V b) { return a.word == b.word; }
+inline bool is_unset(V v) { return u64(v) == u64(UNSET); }
+inline bool same(V a, V b) { return u64(a) == u64(b); }
 constexpr V boolean(bool truth) { return V{(u64(truth) << TAG_BITS) | BOOL}; }
 constexpr V string_value(u64 place) { return V{(place << TAG_BITS) | STRING}; }
 constexpr V model_value(u64 place) { return V{(place << TAG_BITS) | MODEL}; }
-inline u32 place_of(V atom) { return u32(atom.word >> TAG_BITS); }
-inline i64 int_of(V v) { return i64(v.word) >> TAG_BITS; }
-inline bool bool_of(V v) { return v.word >> TAG_BITS; }
+inline u32 place_of(V atom) { return u32(u64(atom) >> TAG_BITS); }
+inline i64 int_of(V v) { return i64(u64(v)) >> TAG_BITS; }
+inline bool bool_of(V v) { return u64(v) >> TAG_BITS; }
 
 // --- faults ----------------------------------------------------------------------------------------------------------
 
@@ -75,7 +74,7 @@ struct Fault {
 [[noreturn]] COLD void fault(const char* what);
 [[noreturn]] COLD void overflow();
 
-inline V integer(i64 number) {
+INLINED V integer(i64 number) {
     if (UNLIKELY(((i64)((u64)number << TAG_BITS) >> TAG_BITS) != number)) overflow();
     return V{((u64)number << TAG_BITS) | INT};
 }
@@ -108,7 +107,6 @@ enum Flag : u8 {
     UNORDERED = 4,  // a set with elements that TLC does not compare: it has no order
     PERMANENT = 8,  // not in the memory that is reset for each state
     PLAIN = 16,     // an array in order whose items are found by their words: interning it causes no fault
-    WAITING = 32    // until it is known whether the state is new that it is a component of
 };
 
 struct Object {
@@ -125,7 +123,7 @@ struct Object {
     const V* items() const { return reinterpret_cast<const V*>(this + 1); }
 };
 
-inline Object* object_of(V v) { return reinterpret_cast<Object*>(v.word); }
+inline Object* object_of(V v) { return reinterpret_cast<Object*>(u64(v)); }
 inline V value_of(const Object* object) { return V{reinterpret_cast<u64>(object)}; }
 inline bool is_kind(V v, Kind kind) { return is_pointer(v) && object_of(v)->kind == kind; }
 inline bool is_interned(V v) { return object_of(v)->flags & INTERNED; }
@@ -205,6 +203,21 @@ inline Object* new_object(Kind kind, u64 size) {
     return object;
 }
 
+// Most arrays are so short that a call of memcpy costs more than the copy.
+INLINED void copy_values(V* to, const V* from, u64 count) {
+    if (count < 2) {
+        if (count == 1) *to = *from;
+    } else if (count <= 4) {
+        std::memcpy(to, from, 2 * sizeof(V));
+        std::memcpy(to + count - 2, from + count - 2, 2 * sizeof(V));
+    } else if (count <= 8) {
+        std::memcpy(to, from, 4 * sizeof(V));
+        std::memcpy(to + count - 4, from + count - 4, 4 * sizeof(V));
+    } else {
+        std::memcpy(to, from, count * sizeof(V));
+    }
+}
+
 // --- hashes ----------------------------------------------------------------------------------------------------------
 
 inline u64 mix(u64 x) {
@@ -228,12 +241,13 @@ inline u64 sum_of(Object* object) {
     return LIKELY(object->flags & HASHED) ? object->sum : compute_sum(object);
 }
 
-inline u64 salt_of(u8 kind) { return kind == SET ? SET_SALT : kind == SEQUENCE ? SEQUENCE_SALT : FUNCTION_SALT; }
+constexpr u64 SALTS[] = {SET_SALT, SEQUENCE_SALT, FUNCTION_SALT};
+inline u64 salt_of(u8 kind) { return SALTS[kind]; }
 
 COLD u64 hash_of_lazy(Object* object);
 
-inline u64 hash_of(V v) {
-    if (!is_pointer(v)) return mix(v.word);
+INLINED u64 hash_of(V v) {
+    if (!is_pointer(v)) return mix(u64(v));
     Object* object = object_of(v);
     if (UNLIKELY(object->kind >= LAZY_FUNCTION)) return hash_of_lazy(object);
     return mix(sum_of(object) + salt_of(object->kind));
@@ -250,7 +264,7 @@ inline u64 key_mix(u64 hash) { return mix(hash + FUNCTION_SALT); }
 [[noreturn]] COLD void not_integer();
 
 inline bool truth(V v) {
-    if (LIKELY(tag_of(v) == BOOL)) return v.word >> TAG_BITS;
+    if (LIKELY(tag_of(v) == BOOL)) return u64(v) >> TAG_BITS;
     not_boolean();
 }
 

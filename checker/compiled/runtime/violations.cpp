@@ -1,6 +1,8 @@
 // The first violation of each predicate.
 #include "violations.hpp"
 
+#include <pthread.h>
+
 #include <algorithm>
 #include <cstdlib>
 #include <vector>

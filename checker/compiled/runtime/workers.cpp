@@ -7,16 +7,14 @@
 #include <cstdlib>
 
 #include "answer.hpp"
+#include "locks.hpp"
 
 static Barrier barrier;
 static u32 worker_total;
 __thread u32 own_number;
-__thread u64* hits;
 u64* all_hits;
 
 u64* no_hits() { return static_cast<u64*>(std::calloc(SPECIFICATION.points * 2 + 1, sizeof(u64))); }
-
-void start_worker() { hits = no_hits(); }
 
 void merge_hits() {
     for (u32 i = 0; i < SPECIFICATION.points * 2; i++) {
@@ -46,7 +44,6 @@ static u32 working;
 
 static void* helper(void* number) {
     u32 worker = own_number = u32(reinterpret_cast<u64>(number));
-    start_worker();
     or_give_up([&] {
         for (;;) {
             barrier.wait(worker_total);

@@ -76,7 +76,7 @@ int main() {
     take_stretches(take);
     first.join();
     end_level(nullptr);
-    for (u64 position = 0; position < count; position++) std::printf("%d ", int(state_at(position)->word));
+    for (u64 position = 0; position < count; position++) std::printf("%d ", int(u64(*state_at(position))));
 }
 """
 

@@ -1,0 +1,13 @@
+// Values and their operators: the same for every specification, compiled once and kept.
+#include "memory.cpp"
+#include "order.cpp"
+#include "shapes.cpp"
+#include "functions.cpp"
+#include "sets.cpp"
+#include "lazy.cpp"
+#include "subsets.cpp"
+#include "interning.cpp"
+#include "layouts.cpp"
+#include "recall.cpp"
+#include "library.cpp"
+#include "text.cpp"
