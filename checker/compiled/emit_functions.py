@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import re
 from collections.abc import Sequence
 
 from ...model.semantics import ir
@@ -14,6 +15,12 @@ from .emit_recall import MAX_SITE_WORDS
 from .emit_sets import value_list
 from .emitter import Emitter, emits_value
 from .layouts import Array, Values
+
+FIXED = re.compile(
+    r"(?:given\(|L\[\d+\]\.values\[)?(?:[sC]\[\d+\]|(?!N\d)\w+_\d+)[])]?"
+    r"|i64\(\d+\)|(?:string|model)_value\(\d+ /\*[^*]*\*/\)"
+)
+"""A constant, a word of the current state, or a name that is declared only once."""
 
 
 @emits_value(ir.FunctionConstructor)
@@ -143,7 +150,16 @@ def function_application(emitter: Emitter, node: ir.FunctionApplication, context
             return item
     function = emitter.keep(function)
     argument = emitter.value(node.arg, context)
-    return emitter.applied(function, argument.text if argument.kind == "int" else argument.boxed)
+    return _applied(emitter, function, argument.text if argument.kind == "int" else argument.boxed)
+
+
+def _applied(emitter: Emitter, function: Cpp, argument: str) -> Cpp:
+    """`function[argument]`. It is evaluated once on each path if both texts always mean the same."""
+    text = f"apply({function.boxed}, {argument})"
+    if emitter.unit.counts_all or not (FIXED.fullmatch(function.boxed) and FIXED.fullmatch(argument)):
+        return Cpp(text)
+    emitter.applications.add(text)
+    return emitter.shared(text, lambda: Cpp(text))
 
 
 @emits_value(ir.Except)

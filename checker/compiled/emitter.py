@@ -52,11 +52,6 @@ if TYPE_CHECKING:
 
 FIRST_WORD = re.compile(r"(\w+)\[(\d+)\]")
 """A word of a state."""
-FIXED = re.compile(
-    r"(?:given\(|L\[\d+\]\.values\[)?(?:[sC]\[\d+\]|(?!N\d)\w+_\d+)[])]?"
-    r"|i64\(\d+\)|(?:string|model)_value\(\d+ /\*[^*]*\*/\)"
-)
-"""A constant, a word of the current state, or a name that is declared only once."""
 CONSTANT_NUMBER = re.compile(r"i64\((-?\d+)\)")
 SHARED_SIZE = 12
 """From this number of nodes on, a thunk compiles faster than a second copy."""
@@ -89,7 +84,7 @@ class Emitter(Binder[Cpp]):
         self.recalling: frozenset[str] | None = None
         """The words that what is being looked up depends on."""
         self.applications: set[str] = set()
-        """The texts that `applied` evaluates once on each path."""
+        """The texts of the function applications that are evaluated once on each path."""
         self.kinds: dict[str, str | Layout | None] = {}
         self.slots: dict[str, tuple[Layout, str]] = {}
         """Slots of values that have codes: their layouts, and the texts of the codes."""
@@ -401,19 +396,12 @@ class Emitter(Binder[Cpp]):
         self.writer.remember(key, text)
         return Cpp(text, kind, True)
 
-    def applied(self, function: Cpp, argument: str) -> Cpp:
-        """`function[argument]`. It is evaluated once on each path if both texts always mean the same."""
-        text = f"apply({function.boxed}, {argument})"
-        if self.unit.counts_all or not (FIXED.fullmatch(function.boxed) and FIXED.fullmatch(argument)):
-            return Cpp(text)
-        self.applications.add(text)
-        return self.shared(text, lambda: Cpp(text))
-
     def share_long_values(self, node: ir.Expr, context: Context) -> None:
         """Before a conditional block: give thunks to the long LET definitions in it, so that each is written once."""
         for needed in reversed(list(self._needed([node], context))):
             is_long = self.analysis.facts(needed.expr).size >= SHARED_SIZE
-            if is_long and self.analysis.uses(needed.name) >= 2:
+            # A slot outside a loop saves more: a thunk in the loop would be evaluated in each round.
+            if is_long and self.analysis.uses(needed.name) >= 2 and self.writer.find(needed.key) is None:
                 self._prepare_thunk(needed)
 
     def is_held_as_word(self, key: object) -> bool:

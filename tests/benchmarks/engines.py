@@ -22,6 +22,7 @@ import time
 from collections.abc import Iterator
 from dataclasses import asdict, dataclass, replace
 from pathlib import Path
+from unittest.mock import patch
 
 import click
 import comitia.checker
@@ -34,6 +35,10 @@ from comitia.model.caching import CACHE_VARIABLE
 
 from .corpus import Model, candidates
 
+LONG_SECONDS = 6
+"""If our check takes this long in the survey, TLC gets a trial first."""
+TRIAL_SECONDS = 20
+TRIAL_MARGIN = 1.5
 COMMENTS = re.compile(r"\\\*[^\n]*|\(\*.*?\*\)", re.DOTALL)
 STATEMENTS = (
     "CONSTANTS?|INVARIANTS?|PROPERT(?:Y|IES)|INIT|NEXT|SPECIFICATION|SYMMETRY|VIEW|CONSTRAINTS?|ACTION_CONSTRAINTS?"
@@ -119,6 +124,13 @@ def run_theirs(model: Model, workers: int, timeout: float) -> Run:
         except subprocess.TimeoutExpired:
             return Run("timeout", None, None, timeout)
     return Run(str(found.verdict), found.generated, found.distinct, found.seconds, message=found.message)
+
+
+def is_beyond_tlc(model: Model, generated: int, workers: int, timeout: float) -> bool:
+    """Whether TLC's pace in a short trial is far too slow to generate so many states within the timeout."""
+    with patch.dict(os.environ, JAVA_TOOL_OPTIONS=f"-Dtlc2.TLC.stopAfter={TRIAL_SECONDS}"):
+        reached = run_theirs(model, workers, 2 * TRIAL_SECONDS).generated
+    return bool(reached) and TRIAL_SECONDS * generated / reached > TRIAL_MARGIN * timeout
 
 
 def _timed(command: list[str]) -> tuple[subprocess.CompletedProcess[str], float]:
@@ -211,18 +223,26 @@ def main(
     models = [model for model in candidates(corpus, survey) if not names or model.name.endswith(names)]
     if not models:
         raise click.UsageError("the survey has no such candidates")
+    surveyed = json.loads(survey.read_text(encoding="utf-8"))
     rows: list[Row] = []
     with tempfile.TemporaryDirectory(prefix="comitia-benchmark-") as cache:
         os.environ[CACHE_VARIABLE] = cache
         build.runtime_objects(build.find_compiler())
         compile_bytecode()
-        for model in models:
+        for model in sorted(models, key=lambda model: surveyed[model.name]["wall_seconds"]):
+            found = surveyed[model.name]
+            needs_trial = model.name not in known and found["wall_seconds"] >= LONG_SECONDS
+            if needs_trial and is_beyond_tlc(model, found["generated"], workers, timeout):
+                click.echo(f"{model.name}: left out after TLC's trial", err=True)
+                continue
             theirs = known.get(model.name) or run_theirs(model, workers, timeout)
-            rows.append(measure(model, theirs, workers, repeats if theirs.seconds >= least_seconds else 1, Path(cache)))
+            has_row = theirs.verdict != "timeout" and theirs.seconds >= least_seconds
+            rows.append(measure(model, theirs, workers, repeats if has_row else 1, Path(cache)))
             click.echo(rows[-1], err=True)
             if out is not None:
                 out.write_text(json.dumps(list(map(asdict, rows)), indent=1), encoding="utf-8")
     click.echo("\n".join(report(rows, least_seconds)))
+    click.echo(f"{len(models) - len(rows)} further models were left out after TLC's trial.")
     sys.exit(any(row.differs for row in rows))
 
 

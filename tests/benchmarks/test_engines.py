@@ -5,6 +5,7 @@ from __future__ import annotations
 import json
 
 from ..checker.interpreted.models import COUNTER, COUNTER_CONFIG
+from . import engines
 from .corpus import Model, candidates, models_in, trial
 from .engines import Row, Run, report, without_properties
 
@@ -47,3 +48,11 @@ def test_a_model_is_found_once_and_tried_without_its_deadlock(tmp_path):
     survey = tmp_path / "survey.json"
     survey.write_text(json.dumps({model.name: {**trial(model, 600), "wall_seconds": 2}}))
     assert [one.check_deadlock for one in candidates(tmp_path, survey)] == [False]
+
+
+def test_a_model_is_left_out_only_if_tlc_is_far_too_slow(monkeypatch):
+    def is_beyond(reached):
+        monkeypatch.setattr(engines, "run_theirs", lambda *_: Run("pass", reached, reached, 21))
+        return engines.is_beyond_tlc(None, 3000, 2, 300)
+
+    assert [is_beyond(reached) for reached in (100, 150, 3000, 0, None)] == [True, False, False, False, False]

@@ -178,13 +178,21 @@ static void share(u32 workers, void (*body)(u32)) {
     run_on(workers, body);
 }
 
+// Empties a buffer of one level. If the next level needs far less, other tables may reuse the memory.
+template <class T>
+static void recycle(std::vector<T>& buffer, bool is_too_large) {
+    buffer.clear();
+    if (is_too_large) buffer.shrink_to_fit();
+}
+
 static void number_states(u32 workers) {
     share(workers, number_columns);
     state_count = parents.size();
     if (state_numbers.count != state_count) throw Fault{FaultKind::CONTRADICTION, "a state was found twice"};
     step_counts.resize(state_count);
-    new_keys.clear();
-    for (std::vector<u64>& words : new_words) words.clear();
+    bool is_first_level = level_start == 0;
+    recycle(new_keys, is_first_level);
+    for (std::vector<u64>& words : new_words) recycle(words, is_first_level);
 }
 
 static u64 last_step_place;
@@ -243,10 +251,11 @@ void record_level(u64 count, u64 last_place, bool is_initial, u32 workers) {
     share(workers, add_steps);
     level_start += size;
     for (Batch* each : batches) {
-        each->steps.clear();
-        each->words.clear();
-        each->states.clear();
+        recycle(each->steps, count < size / 2);
+        recycle(each->words, count < size / 2);
+        recycle(each->states, count < size / 2);
     }
+    recycle(explored, count < size / 2);
 }
 
 // For each step, the state where it begins.

@@ -1,0 +1,121 @@
+"""The compiled engine reuses values and skips known states. Its results stay those of the interpreter."""
+
+from __future__ import annotations
+
+import pytest
+from comitia.checker.compiled.engine import CompiledEngine, translation
+from comitia.checker.engine import Options
+from comitia.checker.interpreted.engine import InterpretedEngine
+from comitia.checker.result import Verdict
+
+from ..interpreted.models import behaviour, problem
+
+pytestmark = pytest.mark.usefixtures("compiler")
+
+
+def posed(folder, body, config=""):
+    text = f"---- MODULE M ----\nEXTENDS Integers, Sequences, FiniteSets, TLC\n{body}\n====\n"
+    start = "" if "SPECIFICATION" in config else "INIT Init\nNEXT Next\n"
+    return problem(folder, f"{start}CHECK_DEADLOCK FALSE\n{config}", text)
+
+
+def agreed(model):
+    """The result, which must be the same in both engines and for any number of workers."""
+    results = [engine.check(model) for engine in (InterpretedEngine(), CompiledEngine(1), CompiledEngine(3))]
+    facts = [
+        (one.verdict, str(one.error), one.stats.generated, one.stats.distinct, behaviour(one), one.warnings)
+        for one in results
+    ]
+    assert facts[0] == facts[1] == facts[2]
+    return results[0]
+
+
+QUEUES = r"""
+VARIABLE q
+Init == q = [p \in 1..2 |-> [log |-> <<>>]]
+Push(p) == \E v \in 1..2 : q' = [q EXCEPT ![p].log = Append(@, <<v>>)]
+Pop(p) == q[p].log # <<>> /\ q' = [q EXCEPT ![p].log = Tail(@)]
+Next == \E p \in 1..2 : Pop(p) \/ Push(p)
+Spec == Init /\ [][Next]_q /\ WF_q(Next)
+Size == Len(q[1].log) + Len(q[2].log)
+Small == Size < 5
+Failing == 1 \div (4 - Size) >= 0
+Early == Small /\ TLCGet("level") # 4
+Moves == []<>(Size % 2 = 1)
+Empties == []<>(Size = 0)
+"""
+
+
+@pytest.mark.parametrize(
+    ("config", "verdict"),
+    [
+        ("CONSTRAINT Small", Verdict.PASS),
+        ("CONSTRAINT Small\nINVARIANT Small", Verdict.INVARIANT),
+        ("CONSTRAINT Failing", Verdict.ERROR),
+        ("CONSTRAINT Early", Verdict.PASS),
+        ("SPECIFICATION Spec\nCONSTRAINT Small\nPROPERTY Moves", Verdict.PASS),
+        ("SPECIFICATION Spec\nCONSTRAINT Small\nPROPERTY Empties", Verdict.PROPERTY),
+    ],
+)
+def test_constraints_are_tested_after_the_lookup(tmp_path, config, verdict):
+    assert agreed(posed(tmp_path, QUEUES, config)).verdict is verdict
+
+
+@pytest.mark.parametrize("changing", [62, 63, 64, 69])
+def test_an_invariant_sees_a_change_of_any_word(tmp_path, changing):
+    names = [f"x{i}" for i in range(70)]
+    own, others = names[changing], ", ".join(names[:changing] + names[changing + 1 :])
+    init = " /\\ ".join(f"{name} = 0" for name in names)
+    body = f"VARIABLES {', '.join(names)}\nInit == {init}\nNext == {own}' = 1 /\\ UNCHANGED <<{others}>>\n"
+    assert agreed(posed(tmp_path, f"{body}Zero == {own} = 0", "INVARIANT Zero")).verdict is Verdict.INVARIANT
+
+
+@pytest.mark.parametrize(
+    ("action", "verdict"),
+    [
+        # An application is reused only where it was certainly evaluated.
+        (r"\E i \in 1..4 : (i <= Len(s) /\ s[i] = 1 /\ Push(2)) \/ (i <= Len(s) /\ Push(s[i]))", Verdict.PASS),
+        (r"\E i \in 1..2 : Push(2) \/ (s[i] = 1 /\ Push(3)) \/ Push(s[i])", Verdict.ERROR),
+        (r"(s[1] = 1 /\ s' = <<2>> /\ s'[1] = 2) \/ (s[1] = 2 /\ Push(s[1]))", Verdict.PASS),
+        # Keys of another kind are outside a domain, however close their words are.
+        (r"Push([i \in 0..Len(s) |-> 1][s # <<>>])", Verdict.ERROR),
+        (r"Push([i \in -1..Len(s) |-> i][-1])", Verdict.PASS),
+        (r"Push([p \in (0..Len(s)) \X (0..Len(s)) |-> p[1] + 2 * p[2]][1, Len(s)])", Verdict.PASS),
+        # EXCEPT evaluates neither an unused `@` nor a value outside the domain.
+        (r"Push([[i \in Nat |-> Len(s) \div i] EXCEPT ![0] = Len(s)][0])", Verdict.PASS),
+        (r"Push([s EXCEPT ![7] = s[7], ![8] = 0][1])", Verdict.PASS),
+        (r"""Len(s) < 2 /\ s' = Append(s, <<{Len(s), "a"}>>)""", Verdict.ERROR),
+    ],
+)
+def test_applications_and_updates(tmp_path, action, verdict):
+    body = f"VARIABLE s\nInit == s = <<1>>\nPush(v) == Len(s) < 3 /\\ s' = Append(s, v)\nNext == {action}"
+    assert agreed(posed(tmp_path, body)).verdict is verdict
+
+
+@pytest.mark.parametrize(
+    ("keys", "verdict"), [("2..3", Verdict.PASS), ("1..3", Verdict.ERROR), ("2..4", Verdict.ERROR)]
+)
+def test_a_loop_over_constant_bounds_may_leave_the_domain(tmp_path, keys, verdict):
+    body = rf"""
+VARIABLE f
+Init == f = [i \in 2..3 |-> FALSE]
+Next == \E i \in {keys} : ~f[i] /\ f' = [f EXCEPT ![i] = TRUE]"""
+    assert agreed(posed(tmp_path, body)).verdict is verdict
+
+
+def test_a_long_definition_is_written_once_and_stays_lazy(tmp_path):
+    body = r"""
+VARIABLES a, b
+Init == a = <<>> /\ b = <<>>
+Next == LET top == CHOOSE i \in DOMAIN a : \A j \in DOMAIN a : a[j] <= a[i] IN
+        /\ Len(a) < 4
+        /\ a' = Append(a, IF a = <<>> THEN 0 ELSE top)
+        /\ b' = Append(b, IF a = <<>> THEN 0 ELSE -top)"""
+    model = posed(tmp_path, body)
+    assert translation(model, Options()).count("choose_failed") == 1
+    assert agreed(model).stats.distinct == 5
+
+
+def test_copying_another_variable_counts_as_a_change(tmp_path):
+    body = "VARIABLES x, y\nInit == x = 0 /\\ y = 1\nCopy == x' = y /\\ y' = y * 1\nNext == Copy"
+    assert not agreed(posed(tmp_path, body)).warnings
