@@ -1,5 +1,5 @@
-"""What is looked up rather than computed again: definitions with loops that read few variables, and the next values and
-loops of an action that do.
+"""Caching in generated code: definitions with loops that read few variables or only their arguments, and expressions of
+actions and invariants that depend on few values.
 
 Components of states are interned, so such a value is a function of a few words: the components it reads, its arguments,
 the elements that names stand for. What it was for them is recalled, for ever or for the state at hand
@@ -36,9 +36,21 @@ def is_recalled(unit: Unit, definition: ir.Definition) -> bool:
     facts = unit.program.analysis.body(definition)
     if unit.counts_all or facts.primed or facts.impure or facts.free or any(param.arity for param in definition.params):
         return False
-    if not facts.reads or len(facts.reads) + len(definition.params) > MAX_WORDS:
+    if not facts.reads:
+        return (
+            not facts.state and 0 < len(definition.params) <= MAX_SITE_WORDS and _is_costly_function(unit, definition)
+        )
+    if len(facts.reads) + len(definition.params) > MAX_WORDS:
         return False
     return is_known(unit, definition.body) and any(isinstance(node, LOOPS) for node in nodes_of(unit, definition.body))
+
+
+def _is_costly_function(unit: Unit, definition: ir.Definition) -> bool:
+    """Whether a definition has a loop or a recursion, and mentions no variable."""
+    nodes = list(nodes_of(unit, definition.body))
+    if any(isinstance(node, (ir.VariableRef, ir.Enabled)) for node in nodes):
+        return False
+    return any(isinstance(node, LOOPS) or (isinstance(node, ir.Definition) and node.is_recursive) for node in nodes)
 
 
 def nodes_of(unit: Unit, body: ir.Node) -> Iterator[ir.Node | ir.Definition]:
@@ -58,19 +70,20 @@ def nodes_of(unit: Unit, body: ir.Node) -> Iterator[ir.Node | ir.Definition]:
 
 
 def is_known(unit: Unit, body: ir.Node) -> bool:
-    """Whether facts tell all that an expression reads, and so of all its parts.
+    """Whether the facts of an expression name all that it reads.
 
-    Facts of what is recursive within LET may lack names of what is around. ENABLED walks an action, which is more than
-    a value.
+    The facts of a call to a recursive LET definition may lack the names around it; those of the whole LET do not.
+    ENABLED walks an action, which is more than a value.
     """
     if body in unit.known:
         return True
-    nodes, is_let_bound = list(nodes_of(unit, body)), unit.program.analysis.is_let_bound
-    if any(
-        isinstance(node, ir.Enabled) or (isinstance(node, ir.Definition) and node.is_recursive and is_let_bound(node))
-        for node in nodes
-    ):
+    nodes = list(nodes_of(unit, body))
+    if any(isinstance(node, ir.Enabled) for node in nodes):
         return False
+    recursive = {node for node in nodes if isinstance(node, ir.Definition) and node.is_recursive}
+    if any(map(unit.program.analysis.is_let_bound, recursive)):
+        # Another recursion could lead from inside a LET back to the whole of it.
+        return recursive <= {one for node in nodes if isinstance(node, ir.Let) for one in node.definitions}
     unit.known.update(nodes)
     return True
 
@@ -83,25 +96,33 @@ WORDS_OF_TYPES = {
 """What a word that is recalled is the value of, and the word of a value, by the type of the function."""
 
 
-def write_recall(unit: Unit, name: str, evaluated: str, header: str, words: list[str], type_of_value: str) -> None:
+def write_recall(
+    unit: Unit, name: str, evaluated: str, header: str, words: list[str], type_of_value: str, *, reads_state: bool
+) -> None:
     """Write the function `name` (`header` is its type and parameters) that recalls what `evaluated` computes.
 
     `words` are the components and arguments; one that begins with `?` is that of a thunk, which may be unknown yet.
+    A function of its arguments alone interns its results, so that they can be the keys of further calls.
     """
     arguments = ", ".join(part.rpartition(" ")[2] for part in header.partition("(")[2].removesuffix(")").split(", "))
     call = f"{evaluated}({arguments})"
-    cached, writer = f"{unit.memo()}, key, {len(words)}", Writer()
+    cached, writer = f"{unit.memo()}, key, {len(words)}" if reads_state else f"{unit.site()}, key", Writer()
     with writer.function(header.replace(evaluated, name), end="}"):
         thunks = [word.removeprefix("?") for word in words if word.startswith("?")]
         if thunks:
             writer.write(f"if ({' || '.join(f'is_unset({thunk}->value)' for thunk in thunks)}) return {call};")
         key = ", ".join(f"{word[1:]}->value" if word.startswith("?") else word for word in words)
         writer.write(f"const V key[] = {{{key}}};")
-        writer.write(f"V known = known_value({cached});")
+        writer.write(f"V known = {'known_value' if reads_state else 'recalled'}({cached});")
         known, value = WORDS_OF_TYPES[type_of_value]
         writer.write(f"if (LIKELY(!is_unset(known))) return {known};")
         writer.write(f"{type_of_value} value = {call};")
-        writer.write(f"keep_value({cached}, {value});")
+        if reads_state:
+            writer.write(f"keep_value({cached}, {value});")
+        elif type_of_value == "V":
+            writer.write(f"if (is_small(value)) return recall({cached}, value);")
+        else:
+            writer.write(f"recall({cached}, {value});")
         writer.write("return value;")
     unit.add_function(writer)
 

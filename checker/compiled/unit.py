@@ -342,7 +342,7 @@ class Unit:
         if self.is_recalled(definition):
             words = [f"s[{word}]" for word in self.words(facts.reads)]
             words += [text if type_ == "V" else f"?{text}" for type_, text in typed]
-            write_recall(self, found.name, evaluated, header, words, type_of_value)
+            write_recall(self, found.name, evaluated, header, words, type_of_value, reads_state=has_state)
         return found
 
     def layout_of_definition(self, definition: ir.Definition) -> Layout | None:

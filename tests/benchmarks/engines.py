@@ -35,7 +35,7 @@ from comitia.model.caching import CACHE_VARIABLE
 
 from .corpus import Model, candidates
 
-LONG_SECONDS = 6
+LONG_SECONDS = 8
 """If our check takes this long in the survey, TLC gets a trial first."""
 TRIAL_SECONDS = 20
 TRIAL_MARGIN = 1.5

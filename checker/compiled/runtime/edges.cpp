@@ -6,7 +6,7 @@
 #include "run.hpp"
 
 u64 Edges::state_of(u64 edge) const {
-    return u64(std::upper_bound(starts.begin(), starts.end(), edge) - starts.begin()) - 1;
+    return u64(std::upper_bound(starts.data(), starts.data() + starts.size(), edge) - starts.data()) - 1;
 }
 
 static Edges graph_edges;  // empty until they are asked for
@@ -143,4 +143,8 @@ const Edges& behaviour_edges() {
     return graph_edges;
 }
 
-void forget_edges() { graph_edges = Edges{}; }
+void forget_edges() {
+    graph_edges.starts.release();
+    graph_edges.targets.release();
+    graph_edges = Edges{};
+}

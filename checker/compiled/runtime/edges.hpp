@@ -21,8 +21,8 @@ struct BitArray {
 };
 
 struct Edges {
-    std::vector<u64> starts;  // by state, then how many there are
-    std::vector<u32> targets;
+    Rows<u64> starts;  // by state, then how many there are
+    Rows<u32> targets;
     std::vector<u32> sources;     // of every 64th edge
     std::vector<u32> components;  // by state: the number of its strongly connected component
     BitArray lasts;     // the last edge of each state

@@ -265,7 +265,7 @@ INLINED static bool identify_one(const Expanded& from, u64 i, bool is_recording,
 }
 
 // The same as `identify` where nothing is left to evaluate. No branch depends on a fingerprint.
-static Candidate* filter_recent(const Expanded& from, bool is_recording, Candidate* end) {
+static Candidate* filter_recent(const Expanded& from, Candidate* end) {
     const Successors all = successors;
     u64 place = place_of_state(from.position, from.ordinal), words = SPECIFICATION.words;
     for (u64 i = from.first; i < from.end; i++, place++) {
@@ -274,15 +274,14 @@ static Candidate* filter_recent(const Expanded& from, bool is_recording, Candida
         end += !recent.has(fingerprint);
         recent.add(fingerprint);
     }
-    for (u64 i = from.first; is_recording && i < from.end; i++)
-        record_step(from.position, i - from.first, RecordedStep{all.fingerprints[i], all.labels[i]}, nullptr);
+    if (is_recorded) record_plain_steps(from.position, from.end - from.first, all.fingerprints + from.first, all.labels + from.first);
     return end;
 }
 
 // Appends the successors that need further work, up to the first fault. Returns the new end.
 static Candidate* identify(const Expanded from, Candidate* end) {
+    if (only_new_states_count && from.before != nullptr) return filter_recent(from, end);
     bool is_recording = starts_recording(from), checks_steps = has_any(STEPS);
-    if (only_new_states_count && from.before != nullptr) return filter_recent(from, is_recording, end);
     expect_successors();
     for (u64 i = from.first; i < from.end && identify_one(from, i, is_recording, *end); i++)
         end += checks_steps | !end->is_known;

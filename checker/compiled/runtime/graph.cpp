@@ -26,14 +26,15 @@ static Numbering state_numbers;                   // by fingerprint and further 
 static std::vector<Numbering> component_numbers;  // by word of a state: of these words
 std::vector<std::vector<u32>> columns;  // by word of a state: the number of each state's
 std::vector<std::vector<u32>> image_columns;  // the same for the states that steps lead to, where they are kept
-std::vector<u32> step_counts, targets, parents;
-static std::vector<u32> labels;         // by step
+std::vector<u32> step_counts, parents;
+Rows<u32> targets;
+static Rows<u32> labels;                // by step
 static std::vector<u32> parent_labels;  // by state: the action by which it was found
 
 // --- while the search goes on ----------------------------------------------------------------------------------------
 
 struct alignas(64) Batch {  // of one worker
-    std::vector<RecordedStep> steps;
+    Rows<RecordedStep> steps{};
     std::vector<u64> words;  // the further words of what each step leads to
     std::vector<V> states;
 };
@@ -75,14 +76,17 @@ static Batch* batch_of_worker() {
     return batch;
 }
 
-void record_steps(u64 position, u64 count, const V* states) {
+static Batch* room_for_steps(u64 position, u64 count) {
     Batch* own = batch_of_worker();
-    u64 start = own->steps.size();
-    reserve_more(own->steps, count);
-    own->steps.resize(start + count);
-    own->words.resize((start + count) * further_words());
+    steps_of[position] = StepsOf{own, own->steps.size(), count};
+    own->steps.resize(own->steps.size() + count);
+    return own;
+}
+
+void record_steps(u64 position, u64 count, const V* states) {
+    Batch* own = room_for_steps(position, count);
+    own->words.resize(own->steps.size() * further_words());
     if (keeps_images) own->states.insert(own->states.end(), states, states + count * SPECIFICATION.words);
-    steps_of[position] = StepsOf{own, start, count};
 }
 
 void record_step(u64 position, u64 ordinal, const RecordedStep& step, const u64* words) {
@@ -90,6 +94,12 @@ void record_step(u64 position, u64 ordinal, const RecordedStep& step, const u64*
     from.batch->steps[from.start + ordinal] = step;
     if (words != nullptr)
         std::copy(words, words + further_words(), &from.batch->words[(from.start + ordinal) * further_words()]);
+}
+
+void record_plain_steps(u64 position, u64 count, const u64* fingerprints, const u32* actions) {
+    Batch* own = room_for_steps(position, count);
+    RecordedStep* steps = own->steps.data() + steps_of[position].start;
+    for (u64 i = 0; i < count; i++) steps[i] = RecordedStep{fingerprints[i], actions[i]};
 }
 
 // What a state is known by.
@@ -136,41 +146,108 @@ static std::vector<StepsOf> explored;  // by position of the level that was expl
 static void number_columns(u32) {
     u64 column;
     while ((column = __atomic_fetch_add(&next_item, 1, __ATOMIC_RELAXED)) <= SPECIFICATION.words) {
-        std::vector<u32> states;
         if (column == 0)
-            state_numbers.number_all(new_keys, states);
+            state_numbers.add_all(new_keys);
         else
             component_numbers[column - 1].number_all(new_words[column - 1], columns[column - 1]);
     }
 }
 
-// Puts in place of the fingerprint of what a step leads to the number of that state and one; OUTSIDE if it has none.
-static void find_targets(u32) {
-    constexpr u64 TOGETHER = 1024;
-    std::vector<RecordedStep*> steps;
+// Consecutive positions of the explored level. One worker writes their steps to `targets` and `labels`, from `first` on.
+struct StepBlock {
+    u64 first, count;
+};
+
+constexpr u64 BLOCK_POSITIONS = 256;
+static std::vector<StepBlock> step_blocks;
+
+// Drops the steps behind a place, and makes room for all others.
+static void plan_steps(u64 last_place) {
+    u64 size = targets.size(), last = parent_of_place(last_place);
+    step_blocks.clear();
+    for (u64 position = 0; position < explored.size(); position++) {
+        u64& count = explored[position].count;
+        if (position >= last) count = position > last ? 0 : std::min(count, ordinal_of_place(last_place) + 1);
+        if (position % BLOCK_POSITIONS == 0) step_blocks.push_back(StepBlock{size, 0});
+        step_blocks.back().count += count;
+        size += count;
+    }
+    targets.resize(size);
+    labels.resize(size);
+}
+
+// Whether a step's target must be looked up: it is inside the model, and not known to be the state `own` itself.
+static bool needs_lookup(const RecordedStep& step, u64 own) { return (step.fingerprint != OUTSIDE) & (step.fingerprint != own); }
+
+static u64 own_fingerprint(u64 position, u32 further) { return further == 0 ? state_numbers.keys[level_start + position] : OUTSIDE; }
+
+// Writes the keys of the targets that must be looked up. Returns how many there are.
+static u64 collect_keys(u64 first, u64 end, u32 further, u64* keys) {
+    u64 count = 0;
+    for (u64 position = first; position < end; position++) {
+        const StepsOf from = explored[position];
+        if (from.count == 0) continue;
+        const RecordedStep* steps = &from.batch->steps[from.start];
+        for (u64 i = 0, own = own_fingerprint(position, further); i < from.count; i++) {
+            u64* key = keys + count * (1 + further);
+            key[0] = steps[i].fingerprint;
+            if (further != 0) std::copy_n(words_of_step(from, i), further, key + 1);
+            count += needs_lookup(steps[i], own);
+        }
+    }
+    return count;
+}
+
+// Writes the steps whose targets have numbers, and marks the others OUTSIDE. `found` has one spare item at its end.
+static void write_steps(u64 first, u64 end, u32 further, const u32* found, StepBlock& block) {
+    u32 *target = targets.data() + block.first, *label = labels.data() + block.first;
+    u64 count = 0;
+    for (u64 position = first; position < end; position++) {
+        const StepsOf from = explored[position];
+        if (from.count == 0) continue;
+        RecordedStep* steps = &from.batch->steps[from.start];
+        u64 before = count, state = level_start + position, own = own_fingerprint(position, further);
+        for (RecordedStep* step = steps; step != steps + from.count; step++) {
+            bool is_looked_up = needs_lookup(*step, own);
+            const u32 numbers[] = {step->fingerprint == OUTSIDE ? 0 : u32(state + 1), *found};
+            u32 number = numbers[is_looked_up];
+            found += is_looked_up;
+            if (number == 0) {
+                step->fingerprint = OUTSIDE;
+                continue;
+            }
+            target[count] = number - 1;
+            label[count++] = step->label;
+        }
+        step_counts[state] = u32(count - before);
+    }
+    block.count = count;
+}
+
+static void add_steps(u32) {
+    const u32 further = further_words();
     std::vector<u64> keys;
     std::vector<u32> found;
-    u64 first, size = explored.size();
-    while ((first = __atomic_fetch_add(&next_item, TOGETHER, __ATOMIC_RELAXED)) < size) {
-        for (u64 position = first; position < size && position < first + TOGETHER; position++) {
-            const StepsOf& from = explored[position];
-            for (u64 i = 0; i < from.count; i++) {
-                RecordedStep& step = from.batch->steps[from.start + i];
-                if (step.fingerprint == OUTSIDE) continue;
-                if (further_words() == 0 && step.fingerprint == state_numbers.keys[level_start + position]) {
-                    step.fingerprint = level_start + position + 1;  // it leads back to its own state
-                    continue;
-                }
-                steps.push_back(&step);
-                add_key(keys, step.fingerprint, words_of_step(from, i));
-            }
-        }
-        state_numbers.find_all(keys, found);
-        for (u64 i = 0; i < steps.size(); i++) steps[i]->fingerprint = found[i];
-        steps.clear();
-        keys.clear();
-        found.clear();
+    u64 number;
+    while ((number = __atomic_fetch_add(&next_item, 1, __ATOMIC_RELAXED)) < step_blocks.size()) {
+        StepBlock& block = step_blocks[number];
+        u64 first = number * BLOCK_POSITIONS, end = std::min<u64>(first + BLOCK_POSITIONS, explored.size());
+        keys.resize(block.count * (1 + further));
+        found.resize(block.count + 1);
+        state_numbers.find_all(keys.data(), collect_keys(first, end, further, keys.data()), found.data());
+        write_steps(first, end, further, found.data(), block);
     }
+}
+
+// Closes the gaps that steps out of the model have left between the blocks.
+static void join_blocks(Rows<u32>& column) {
+    if (step_blocks.empty()) return;
+    u64 size = step_blocks[0].first;
+    for (const StepBlock& block : step_blocks) {
+        if (block.first != size) std::memmove(column.data() + size, column.data() + block.first, block.count * sizeof(u32));
+        size += block.count;
+    }
+    column.resize(size);
 }
 
 static void share(u32 workers, void (*body)(u32)) {
@@ -195,45 +272,16 @@ static void number_states(u32 workers) {
     for (std::vector<u64>& words : new_words) recycle(words, is_first_level);
 }
 
-static u64 last_step_place;
-
-// Calls `take` with each step of the explored level that stays in the model, its position, and its number in its batch.
-template <class F>
-static void for_steps(F take) {
-    for (u64 position = 0; position < explored.size() && position <= parent_of_place(last_step_place); position++) {
-        const StepsOf& from = explored[position];
-        for (u64 i = 0; i < from.count && place_of_state(position, i) <= last_step_place; i++) {
-            const RecordedStep& step = from.batch->steps[from.start + i];
-            if (step.fingerprint != OUTSIDE) take(step, position, from.start + i);
-        }
-    }
-}
-
-// Appends a number for each step. The vector is moved meanwhile, so that workers do not write to one cache line.
-template <class F>
-static void extend(std::vector<u32>& column, F number_of) {
-    std::vector<u32> own = std::move(column);
-    for_steps([&](const RecordedStep& step, u64 position, u64 at) { own.push_back(number_of(step, position, at)); });
-    column = std::move(own);
-}
-
-// Each worker fills some of the columns: targets, labels, and the words of the images.
-static void add_steps(u32) {
-    u64 column, count = 2 + (keeps_images ? SPECIFICATION.words : 0);
-    while ((column = __atomic_fetch_add(&next_item, 1, __ATOMIC_RELAXED)) < count) {
-        if (column == 0) {
-            extend(targets, [](const RecordedStep& step, u64 position, u64) {
-                step_counts[level_start + position]++;
-                return u32(step.fingerprint - 1);
-            });
-        } else if (column == 1) {
-            extend(labels, [](const RecordedStep& step, u64, u64) { return step.label; });
-        } else {
-            u64 word = column - 2;
-            extend(image_columns[word], [word](const RecordedStep&, u64 position, u64 at) {
-                return component_numbers[word].number(u64(explored[position].batch->states[at * SPECIFICATION.words + word]));
-            });
-        }
+// Each worker fills the columns of some words. A vector is moved meanwhile, so that workers do not share a cache line.
+static void add_images(u32) {
+    u64 word;
+    while ((word = __atomic_fetch_add(&next_item, 1, __ATOMIC_RELAXED)) < SPECIFICATION.words) {
+        std::vector<u32> column = std::move(image_columns[word]);
+        for (const StepsOf& from : explored)
+            for (u64 at = from.start; at < from.start + from.count; at++)
+                if (from.batch->steps[at].fingerprint != OUTSIDE)
+                    column.push_back(component_numbers[word].number(u64(from.batch->states[at * SPECIFICATION.words + word])));
+        image_columns[word] = std::move(column);
     }
 }
 
@@ -242,16 +290,16 @@ void record_level(u64 count, u64 last_place, bool is_initial, u32 workers) {
     explored.swap(steps_of);
     steps_of.assign(count, StepsOf{nullptr, 0, 0});
     if (is_initial) return;
-    share(workers, find_targets);
-    u64 steps = 0;
-    for (const Batch* each : batches) steps += each->steps.size();
-    for (std::vector<u32>* numbers : {&targets, &labels}) reserve_more(*numbers, steps);
-    u64 size = explored.size();
-    last_step_place = last_place;
+    plan_steps(last_place);
     share(workers, add_steps);
+    join_blocks(targets);
+    join_blocks(labels);
+    if (keeps_images) share(workers, add_images);
+    u64 size = explored.size();
     level_start += size;
     for (Batch* each : batches) {
-        recycle(each->steps, count < size / 2);
+        each->steps.resize(0);
+        if (count < size / 2) each->steps.release();
         recycle(each->words, count < size / 2);
         recycle(each->states, count < size / 2);
     }
@@ -268,7 +316,7 @@ static std::vector<u32> step_origins() {
 
 // --- checkpoints -----------------------------------------------------------------------------------------------------
 
-static std::vector<u32>* const OF_STEPS[] = {&targets, &labels};
+static Rows<u32>* const OF_STEPS[] = {&targets, &labels};
 static std::vector<u32>* const OF_STATES[] = {&parents, &parent_labels};
 
 void save_graph(Saver& saver) {
@@ -284,7 +332,7 @@ void save_graph(Saver& saver) {
         saver.put_items(image_columns[i]);
     }
     saver.put_items(step_origins());
-    for (std::vector<u32>* numbers : OF_STEPS) saver.put_items(*numbers);
+    for (Rows<u32>* numbers : OF_STEPS) saver.put_items(*numbers);
     for (std::vector<u32>* numbers : OF_STATES) saver.put_items(*numbers);
 }
 
@@ -309,7 +357,7 @@ void restore_graph(Loader& loader, u64 size) {
     loader.get_items(origins);
     step_counts.assign(state_count, 0);
     for (u32 origin : origins) step_counts[origin]++;
-    for (std::vector<u32>* numbers : OF_STEPS) loader.get_items(*numbers);
+    for (Rows<u32>* numbers : OF_STEPS) loader.get_items(*numbers);
     for (std::vector<u32>* numbers : OF_STATES) loader.get_items(*numbers);
     steps_of.assign(size, StepsOf{nullptr, 0, 0});
 }
@@ -503,8 +551,8 @@ static bool serve(u32 workers, const char* what, u64 number, u64 count) {
     if (std::strcmp(what, "image") == 0) return answer_numbers(column_of(u32(number), true));
     if (std::strcmp(what, "components") == 0) return answer_components(u32(number));
     if (std::strcmp(what, "origins") == 0) return answer_numbers(step_origins());
-    if (std::strcmp(what, "targets") == 0) return answer_numbers(targets);
-    if (std::strcmp(what, "labels") == 0) return answer_numbers(labels);
+    if (std::strcmp(what, "targets") == 0) return answer_bytes(targets.data(), targets.size() * sizeof(u32));
+    if (std::strcmp(what, "labels") == 0) return answer_bytes(labels.data(), labels.size() * sizeof(u32));
     if (std::strcmp(what, "parents") == 0) return answer_numbers(parents);
     if (std::strcmp(what, "parent_labels") == 0) return answer_numbers(parent_labels);
     if (std::strcmp(what, "hits") == 0) return answer_bytes(all_hits, SPECIFICATION.points * 2 * sizeof(u64));

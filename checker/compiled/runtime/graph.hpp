@@ -5,6 +5,7 @@
 // level is complete every state has its number, and so has every step.
 #pragma once
 
+#include "rows.hpp"
 #include "search.hpp"
 #include "states.hpp"
 
@@ -22,6 +23,8 @@ struct __attribute__((packed)) RecordedStep {
 // What is found from the state at a position of the level: room for it first, then each step, by one worker.
 void record_steps(u64 position, u64 count, const V* states);
 void record_step(u64 position, u64 ordinal, const RecordedStep& step, const u64* words);
+// All steps of a state at once, where there are no images and no further words.
+void record_plain_steps(u64 position, u64 count, const u64* fingerprints, const u32* actions);
 
 // Where an initial state was found, and the further words.
 void record_initial(u64 place, const u64* words);
@@ -40,7 +43,7 @@ extern bool keeps_images;
 extern u64 state_count;
 extern std::vector<std::vector<u32>> columns, image_columns;  // by word of a state, then by state or step: a number
 extern std::vector<u32> step_counts;                          // by state: how many steps begin there
-extern std::vector<u32> targets;                              // by step, in the order of its origin
+extern Rows<u32> targets;                                     // by step, in the order of its origin
 extern std::vector<u32> parents;                              // by state: where it was found first, or NO_STATE
 
 // Some words of the state of that number; from the number of states on, of the image of a step.

@@ -4,16 +4,7 @@
 #include <algorithm>
 #include <vector>
 
-#include "value.hpp"
-
-// Makes room for more items. Reserved memory costs nothing until it is written, and each move writes new pages, so a
-// vector of moderate size grows eightfold.
-template <class T>
-void reserve_more(std::vector<T>& items, u64 more) {
-    constexpr u64 MODERATE = (u64(64) << 20) / sizeof(T);
-    u64 wanted = items.size() + more;
-    if (UNLIKELY(wanted > items.capacity())) items.reserve(std::max(2 * wanted, std::min(8 * wanted, MODERATE)));
-}
+#include "rows.hpp"
 
 // Keys of some words each.
 class alignas(64) Numbering {
@@ -25,60 +16,95 @@ public:
 
     u32 number(const u64* key) {
         make_room(1);
-        return number_at(place(key, start(key)), key);
+        return number_at(table(width).place(key), key);
     }
     u32 number(u64 key) { return number(&key); }
 
-    // The numbers of many keys, one behind the other.
+    // Numbers many keys, all of which are expected to be new.
+    void add_all(const std::vector<u64>& added) {
+        make_room(added.size() / width);
+        for_all(added.data(), added.size() / width, [&](const u64* key, u64 at) { number_at(at, key); });
+    }
+
+    // Appends the numbers of many keys of one word.
     void number_all(const std::vector<u64>& wanted, std::vector<u32>& numbers) {
-        constexpr u64 TOGETHER = 4096;  // the slots stay where they are for so long
-        u64 total = wanted.size() / width;
+        constexpr u64 TOGETHER = 1024;  // the slots stay where they are for so long
+        constexpr u64 CACHED = 1 << 14;  // so few keys need no prefetching
+        u64 total = wanted.size();
         reserve_more(numbers, total);
         numbers.resize(numbers.size() + total);
         u32* next = numbers.data() + numbers.size() - total;
+        auto take = [&](const u64* key, u64 at) { *next++ = number_at(at, key); };
         for (u64 first = 0; first < total; first += TOGETHER) {
             u64 some = std::min(TOGETHER, total - first);
             make_room(some);
-            for_all(&wanted[first * width], some, [&](const u64* key, u64 at) { *next++ = number_at(at, key); });
+            const Table known = table(1);
+            if (count > CACHED)
+                for_all(&wanted[first], some, take);
+            else
+                for (const u64 *key = &wanted[first], *end = key + some; key != end; key++) take(key, known.place(key));
         }
     }
 
     bool find(const u64* key, u32& number) const {
         if (slots.empty()) return false;
-        u32 slot = slots[place(key, start(key))];
+        u32 slot = slots[table(width).place(key)];
         number = slot - 1;
         return slot != 0;
     }
     bool find(u64 key, u32& number) const { return find(&key, number); }
 
     // For each of many keys its number and one, or 0 if it has none.
-    void find_all(const std::vector<u64>& wanted, std::vector<u32>& found) const {
+    void find_all(const u64* wanted, u64 total, u32* found) const {
         if (slots.empty())
-            found.resize(found.size() + wanted.size() / width);
+            std::fill_n(found, total, 0);
         else
-            for_all(wanted.data(), wanted.size() / width, [&](const u64*, u64 at) { found.push_back(slots[at]); });
+            for_all(wanted, total, [&](const u64*, u64 at) { *found++ = slots[at]; });
     }
 
 private:
     std::vector<u32> slots;  // number + 1
     u32 width;
 
-    // Where the search for a key begins.
-    u64 start(const u64* key) const {
-        u64 hash = 0;
-        for (u32 i = 0; i < width; i++) hash = mix(hash + key[i]);
-        return hash & (slots.size() - 1);
-    }
+    // A view that a loop keeps in registers. It is valid until the next `make_room`.
+    struct Table {
+        const u32* slots;
+        const u64* keys;
+        u64 mask, width;
 
-    bool is_at(u64 at, const u64* key) const {
-        const u64* known = &keys[(slots[at] - 1) * u64(width)];
-        return width == 1 ? *known == *key : std::memcmp(known, key, width * sizeof(u64)) == 0;
-    }
+        // Where the search for a key begins.
+        INLINED u64 start(const u64* key) const {
+            u64 hash = 0;
+            for (u64 i = 0; i < width; i++) hash = mix(hash + key[i]);
+            return hash & mask;
+        }
 
-    u64 place(const u64* key, u64 at) const {
-        while (slots[at] != 0 && !is_at(at, key)) at = (at + 1) & (slots.size() - 1);
-        return at;
-    }
+        INLINED bool is_at(u64 at, const u64* key) const {
+            const u64* known = keys + (slots[at] - 1) * width;
+            return width == 1 ? *known == *key : std::memcmp(known, key, width * sizeof(u64)) == 0;
+        }
+
+        INLINED u64 place(const u64* key, u64 at) const {
+            while (slots[at] != 0 && !is_at(at, key)) at = (at + 1) & mask;
+            return at;
+        }
+        INLINED u64 place(const u64* key) const { return place(key, start(key)); }
+
+        // Calls `take` with each key and its place. Each stage fetches the memory that the next one reads.
+        template <class Take>
+        INLINED void for_all(const u64* wanted, u64 total, Take take) const {
+            constexpr u64 GROUP = 128;
+            u64 starts[GROUP];
+            for (u64 first = 0; first < total; first += GROUP) {
+                const u64 *group = wanted + first * width, size = std::min(GROUP, total - first);
+                for (u64 i = 0; i < size; i++) fetch(slots + (starts[i] = start(group + i * width)));
+                for (u64 i = 0; i < size; i++) fetch(keys + (std::max(slots[starts[i]], 1u) - 1) * width);
+                for (u64 i = 0; i < size; i++) take(group + i * width, place(group + i * width, starts[i]));
+            }
+        }
+    };
+
+    Table table(u64 words) const { return Table{slots.data(), keys.data(), slots.size() - 1, words}; }
 
     u32 number_at(u64 at, const u64* key) {
         u32& slot = slots[at];
@@ -89,25 +115,12 @@ private:
         return slot - 1;
     }
 
-    // Calls `take` with each key and its place. What is read for a key is fetched while others before it are looked up.
     template <class Take>
     void for_all(const u64* wanted, u64 total, Take take) const {
-        constexpr u64 AHEAD = 8;
-        u64 starts[2 * AHEAD];
-        for (u64 i = 0; i < total + 2 * AHEAD; i++) {
-            if (i >= 2 * AHEAD) {
-                const u64* key = &wanted[(i - 2 * AHEAD) * width];
-                take(key, place(key, starts[i % (2 * AHEAD)]));
-            }
-            if (i < total) {
-                starts[i % (2 * AHEAD)] = start(&wanted[i * width]);
-                __builtin_prefetch(&slots[starts[i % (2 * AHEAD)]]);
-            }
-            if (i >= AHEAD && i - AHEAD < total) {
-                u32 slot = slots[starts[(i - AHEAD) % (2 * AHEAD)]];
-                if (slot != 0) __builtin_prefetch(&keys[(slot - 1) * u64(width)]);
-            }
-        }
+        if (width == 1)
+            table(1).for_all(wanted, total, take);
+        else
+            table(width).for_all(wanted, total, take);
     }
 
     // At least half of the slots stay free.
@@ -119,9 +132,10 @@ private:
         if (size == slots.size()) return;
         slots.assign(size, 0);
         constexpr u64 AHEAD = 16;
+        const Table known = table(width);
         for (u64 i = 0; i < count; i++) {
-            if (i + AHEAD < count) fetch(&slots[start(&keys[(i + AHEAD) * width])]);
-            u64 at = start(&keys[i * width]);
+            if (i + AHEAD < count) fetch(&slots[known.start(&keys[(i + AHEAD) * width])]);
+            u64 at = known.start(&keys[i * width]);
             while (slots[at] != 0) at = (at + 1) & (size - 1);  // the keys differ, so none is compared
             slots[at] = u32(i + 1);
         }

@@ -53,6 +53,9 @@ struct Site {
 // A part of a component, as a word; UNSET, with which nothing is kept, where it has no such part.
 V part_of(V function, V argument);
 
+// Whether the result of an operator is cheap to keep in memory.
+inline bool is_small(V v) { return !is_pointer(v) || (is_explicit(v) && object_of(v)->size <= 64); }
+
 // The runtime has these for keys of one to four words.
 template <u32 N>
 V recalled(Site& site, const V (&key)[N]);  // UNSET where it is not known

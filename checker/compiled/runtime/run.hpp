@@ -1,12 +1,11 @@
 // A search: what it is asked, what it has found so far, and its result.
 #pragma once
 
-#include <algorithm>
-#include <cstdlib>
 #include <vector>
 
 #include "checkpoint.hpp"
 #include "examining.hpp"
+#include "rows.hpp"
 
 struct Options {
     u32 workers;
@@ -17,30 +16,6 @@ struct Options {
 };
 
 extern Options options;
-
-// Rows that are not touched, nor copied, when there are to be more: those who fill them, all at once, do so.
-template <class T>
-class Rows {
-public:
-    u64 size() const { return count; }
-    T* data() { return rows; }
-    const T* data() const { return rows; }
-    T& operator[](u64 number) { return rows[number]; }
-    void resize(u64 wanted) {
-        if (wanted > capacity) {
-            u64 more = std::max(wanted, capacity + capacity / 2);
-            void* larger = std::realloc(rows, more * sizeof(T));
-            if (larger == nullptr) throw Fault{FaultKind::MEMORY, "out of memory"};
-            rows = static_cast<T*>(larger);
-            capacity = more;
-        }
-        count = wanted;
-    }
-
-private:
-    T* rows;
-    u64 count, capacity;
-};
 
 // Where a state was found first.
 struct Link {

@@ -465,7 +465,7 @@ static void advance(u64 last_place) {
     run_on(workers_for(size), take_states);
     if (is_recorded) expect_states(taken);
     end_level(is_recorded || is_ordered() ? keep_state : nullptr);
-    if (is_recorded) record_level(taken, last_place, level_number == 0, workers_for(std::max(size, taken)));
+    if (is_recorded) record_level(taken, last_place, level_number == 0, workers_for(std::max(size, level_count)));
     if (level_number == 0) initial += taken;
     level_base += level_count;
     distinct += taken;

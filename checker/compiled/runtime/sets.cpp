@@ -110,11 +110,19 @@ V interval(i64 low, i64 high) {
 constexpr u32 SCANNED = 8;
 constexpr u32 SCANNED_BY_WORD = 256;
 
+// Compares four words in each round, by their halves, and has no branch that depends on them.
 static bool is_among(V value, const Object* set) {
-    const V* items = set->items();
-    for (u32 i = 0; i < set->size; i++)
-        if (same(items[i], value)) return true;
-    return false;
+    typedef u64 Words __attribute__((vector_size(16), aligned(8)));
+    typedef u32 Halves __attribute__((vector_size(16)));
+    const V *items = set->items(), *end = items + set->size;
+    if (set->size < 4) return std::find(items, end, value) != end;
+    auto matches = [value](const V* pair) {
+        Words halves = Words(Halves(*reinterpret_cast<const Words*>(pair)) == Halves(Words{u64(value), u64(value)}));
+        return halves & halves >> 32;
+    };
+    Words found = matches(end - 4) | matches(end - 2);
+    for (; items < end - 4; items += 4) found |= matches(items) | matches(items + 2);
+    return (found[0] | found[1]) != 0;
 }
 
 // Whether looking for a value by its word finds it: atoms, and what is interned in a set that is.
@@ -129,8 +137,7 @@ bool found_in(V value, const Object* set) {
         return !is_unset(value) && is_among(value, set);
     }
     if (set->size <= SCANNED) {
-        for (u32 i = 0; i < set->size; i++)
-            if (same(items[i], value)) return true;
+        if (is_among(value, set)) return true;
         if (!is_pointer(value)) return false;
         bool is_unique = is_interned(value);
         if ((set->flags & INTERNED) && is_unique) return false;
@@ -153,25 +160,28 @@ bool found_in(V value, const Object* set) {
     return false;
 }
 
-// Whether TLC compares any value of the shape of this one with the first elements of a set. Where it does, with a set
-// that stays, that is remembered.
+static u64 lifetime_of(const Object* set) { return set->flags & PERMANENT ? FOREVER : epoch; }
+
+// Whether TLC compares any value of the shape of this one with the first elements of a set. If so, that is remembered for
+// as long as the set lives.
 static bool compares_with_first(V value, Object* set) {
     struct Pair {
         const Object* set;
+        u64 lifetime;
         u16 shape;
     };
     constexpr u64 KEPT = 1 << 8;
     static __thread Pair known[KEPT];
     u16 shape = shape_of(value), before = NO_SHAPE;
-    Pair& pair = known[((reinterpret_cast<u64>(set) ^ u64(shape) << 40) * 0x9e3779b97f4a7c15u >> 32) % KEPT];
-    if (pair.set == set && pair.shape == shape) return true;
+    Pair& pair = known[((reinterpret_cast<u64>(set) * SET_SALT >> 48) + shape) % KEPT];
+    if (pair.set == set && pair.shape == shape && pair.lifetime == lifetime_of(set)) return true;
     for (u32 i = 0; i < set->size && i < SCANNED; i++) {
         V item = set->items()[i];
         if (i > 0 && shape_of(item) == before && before != NO_SHAPE) continue;
         if (!compare_by_shape(value, item)) return false;
         before = shape_of(item);
     }
-    if (stays(value_of(set))) pair = Pair{set, shape};
+    pair = Pair{set, lifetime_of(set), shape};
     return true;
 }
 
@@ -192,48 +202,36 @@ static void require_difference(V a, V b) {
     pair = Pair{a, b};
 }
 
-// `member_of_lazy`, of an interned value and a set that stays: that it is an element is remembered.
-static bool is_known_member(V value, V set) {
-    struct Pair {
-        V value, set;
-    };
-    constexpr u64 KEPT = 1 << 11;
-    static __thread Pair known[KEPT];
-    Pair& pair = known[((u64(value) ^ (u64(set) << 20)) * 0x9e3779b97f4a7c15u >> 32) % KEPT];
-    if (same(pair.value, value) && same(pair.set, set)) return true;
-    if (!member_of_lazy(value, object_of(set))) return false;
-    pair = Pair{value, set};
-    return true;
-}
+struct MemberAnswer {
+    V value;
+    const Object* set;
+    u64 lifetime;
+    bool is_member;
+};
 
-// Membership of an interned object in an array. Nested loops ask the same again and again, so the answer is remembered
-// for as long as the set lives.
-APART static bool is_interned_member(V value, Object* set) {
-    struct Answer {
-        V value;
-        const Object* set;
-        u64 epoch;
-        bool is_member;
-    };
-    constexpr int KEPT_BITS = 10;
-    static __thread Answer known[1 << KEPT_BITS];
-    Answer& answer = known[(u64(value) ^ reinterpret_cast<u64>(set) << 20) * SET_SALT >> (64 - KEPT_BITS)];
-    u64 lifetime = set->flags & PERMANENT ? FOREVER : epoch;
-    if (same(answer.value, value) && answer.set == set && answer.epoch == lifetime) return answer.is_member;
-    bool is_member = found_in(value, set) || not_found(value, set);
-    answer = Answer{value, set, lifetime, is_member};
+APART static bool answer_member(V value, Object* set, MemberAnswer& answer) {
+    bool is_member = member_slow(value, value_of(set));
+    answer = MemberAnswer{value, set, lifetime_of(set), is_member};
     return is_member;
 }
 
-bool member(V value, V set) {
+// Membership of an interned object. Nested loops ask the same again and again, so the answer is remembered for as long as
+// the set lives.
+INLINED static bool is_interned_member(V value, Object* set) {
+    constexpr int KEPT_BITS = 11;
+    static __thread MemberAnswer known[1 << KEPT_BITS];
+    MemberAnswer& answer = known[(u64(value) ^ reinterpret_cast<u64>(set) << 20) * SET_SALT >> (64 - KEPT_BITS)];
+    if (same(answer.value, value) && answer.set == set && answer.lifetime == lifetime_of(set)) return answer.is_member;
+    return answer_member(value, set, answer);
+}
+
+APART static bool uncached_member(V value, V set) {
     if (LIKELY(is_kind(set, SET))) {
         Object* object = object_of(set);
         const V* items = object->items();
         if (object->size <= 8 && !is_pointer(value)) {
             for (u32 i = 0; i < object->size; i++)
                 if (same(items[i], value)) return true;
-        } else if (is_pointer(value) && is_interned(value)) {
-            return object->size != 0 && is_interned_member(value, object);
         } else if (found_in(value, object)) {
             return true;
         }
@@ -246,14 +244,18 @@ bool member(V value, V set) {
     return member_slow(value, set);
 }
 
-bool member_slow(V value, V set) {
+bool member(V value, V set) {
+    if (!is_pointer(value) || !is_pointer(set) || !is_interned(value)) return uncached_member(value, set);
+    Object* object = object_of(set);
+    bool is_cached = object->kind == SET || ((object->flags & PERMANENT) && !SPECIFICATION.counts_all);
+    return is_cached ? is_interned_member(value, object) : member_slow(value, set);
+}
+
+APART bool member_slow(V value, V set) {
     if (!is_set(set)) not_a_set();
     Object* object = object_of(set);
-    if (object->kind != SET) {
-        bool is_remembered = is_pointer(value) && is_interned(value) && stays(set) && !SPECIFICATION.counts_all;
-        return is_remembered ? is_known_member(value, set) : member_of_lazy(value, object);
-    }
-    return found_in(value, object) || not_found(value, object);
+    if (object->kind != SET) return member_of_lazy(value, object);
+    return object->size != 0 && (found_in(value, object) || not_found(value, object));
 }
 
 bool not_found(V value, Object* set) {

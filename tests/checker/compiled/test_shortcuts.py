@@ -119,3 +119,61 @@ Next == LET top == CHOOSE i \in DOMAIN a : \A j \in DOMAIN a : a[j] <= a[i] IN
 def test_copying_another_variable_counts_as_a_change(tmp_path):
     body = "VARIABLES x, y\nInit == x = 0 /\\ y = 1\nCopy == x' = y /\\ y' = y * 1\nNext == Copy"
     assert not agreed(posed(tmp_path, body)).warnings
+
+
+CACHED = r"""
+VARIABLES log, n
+Init == log = <<>> /\ n = 0
+Next == \/ Len(log) < 4 /\ n' = n /\ \E v \in 1..3 : log' = Append(log, [v |-> v])
+        \/ n < 3 /\ n' = n + 1 /\ log' = log
+RECURSIVE Total(_, _)
+Total(s, start) == IF s = <<>> THEN [v |-> start] ELSE [v |-> Head(s).v + Total(Tail(s), start).v]
+Operator == Total(log, n).v < 15
+Failing == Total(log, n).v < 15 \/ Total(<<1>>, n).v > 0
+WholeLet == \A k \in {n} : \A i \in DOMAIN log :
+    LET RECURSIVE Sum(_)
+        Sum(j) == IF j = 0 THEN k ELSE log[j].v + Sum(j - 1)
+    IN Sum(i) < 15
+InsideLet == \A k \in {n} :
+    LET RECURSIVE Below(_, _)
+        Below(j, sum) == IF j = 0 THEN sum + k < 15 ELSE \A v \in {log[j].v} : Below(j - 1, sum + v)
+    IN Below(Len(log), 0)
+Outside == n < 3 \/ Len(log) < 4 \/ \E i \in 1..4 : log[i] \in [v : Nat \ {3}]
+Mapped == [][Total(log, n).v >= 14 => UNCHANGED <<Len(log) > 0, n + Len(log)>>]_<<log, n>>
+"""
+
+
+@pytest.mark.parametrize(
+    ("config", "verdict"),
+    [
+        *((f"INVARIANT {name}", Verdict.INVARIANT) for name in ("Operator", "WholeLet", "InsideLet", "Outside")),
+        ("INVARIANT Failing", Verdict.ERROR),
+        ("PROPERTY Mapped", Verdict.ACTION),
+    ],
+)
+def test_caches_do_not_hide_a_violation_in_the_last_state(tmp_path, config, verdict):
+    result = agreed(posed(tmp_path, CACHED, config))
+    assert (result.verdict, result.stats.distinct) == (verdict, 121 * 4)
+
+
+def test_membership_finds_each_position_and_compares_whole_words(tmp_path):
+    body = r"""
+VARIABLE s
+Init == s = {}
+Next == Cardinality(s) < 20 /\ s' = s \cup {2^29 * (Cardinality(s) % 2) + Cardinality(s)}
+Exact == \A i \in 0..20, high \in 0..1 : (2^29 * high + i \in s) = (i < Cardinality(s) /\ high = i % 2)
+"""
+    assert agreed(posed(tmp_path, body, "INVARIANT Exact")).verdict is Verdict.PASS
+
+
+@pytest.mark.parametrize(("last", "verdict"), [(6000, Verdict.PASS), (5998, Verdict.PROPERTY)])
+def test_a_wide_level_keeps_its_steps_where_others_leave_the_model(tmp_path, last, verdict):
+    body = rf"""
+VARIABLES x, y
+Init == x \in 0..5999 /\ y = 0
+Next == x' = x /\ y' \in {{y, IF x = {last} THEN 1 - y ELSE 2, 2 + (x % 3)}}
+Inside == y < 3
+Spec == Init /\ [][Next]_<<x, y>> /\ WF_y(Next)
+Ends == <>(y = 2)
+"""
+    assert agreed(posed(tmp_path, body, "SPECIFICATION Spec\nCONSTRAINT Inside\nPROPERTY Ends")).verdict is verdict

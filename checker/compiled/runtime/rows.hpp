@@ -1,0 +1,51 @@
+// Arrays that grow to millions of items.
+#pragma once
+
+#include <algorithm>
+#include <cstdlib>
+#include <vector>
+
+#include "value.hpp"
+
+// Reserved memory costs nothing until it is written, and each move writes new pages. So an array of moderate size grows
+// eightfold.
+template <class T>
+u64 grown_capacity(u64 capacity, u64 wanted) {
+    constexpr u64 MODERATE = (u64(64) << 20) / sizeof(T);
+    return std::max({wanted, 2 * capacity, std::min(8 * wanted, MODERATE)});
+}
+
+template <class T>
+void reserve_more(std::vector<T>& items, u64 more) {
+    u64 wanted = items.size() + more;
+    if (UNLIKELY(wanted > items.capacity())) items.reserve(grown_capacity<T>(items.capacity(), wanted));
+}
+
+// An array that leaves new rows uninitialized, so that workers can fill them in parallel. Only `release` frees it.
+template <class T>
+class Rows {
+public:
+    u64 size() const { return count; }
+    T* data() { return rows; }
+    const T* data() const { return rows; }
+    T& operator[](u64 number) { return rows[number]; }
+    const T& operator[](u64 number) const { return rows[number]; }
+    void release() {
+        std::free(rows);
+        *this = Rows{};
+    }
+    void resize(u64 wanted) {
+        if (wanted > capacity) {
+            u64 more = grown_capacity<T>(capacity, wanted);
+            void* larger = std::realloc(rows, more * sizeof(T));
+            if (larger == nullptr) throw Fault{FaultKind::MEMORY, "out of memory"};
+            rows = static_cast<T*>(larger);
+            capacity = more;
+        }
+        count = wanted;
+    }
+
+private:
+    T* rows;
+    u64 count, capacity;
+};
