@@ -56,8 +56,10 @@ ASSERT_FAILED_CODE = 2132
 STATE_CODES = frozenset({2217, 2218})
 FIGURE_CODES = frozenset({2199, 2200})
 SEARCH_DEPTH_CODE = 2194
+LIVENESS_BRANCHES_CODE = 2212
 QUIET_CODES = frozenset(
     {2262, 2401, 2187, 2220, 2219, 2185, 2186, 2189, 2190, 2191, 2192, 2193, 2194, 2195, 2196, 2199, 2200, 2267, 2268}
+    | {LIVENESS_BRANCHES_CODE}
 )
 """Messages of a run without errors."""
 
@@ -71,7 +73,7 @@ class Installation:
     is_old: bool
 
     def command(self, *arguments: str) -> list[str]:
-        options = ["-XX:+UseParallelGC", "-Djava.awt.headless=true"]
+        options = ["-XX:+UseParallelGC", "-Djava.awt.headless=true", "-Dtlc2.tool.impl.Tool.cdot=true"]
         return [self.java, *options, "-cp", str(self.jar), "tlc2.TLC", "-tool", *arguments]
 
 

@@ -133,6 +133,20 @@ def is_beyond_tlc(model: Model, generated: int, workers: int, timeout: float) ->
     return bool(reached) and TRIAL_SECONDS * generated / reached > TRIAL_MARGIN * timeout
 
 
+def recounted(row: Row, model: Model, timeout: float) -> Row:
+    """The row with the counts of TLC on one worker, if only the counts differ.
+
+    Under SYMMETRY or VIEW, TLC's counts may depend on which worker finds a state first. Ours are those of one worker.
+    """
+    if not row.differs or row.tlc.verdict != row.ours.verdict:
+        return row
+    alone = run_theirs(model, 1, 2 * timeout)
+    if alone.verdict != row.tlc.verdict:
+        return row
+    click.echo(f"{row}; on one worker TLC has {alone.generated} {alone.distinct}", err=True)
+    return replace(row, tlc=replace(alone, seconds=row.tlc.seconds))
+
+
 def _timed(command: list[str]) -> tuple[subprocess.CompletedProcess[str], float]:
     start = time.monotonic()
     return subprocess.run(command, capture_output=True, text=True, check=False), time.monotonic() - start
@@ -237,7 +251,8 @@ def main(
                 continue
             theirs = known.get(model.name) or run_theirs(model, workers, timeout)
             has_row = theirs.verdict != "timeout" and theirs.seconds >= least_seconds
-            rows.append(measure(model, theirs, workers, repeats if has_row else 1, Path(cache)))
+            row = measure(model, theirs, workers, repeats if has_row else 1, Path(cache))
+            rows.append(recounted(row, model, timeout))
             click.echo(rows[-1], err=True)
             if out is not None:
                 out.write_text(json.dumps(list(map(asdict, rows)), indent=1), encoding="utf-8")

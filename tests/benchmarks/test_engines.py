@@ -56,3 +56,12 @@ def test_a_model_is_left_out_only_if_tlc_is_far_too_slow(monkeypatch):
         return engines.is_beyond_tlc(None, 3000, 2, 300)
 
     assert [is_beyond(reached) for reached in (100, 150, 3000, 0, None)] == [True, False, False, False, False]
+
+
+def test_counts_that_differ_must_equal_those_of_one_worker(monkeypatch):
+    def again(verdict, distinct):
+        monkeypatch.setattr(engines, "run_theirs", lambda *_: Run(verdict, 100, distinct, 80))
+        found = engines.recounted(row(40, 1, distinct=49), None, 300)
+        return found.differs, found.ratio
+
+    assert [again("pass", 49), again("pass", 50), again("timeout", None)] == [(False, 40), (True, 40), (True, 40)]

@@ -68,6 +68,7 @@ def test_verdicts(tmp_path: Path, config: str, verdict: Verdict, violated: str |
     assert (result.verdict, result.violated) == (verdict, violated)
     assert len(result.states) == states
     assert result.message
+    assert "Implied-temporal" not in result.message
 
 
 def test_a_temporal_property_that_a_finite_behaviour_violates() -> None:
