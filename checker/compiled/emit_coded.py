@@ -41,7 +41,7 @@ def is_direct(emitter: Emitter, node: ir.Expr, layout: Layout, context: Context)
 
 
 def _has_loops(emitter: Emitter, body: ir.Expr) -> bool:
-    return any(isinstance(part, SLOW) for part in nodes_of(emitter.unit, body))
+    return any(isinstance(part, SLOW) for part in nodes_of(emitter.program, body))
 
 
 def _is_over_keys(emitter: Emitter, node: ir.FunctionConstructor, layout: Layout, context: Context) -> bool:

@@ -15,6 +15,7 @@ from typing import TYPE_CHECKING, Final
 from ...model.semantics import ir
 from ..interpreted.analysis import bound_by
 from ..interpreted.bindings import Atom, Context, Deferred, InlineOperator, Py, stable_key
+from ..interpreted.program import Program
 from .writer import Writer
 
 if TYPE_CHECKING:
@@ -38,22 +39,24 @@ def is_recalled(unit: Unit, definition: ir.Definition) -> bool:
         return False
     if not facts.reads:
         return (
-            not facts.state and 0 < len(definition.params) <= MAX_SITE_WORDS and _is_costly_function(unit, definition)
+            0 < len(definition.params) <= MAX_SITE_WORDS
+            and has_loop(unit.program, definition.body)
+            and not any(isinstance(node, ir.Enabled) for node in nodes_of(unit.program, definition.body))
         )
     if len(facts.reads) + len(definition.params) > MAX_WORDS:
         return False
-    return is_known(unit, definition.body) and any(isinstance(node, LOOPS) for node in nodes_of(unit, definition.body))
+    return is_known(unit, definition.body) and any(
+        isinstance(node, LOOPS) for node in nodes_of(unit.program, definition.body)
+    )
 
 
-def _is_costly_function(unit: Unit, definition: ir.Definition) -> bool:
-    """Whether a definition has a loop or a recursion, and mentions no variable."""
-    nodes = list(nodes_of(unit, definition.body))
-    if any(isinstance(node, (ir.VariableRef, ir.Enabled)) for node in nodes):
-        return False
+def has_loop(program: Program, body: ir.Node) -> bool:
+    """Whether evaluating an expression may run a loop or a recursion."""
+    nodes = nodes_of(program, body)
     return any(isinstance(node, LOOPS) or (isinstance(node, ir.Definition) and node.is_recursive) for node in nodes)
 
 
-def nodes_of(unit: Unit, body: ir.Node) -> Iterator[ir.Node | ir.Definition]:
+def nodes_of(program: Program, body: ir.Node) -> Iterator[ir.Node | ir.Definition]:
     """The nodes of an expression and of the definitions it refers to, and these definitions."""
     seen: set[ir.Definition] = set()
     stack: list[ir.Node] = [body]
@@ -62,7 +65,7 @@ def nodes_of(unit: Unit, body: ir.Node) -> Iterator[ir.Node | ir.Definition]:
         yield node
         stack += ir.children(node)
         if isinstance(node, (ir.Call, ir.OperatorRef)) and isinstance(node.target, (ir.Definition, ir.Constant)):
-            target = unit.program.resolve(node.target)
+            target = program.resolve(node.target)
             if isinstance(target, ir.Definition) and target not in seen:
                 seen.add(target)
                 yield target
@@ -77,7 +80,7 @@ def is_known(unit: Unit, body: ir.Node) -> bool:
     """
     if body in unit.known:
         return True
-    nodes = list(nodes_of(unit, body))
+    nodes = list(nodes_of(unit.program, body))
     if any(isinstance(node, ir.Enabled) for node in nodes):
         return False
     recursive = {node for node in nodes if isinstance(node, ir.Definition) and node.is_recursive}
@@ -134,7 +137,7 @@ def is_made(unit: Unit, node: ir.Expr) -> bool:
     """Whether evaluating an expression makes objects that looking it up would spare."""
     return any(
         isinstance(part, MAKERS) or (isinstance(part, ir.Builtin) and part.operator.name in MAKING)
-        for part in nodes_of(unit, node)
+        for part in nodes_of(unit.program, node)
     )
 
 

@@ -14,18 +14,21 @@ from typing import TYPE_CHECKING
 
 from ...model.diagnostics import InputError, UnsupportedModelError
 from ...model.problem import Problem
+from ...model.semantics import ir
 from ...model.structs import Struct, replace
 from ..engine import Limits, Observer, Options, Simulation
+from ..interpreted.deadline import DeadlineExceeded, deadline
 from ..interpreted.engine import Run, concluded
 from ..interpreted.failures import prepared_interpreter
 from ..interpreted.predicates import Predicates, compile_predicates
+from ..interpreted.program import Program
 from ..interpreted.recording import state_graph
 from ..interpreted.reduction import Exact
 from ..interpreted.runtime import EVALUATION_FAILURES
 from ..interpreted.search import UNNAMED_ACTION, Search
 from ..interpreted.simulation import nothing_to_simulate
 from ..result import CheckResult, Fingerprints, StateGraph, Stats, Verdict, Violation
-from .emit_foreign import Beyond, Dependence, furthest
+from .emit_foreign import Beyond, Dependence, foreign_places, furthest
 
 if TYPE_CHECKING:
     from ..interpreted.behaviours import Behaviours
@@ -113,6 +116,8 @@ class CompiledRun(Run):
     """One check."""
 
     engine = CompiledEngine.name
+    patience_seconds = 0.02
+    """How long the interpreter evaluates assumptions before they are compiled."""
 
     def __init__(self, problem: Problem, observer: Observer | None, options: Options, workers: int) -> None:
         super().__init__(problem, observer, options)
@@ -141,6 +146,27 @@ class CompiledRun(Run):
         unit, translation = self.translated()
         self.keep_hits()
         return self.searched(unit, translation, self.built(translation), limits)
+
+    def violated_assumption(self) -> ir.Assumption | None:
+        if not self._may_compile_assumptions():
+            return super().violated_assumption()
+        with suppress(DeadlineExceeded), deadline(self.patience_seconds):
+            return super().violated_assumption()
+        from .assumptions import are_confirmed
+
+        self.program = Program(self.problem)
+        if not are_confirmed(self.problem):
+            return super().violated_assumption()
+        self.engine = CompiledEngine.name
+        return None
+
+    def _may_compile_assumptions(self) -> bool:
+        """They must be pure, and all there is to check: strings that they make affect the order of later ones."""
+        if self.problem.next is not None or self.problem.postconditions:
+            return False
+        assumed = [one.expr for one in self.problem.module.assumptions]
+        is_pure = all(map(self.program.analysis.is_closed, assumed))
+        return is_pure and not any(foreign_places(self.program, assumed, in_constants=True))
 
     @property
     def records_graph(self) -> bool:

@@ -147,7 +147,7 @@ def _is_counted(emitter: Emitter, node: ir.Expr) -> bool:
     """Whether what holds within an expression is counted for each element that a state has: the left sides of `=>`."""
     if emitter.unit.coverage is None:
         return False
-    parts = nodes_of(emitter.unit, node)
+    parts = nodes_of(emitter.program, node)
     return any(isinstance(part, ir.Builtin) and part.operator.name == "=>" for part in parts)
 
 

@@ -18,6 +18,7 @@ from ...model.diagnostics import (
     did_you_mean,
 )
 from ...model.problem import NamedExpr, Possible, Problem
+from ...model.semantics import ir
 from ...model.structs import replace
 from ...model.values.core import FALSE, TRUE
 from ...model.values.order import set_string_order
@@ -250,7 +251,7 @@ class Run:
                     hint=did_you_mean(why, actions),
                 )
         try:
-            violated = false_assumption(self.program)
+            violated = self.violated_assumption()
         except EvaluationError as error:
             error.exit_code = ASSUMPTION_EXIT_CODE
             raise
@@ -261,6 +262,9 @@ class Run:
                 message = f"no behaviour satisfies the specification: `{conjunct.name}` is FALSE"
                 raise ConfigError(message, conjunct.span)
         return None
+
+    def violated_assumption(self) -> ir.Assumption | None:
+        return false_assumption(self.program)
 
     def identity(self) -> Identity:
         """What makes two states one under this configuration."""

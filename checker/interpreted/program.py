@@ -43,6 +43,8 @@ MAX_DECIMAL = 1 << 64
 TOO_MANY: Value = object()
 """In place of the value of a constant that has too many elements to expand or build it."""
 Values = Mapping[ir.Local, Value]
+GENERATED_FILE = "<comitia"
+"""How the file names of generated code begin."""
 NO_VALUES: Values = {}
 Found = Callable[[tuple[State, int]], None]
 """Called with each state found, and the index of the label of the action that found it."""
@@ -295,7 +297,7 @@ class Program:
 
     def install(self, emitter: Emitter, name: str) -> Callable[..., Any]:
         """Execute what an emitter has written, and return the function of that name."""
-        file = f"<comitia {name} {id(self):x}>"
+        file = f"{GENERATED_FILE} {name} {id(self):x}>"
         text = emitter.writer.text()
         self._files[file] = emitter.writer.places()
         linecache.cache[file] = (len(text), None, text.splitlines(keepends=True), file)

@@ -10,6 +10,7 @@ __thread Arena permanent;
 __thread bool is_permanent;
 __thread u64 epoch;
 __thread u32 depth;
+u64 arena_limit = ~u64(0);
 
 constexpr u64 FIRST_CHUNK = 256 << 10;
 constexpr u64 LATER_CHUNK = 4 << 20;
@@ -19,7 +20,7 @@ COLD void* allocate_slow(Arena& from, u64 size) {
     if (next == nullptr || next->size < size + sizeof(Chunk)) {
         u64 wanted = from.first == nullptr ? FIRST_CHUNK : LATER_CHUNK;
         if (wanted < size + sizeof(Chunk)) wanted = size + sizeof(Chunk);
-        Chunk* made = static_cast<Chunk*>(std::malloc(wanted));
+        Chunk* made = from.reserved + wanted > arena_limit ? nullptr : static_cast<Chunk*>(std::malloc(wanted));
         if (made == nullptr) throw Fault{FaultKind::MEMORY, "out of memory"};
         made->size = wanted;
         made->next = next;

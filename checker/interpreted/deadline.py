@@ -1,0 +1,43 @@
+"""A limit on the processor time of an evaluation."""
+
+from __future__ import annotations
+
+import signal
+import threading
+from collections.abc import Iterator
+from contextlib import contextmanager
+from types import FrameType
+
+from .program import GENERATED_FILE
+
+RETRY_SECONDS = 0.001
+
+
+class DeadlineExceeded(BaseException):
+    """The evaluation was abandoned. Its Program may be half compiled, and must not be used again."""
+
+
+@contextmanager
+def deadline(seconds: float) -> Iterator[None]:
+    """Raise DeadlineExceeded after so much processor time.
+
+    There is no limit outside the main thread, or if the system's timer is missing or in use.
+    """
+    has_timer = hasattr(signal, "SIGVTALRM") and signal.getsignal(signal.SIGVTALRM) is signal.SIG_DFL
+    if not has_timer or threading.current_thread() is not threading.main_thread():
+        yield
+        return
+    signal.signal(signal.SIGVTALRM, _expire)
+    try:
+        signal.setitimer(signal.ITIMER_VIRTUAL, max(seconds, RETRY_SECONDS), RETRY_SECONDS)
+        yield
+    finally:
+        signal.setitimer(signal.ITIMER_VIRTUAL, 0)
+        signal.signal(signal.SIGVTALRM, signal.SIG_IGN)  # discards a pending signal
+        signal.signal(signal.SIGVTALRM, signal.SIG_DFL)
+
+
+def _expire(_number: int, frame: FrameType | None) -> None:
+    """Raise only in generated code: its callers expect errors, so they leave shared tables consistent."""
+    if frame is not None and frame.f_code.co_filename.startswith(GENERATED_FILE):
+        raise DeadlineExceeded
