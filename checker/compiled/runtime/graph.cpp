@@ -85,6 +85,8 @@ static Batch* room_for_steps(u64 position, u64 count) {
 
 void record_steps(u64 position, u64 count, const V* states) {
     Batch* own = room_for_steps(position, count);
+    // After a fault, `record_step` is not called for the remaining steps.
+    std::fill_n(own->steps.data() + steps_of[position].start, count, RecordedStep{OUTSIDE, 0});
     own->words.resize(own->steps.size() * further_words());
     if (keeps_images) own->states.insert(own->states.end(), states, states + count * SPECIFICATION.words);
 }
