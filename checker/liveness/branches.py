@@ -14,7 +14,7 @@ from . import formula as f
 from .formula import Always, And, Eventually, Formula, Or, is_immediate, is_suspendable
 
 MAX_BRANCHES = 256
-"""What would lead to more branches is left to the tableau."""
+"""Conjunctions of disjunctions that would multiply to more branches are left to the tableau."""
 
 
 class StreettPair(Struct, eq=True):
@@ -50,7 +50,10 @@ class Branch(Struct, eq=True, frozen=False):
 
 def branches(formula: Formula) -> Iterator[Branch]:
     """The branches of a formula; none where it is plainly unsatisfiable."""
-    return _branches(formula, MAX_BRANCHES)
+    # A property that quantifies over many instances has a branch for each: their tableau would be far larger.
+    parts = formula.parts if isinstance(formula, And) else (formula,)
+    instances = max((len(part.parts) for part in parts if isinstance(part, Or)), default=0)
+    return _branches(formula, max(MAX_BRANCHES, 2 * instances))
 
 
 def _branches(formula: Formula, limit: int) -> Iterator[Branch]:
