@@ -78,7 +78,8 @@ bool passes_over_state() {
         if (pass.items > pass.wanted) throw Enough{};
         return pass.items++ != pass.wanted;
     }
-    if (pass.mode == InitialMode::SHARED && successors.size >= FOUND_TOGETHER && !is_ordered()) {
+    // Short chunks end before they have so many states: the limit may have been reached at the end of an earlier one.
+    if (pass.mode == InitialMode::SHARED && !is_ordered() && (successors.size >= FOUND_TOGETHER || work_at_hand->is_enough())) {
         examine_found();
         if (is_interrupted()) throw Enough{};
         if (work_at_hand->is_enough()) {

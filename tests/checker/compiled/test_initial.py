@@ -114,3 +114,10 @@ def _facts(result: CheckResult) -> tuple[object, ...]:
     traces = [behaviour(replace(result, counterexample=one.counterexample)) for one in result.violations]
     figures = (stats.generated, stats.distinct, stats.depth, stats.queue)
     return result.verdict, figures, behaviour(result), traces, str(result.error)
+
+
+def test_a_limit_ends_the_enumeration_of_short_chunks(tmp_path: Path) -> None:
+    init = "\\E p \\in 1..1000000000000 : p % 2 = 0 /\\ x = p /\\ y = 0"
+    endless = MANY_INITIAL.replace("x \\in 1..1000 /\\ y \\in 1..10000", init)
+    result = CompiledEngine(2).check(problem(tmp_path, "INIT Init NEXT Next", endless), Limits(max_states=500))
+    assert (result.verdict, result.stats.generated, result.stats.distinct) == (Verdict.INCOMPLETE, 500, 500)
