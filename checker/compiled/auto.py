@@ -1,8 +1,8 @@
 """The engine that is fastest for the search at hand: interpreted at once, compiled meanwhile where that takes long.
 
 The interpreter begins. A search that it has not ended after a moment is translated and compiled while it goes on;
-when the compiled search is ready, it begins anew and the interpreter stops. Where nothing can be compiled the
-interpreter goes on to the end, and a warning says why.
+when the compiled search is ready, it begins anew and the interpreter stops. A model with a large constant set is
+compiled at once. Where nothing can be compiled the interpreter goes on to the end, and a warning says why.
 """
 
 from __future__ import annotations
@@ -20,8 +20,9 @@ from ..engine import Limits, Observer, Options, Simulation
 from ..interpreted.engine import InterpretedEngine, Run, concluded
 from ..interpreted.search import Checkpoints, Search
 from ..result import CheckResult
-from .emit_foreign import Dependence
+from .dependence import Dependence
 from .engine import CompiledEngine, CompiledRun
+from .folding import Folding
 
 if TYPE_CHECKING:
     from ..interpreted.temporal import BehavioursFor
@@ -155,6 +156,8 @@ class _AutoRun(CompiledRun):
         if not self.may_hand_over:
             return kept
         self.handover = _Handover(self, self.patience_seconds, kept)
+        if not self.options.coverage and Folding(self.program).has_large_constant():
+            self.handover.compile_now()
         return self.handover
 
 
@@ -196,6 +199,15 @@ class _Handover(Checkpoints):
             self._due = float("inf")
             self._start()
         return False
+
+    def compile_now(self) -> None:
+        """Translate and compile before the interpreter begins."""
+        self.run.keep_hits()
+        self._due = float("inf")
+        self._start()
+        if self._builder is not None:
+            self._builder.join()
+            self._is_built(self._builder)
 
     def heeded(self) -> AbstractContextManager[None]:
         return nullcontext() if self.kept is None else self.kept.heeded()

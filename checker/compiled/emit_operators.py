@@ -10,7 +10,8 @@ from ...model.semantics.operators import Operator
 from ..interpreted.bindings import Context
 from ..interpreted.builtins import is_refused
 from .cpp import Cpp, equality
-from .emit_foreign import foreign_value, is_foreign
+from .dependence import is_foreign
+from .emit_foreign import foreign_value
 from .emit_functions import sought
 from .emit_masks import cardinality, constructed_member, inclusion, set_operation
 from .emit_packed import SET_OPERATORS, equality_of_codes, known_value

@@ -90,7 +90,7 @@ def known_value(emitter: Emitter, node: ir.Argument, context: Context) -> Value 
     if isinstance(node, ir.LocalRef):
         binding = context.env.get(node.local)
         return known_value(emitter, binding.expr, binding.context) if isinstance(binding, Deferred) else None
-    return emitter.program.constant_value(node) if emitter.unit.folds else None
+    return emitter.constant_value(node) if emitter.unit.folds else None
 
 
 def layout_of(emitter: Emitter, node: ir.Argument, context: Context) -> Layout | None:

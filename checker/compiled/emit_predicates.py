@@ -16,6 +16,7 @@ from ..interpreted.bindings import Context
 from ..interpreted.predicates import MAX_KEY, MIN_SIZE, conjuncts
 from ..interpreted.program import NO_VALUES, Values
 from .cpp import Cpp, atom
+from .emit_refinement import emit_mapped_test, mapping_of
 from .emitter import Emitter
 from .writer import Writer
 
@@ -73,7 +74,8 @@ def _conjunct(unit: Unit, conjunct: ir.Expr, title: str, arguments: str) -> str 
     square = conjunct if isinstance(conjunct, ir.ActionSubscript) and not conjunct.is_angle else None
     remembered = conjunct if square is None else square.action
     reads = _key(unit, remembered)
-    if reads is None:
+    mapping = None if square is None else mapping_of(unit, square)
+    if reads is None and mapping is None:
         return f"{emit_test(unit, conjunct, title, is_action=is_action)}({arguments})"
     known, test = _test(unit, remembered, title, is_action=is_action)
     if square is None and [line.text for line in test.lines[1:-1]] == [HOLDS]:
@@ -81,8 +83,12 @@ def _conjunct(unit: Unit, conjunct: ir.Expr, title: str, arguments: str) -> str 
     unit.add_function(test)
     if square is None and _is_cheap(test):
         return f"{known}({arguments})"
-    words = unit.words(reads)
-    call = f"holds({unit.memo()}, {unit.table('u32', map(str, [len(words), *words]))}, {known}, {arguments})"
+    if mapping is not None:
+        known = emit_mapped_test(unit, mapping, known)
+    call = f"{known}({arguments})"
+    if reads is not None:
+        words = unit.words(reads)
+        call = f"holds({unit.memo()}, {unit.table('u32', map(str, [len(words), *words]))}, {known}, {arguments})"
     if square is None:
         return call
     same = ir.Unchanged(square.subscript.span, square.subscript)

@@ -16,6 +16,7 @@ from ...model.semantics import ir
 from ..interpreted.analysis import bound_by
 from ..interpreted.bindings import Atom, Context, Deferred, InlineOperator, Py, stable_key
 from ..interpreted.program import Program
+from .dependence import nodes_of
 from .writer import Writer
 
 if TYPE_CHECKING:
@@ -54,22 +55,6 @@ def has_loop(program: Program, body: ir.Node) -> bool:
     """Whether evaluating an expression may run a loop or a recursion."""
     nodes = nodes_of(program, body)
     return any(isinstance(node, LOOPS) or (isinstance(node, ir.Definition) and node.is_recursive) for node in nodes)
-
-
-def nodes_of(program: Program, body: ir.Node) -> Iterator[ir.Node | ir.Definition]:
-    """The nodes of an expression and of the definitions it refers to, and these definitions."""
-    seen: set[ir.Definition] = set()
-    stack: list[ir.Node] = [body]
-    while stack:
-        node = stack.pop()
-        yield node
-        stack += ir.children(node)
-        if isinstance(node, (ir.Call, ir.OperatorRef)) and isinstance(node.target, (ir.Definition, ir.Constant)):
-            target = program.resolve(node.target)
-            if isinstance(target, ir.Definition) and target not in seen:
-                seen.add(target)
-                yield target
-                stack.append(target.body)
 
 
 def is_known(unit: Unit, body: ir.Node) -> bool:

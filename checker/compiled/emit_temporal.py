@@ -14,7 +14,7 @@ from ...model.structs import Struct
 from ..interpreted.parts import leaves
 from ..interpreted.program import Values
 from ..liveness.formula import Atom, Kind
-from .emit_foreign import foreign_places
+from .dependence import foreign_places
 from .emit_predicates import STATE, STEP, emit_general_test, emit_test
 from .notation import NotEncodable
 from .writer import Writer

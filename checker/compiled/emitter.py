@@ -19,6 +19,7 @@ from typing import TYPE_CHECKING
 
 from ...model.semantics import ir
 from ...model.source import Span
+from ...model.values.core import Value
 from ..interpreted.analysis import TOO_DEEP
 from ..interpreted.bindings import (
     INLINE_SIZE,
@@ -333,6 +334,9 @@ class Emitter(Binder[Cpp]):
 
     def constant(self, node: ir.Expr) -> Cpp | None:
         return self.unit.constant(node)
+
+    def constant_value(self, node: ir.Expr) -> Value | None:
+        return self.unit.folding.value(node)
 
     def known(self, py: Bound) -> Cpp:
         return Cpp(*py)

@@ -28,7 +28,7 @@ from ..interpreted.runtime import EVALUATION_FAILURES
 from ..interpreted.search import UNNAMED_ACTION, Search
 from ..interpreted.simulation import nothing_to_simulate
 from ..result import CheckResult, Fingerprints, StateGraph, Stats, Verdict, Violation
-from .emit_foreign import Beyond, Dependence, foreign_places, furthest
+from .dependence import Beyond, Dependence, foreign_places, furthest
 
 if TYPE_CHECKING:
     from ..interpreted.behaviours import Behaviours

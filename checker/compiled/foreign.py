@@ -22,7 +22,8 @@ from ..interpreted.program import Program, State
 from ..interpreted.runtime import EVALUATION_FAILURES
 from ..interpreted.search import behaviour
 from ..result import Counterexample, Stats
-from .emit_foreign import GET, Site
+from .dependence import GET
+from .emit_foreign import Site
 from .notation import NotEncodable, Reader, encode
 
 if TYPE_CHECKING:

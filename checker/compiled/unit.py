@@ -18,19 +18,22 @@ from ...model.values.order import rank_of, string_order
 from ..interpreted.bindings import INLINE_SIZE, Context
 from ..interpreted.coverage import Coverage, Point
 from ..interpreted.library import native_of
+from ..interpreted.parts import variables_of
 from ..interpreted.program import Label, Program
 from ..interpreted.program import Values as Bound
 from ..liveness.plan import Obligation, atoms
 from . import emit_functions, emit_logic, emit_operators, emit_sets  # noqa: F401  # they register with the emitter
 from .cpp import Cpp, atom
+from .dependence import Dependence, foreign_places
 from .emit_actions import CppWalk, finish_state
 from .emit_bits import words_of
 from .emit_coded import coded
-from .emit_foreign import Dependence, Site, foreign_places
+from .emit_foreign import Site
 from .emit_predicates import emit_predicates
 from .emit_recall import is_recalled, write_recall
 from .emit_temporal import Key, emit_questions
 from .emitter import Emitter
+from .folding import Folding
 from .layouts import Array, Layout, Layouts, Mask, Numbers, Values
 from .natives import NATIVES, Native
 from .notation import NotEncodable, encode
@@ -100,6 +103,7 @@ class Unit:
         self._memos = 0
         self._tables: dict[tuple[str, str], str] = {}
         self._sites = 0
+        self._viewed = "nullptr"
         self._recalled: dict[ir.Definition, bool] = {}
         self._layouts_of_definitions: dict[ir.Definition, Layout | None] = {}
         self._by_element: dict[tuple[object, ...], tuple[ir.Expr, Sequence[Value | None]]] = {}
@@ -107,6 +111,7 @@ class Unit:
         """The values of the counters of loops with constant bounds, by name."""
         self.known: set[object] = set()
         """The nodes of which facts are known to tell all that they read (`emit_recall`)."""
+        self.folding = Folding(program, leaves_large=not self.counts_all)
 
     @property
     def is_ordered(self) -> bool:
@@ -189,9 +194,9 @@ class Unit:
         """Text for the value of a closed expression; None where it is not closed or has no value."""
         if not self.folds or isinstance(node, (ir.Literal, ir.LocalRef, ir.VariableRef)):
             return None
-        value = self.program.constant_value(node)
+        value = self.folding.value(node)
         if value is None:
-            return None
+            return self._evaluated_once(node) if self.folding.is_large(node) else None
         if self._is_better_computed(node, value):
             return self._evaluated_once(node)
         try:
@@ -248,7 +253,7 @@ class Unit:
                 emitter.writer.write("if (LIKELY(u64(value) != 0)) return value;")
                 emitter.writer.write("Permanently stays;")
                 text = emitter.value(node, Context({})).boxed
-                is_written_out = type(self.program.constant_value(node)) is frozenset
+                is_written_out = type(self.folding.value(node)) is frozenset or self.folding.is_large(node)
                 emitter.writer.write(f"return value = {f'shared_constant({text})' if is_written_out else text};")
             self.add_function(emitter.writer)
             found = self._once[id(node)] = (node, name)
@@ -256,7 +261,7 @@ class Unit:
 
     def is_infinite(self, node: ir.Expr) -> bool:
         """Whether an expression is a constant infinite set."""
-        value = self.program.constant_value(node)
+        value = self.folding.value(node)
         return value is not None and self.program.is_infinite(value)
 
     def field_names(self, values: Mapping[str, object]) -> tuple[str, list[str]]:
@@ -413,6 +418,9 @@ class Unit:
         with emitter.writer.function("static V view(const V* s)", end="}"):
             emitter.writer.write(f"return {emitter.value(view.expr, Context({})).boxed};")
         self.add_function(emitter.writer)
+        variables = variables_of(self.program, view.expr)
+        if self.group and variables is not None and not self.counts_all:
+            self._viewed = self.table("u8", (str(int(i in variables)) for i in range(self.program.variable_count)))
 
     def _assembled(self) -> Translation:
         module = self.program.problem.module
@@ -475,7 +483,7 @@ class Unit:
             f"    constants, {len(self._constants)}, C, start, init, next,",
             "    invariants, initial, constraints, steps, step_constraints,",
             f"    {{{', '.join(str(len(predicates)) for _, predicates, _ in _predicates(problem))}}},",
-            f"    {'view' if problem.view is not None else 'nullptr'},",
+            f"    {'view' if problem.view is not None else 'nullptr'}, {self._viewed},",
             f"    group, {len(self.group) + 1}, {len(permutations) // (len(self.group) + 1)},",
             f"    {len(self.points)}, {str(self.counts_all).lower()},",
             f"    state_tests, step_tests, {str(is_pure).lower()}{beyond}}};",

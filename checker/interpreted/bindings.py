@@ -14,6 +14,7 @@ from typing import TYPE_CHECKING, Any, Generic, NamedTuple, TypeVar
 from ...model.diagnostics import UnsupportedError
 from ...model.semantics import ir
 from ...model.structs import Struct
+from ...model.values.core import Value
 from .library import native_of
 
 if TYPE_CHECKING:
@@ -164,6 +165,10 @@ class Binder(ABC, Generic[T]):
     @abstractmethod
     def constant(self, node: ir.Expr) -> T | None:
         """Text for the value of a closed expression; None where it is not closed or has no value."""
+
+    def constant_value(self, node: ir.Expr) -> Value | None:
+        """The value of a closed expression, if it is known while code is written."""
+        return self.program.constant_value(node)
 
     @abstractmethod
     def shared(self, key: object, emit: Callable[[], T]) -> T:
@@ -463,7 +468,7 @@ class Binder(ABC, Generic[T]):
 
     def is_by_rule(self, node: ir.Expr, context: Context) -> bool:
         """Whether a set is one that TLC filters when elements are asked for, and not before (SetPredValue.java)."""
-        constant = self.program.constant_value(node)
+        constant = self.constant_value(node)
         if constant is not None:
             return self.program.is_set_by_rule(constant)
         match node:
@@ -485,7 +490,7 @@ class Binder(ABC, Generic[T]):
 
     def is_certain_set(self, node: ir.Expr, context: Context) -> bool:
         """Whether evaluating a set costs little and cannot fail: a constant, or a rule over names and constants."""
-        constant = self.program.constant_value(node)
+        constant = self.constant_value(node)
         if constant is not None:
             return self.program.is_set(constant)
         match node:

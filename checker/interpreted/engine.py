@@ -154,6 +154,8 @@ class Run:
             return self.with_postconditions(CheckResult(Verdict.PASS, Stats(), self.engine))
         options = self.options
         checkpoints = self.checkpoints()
+        if self.hands_over():
+            return CheckResult(Verdict.INCOMPLETE, Stats(), self.engine)
         recording = None
         try:
             identity = self.identity()

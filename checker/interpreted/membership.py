@@ -66,7 +66,7 @@ def is_part_of_state(emitter: Emitter, node: ir.Expr, context: Context) -> bool:
 
 def may_be_infinite(names: Binder[Any], node: ir.Expr, context: Context) -> bool:
     """Whether a set may be infinite, as far as its expression tells: one that a parameter stands for may be."""
-    constant = names.program.constant_value(node)
+    constant = names.constant_value(node)
     if constant is not None:
         return names.program.is_infinite(constant)
     match node:

@@ -7,6 +7,7 @@ One `Program` is either fast or checked (see `expressions`); `locate` finds the 
 from __future__ import annotations
 
 import linecache
+import math
 import warnings
 from collections import Counter
 from collections.abc import Callable, Iterator, Mapping, Sequence
@@ -22,6 +23,7 @@ from ...model.source import Span
 from ...model.structs import Struct
 from ...model.values import core, set_operators, sets
 from ...model.values.core import Value, boolean
+from ...model.values.enumeration import announce_enumeration
 from ...model.values.text import brief
 from . import builtins, library, nodes, runtime
 from .actions import PythonWalk, finish_state
@@ -260,7 +262,8 @@ class Program:
                 value = self._constant(node)  # type: ignore[arg-type]
             except (SpecError, RecursionError, NameError, *FAILURES):
                 value = None  # NameError: it calls a recursive definition that is just being compiled
-            self._in_progress.discard(id(key))
+            finally:
+                self._in_progress.discard(id(key))
             found = self._constants[id(key)] = (key, value)
         if found[1] is TOO_MANY:
             self._oversized += 1
@@ -273,10 +276,20 @@ class Program:
         evaluate = self.compile_value(node, state=False)
         if self._oversized > before:
             return TOO_MANY
+        if isinstance(node, ir.SetMap):
+            announce_enumeration(lambda: math.prod(map(self._rounds, node.bounds)))
         try:
             return evaluate()
         except sets.TooManyElements:
             return TOO_MANY
+
+    def _rounds(self, bound: ir.Bound) -> int:
+        """How many rounds the loops over a bound have; 0 if that is not known."""
+        values = self.constant_value(bound.set)
+        size = len(values) if type(values) is frozenset else 0
+        if isinstance(values, sets.LazySet) and self._is_finite(values):
+            size = values.known_size()
+        return size if bound.is_tuple else size ** len(bound.locals)
 
     # --- functions ----------------------------------------------------------------------------------------------------
 

@@ -24,6 +24,7 @@ from ...model.values.core import (
     kind_of,
     sequence_domain,
 )
+from ...model.values.enumeration import announce_enumeration
 from ...model.values.grown_sequences import GrownSequence
 from ...model.values.order import ordered
 from ...model.values.sets import (
@@ -329,6 +330,7 @@ def iterate(values: Value) -> Iterable[Value]:
     if type(values) is Interval:
         return range(values.low, values.high + 1)
     if is_finite(values):
+        announce_enumeration(values.known_size)
         return values.elements()
     raise not_enumerable(values)
 

@@ -23,6 +23,7 @@ from .core import (
     sequence,
     sequence_domain,
 )
+from .enumeration import announce_enumeration
 from .order import Order, display_order, ordered, remember_order, united
 from .set_errors import ill_typed_member, no_union, not_a_set, shortened
 
@@ -69,6 +70,10 @@ class LazySet:
         """The number of elements, without expanding where arithmetic can tell."""
         return len(self.expand())
 
+    def known_size(self) -> int:
+        """The number of elements where arithmetic tells it, and else 0."""
+        return 0 if type(self).size is LazySet.size else self.size()
+
     def is_finite(self) -> bool:
         return True
 
@@ -80,6 +85,8 @@ class LazySet:
         if self._expanded is None:
             # Where arithmetic tells the size, it does so before the work.
             too_large = type(self).size is not LazySet.size and is_larger(self, SET_LIMIT)
+            if not too_large:
+                announce_enumeration(self.known_size)
             in_order = () if too_large else tuple(itertools.islice(self.elements(), SET_LIMIT + 1))
             elements = frozenset(in_order)
             if too_large or len(elements) > SET_LIMIT:

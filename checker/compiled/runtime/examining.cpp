@@ -17,6 +17,49 @@ bool only_new_states_count, hashes_steps;
 u64 stop_position;
 InOrder in_order;
 
+// --- states outside the model ----------------------------------------------------------------------------------------
+
+// A constraint on a history leaves out many states, each with a value that never recurs. Interning these would take most
+// of the time and memory. A worker that meets many of them therefore tests the constraints first, for a while.
+struct Outsiders {
+    u64 tested, outside, interned_before;  // in this trial
+    u64 sparing;                           // for how many more tests
+};
+
+static bool may_spare_outsiders;
+static __thread Outsiders outsiders;
+__thread bool spares_outsiders;
+
+static void count_constraint_test(bool holds) {
+    outsiders.tested++;
+    outsiders.outside += !holds;
+}
+
+// Between two batches.
+static void judge_outsiders() {
+    Outsiders& own = outsiders;
+    if (own.tested < TRIAL) return;
+    bool are_most = may_spare_outsiders && own.outside > own.tested / 2;
+    if (spares_outsiders)
+        own.sparing = are_most ? own.sparing - std::min(own.sparing, own.tested) : 0;
+    else if (are_most && interned_count - own.interned_before > own.tested / 2)
+        own.sparing = REST;
+    spares_outsiders = own.sparing != 0;
+    own = Outsiders{0, 0, interned_count, own.sparing};
+}
+
+// Calls `take` with each component that waits to be interned.
+template <class F>
+static void for_waiting(const V* state, F take) {
+    V* components = const_cast<V*>(state);  // a row of `successors`
+    for (u32 i = 0; i < SPECIFICATION.words; i++)
+        if (!is_word_of_value(components[i])) take(components[i]);
+}
+
+static void intern_waiting(const V* state) {
+    for_waiting(state, [](V& component) { component = intern_slow(component); });
+}
+
 // --- findings --------------------------------------------------------------------------------------------------------
 
 static pthread_mutex_t findings_lock = PTHREAD_MUTEX_INITIALIZER;
@@ -30,6 +73,7 @@ void stop_behind(u64 position) {
 
 static void note(Finding finding, const V* state) {
     if (state != nullptr) {
+        intern_waiting(state);
         u64 bytes = SPECIFICATION.words * sizeof(V);
         finding.state = static_cast<V*>(std::malloc(bytes));
         std::memcpy(finding.state, state, bytes);
@@ -75,6 +119,7 @@ static bool holds_constraints(const Candidate& candidate) {
     find_unchanged_words(candidate);
     bool holds = SPECIFICATION.constraints(candidate.state, skipped) < 0;
     unchanged_words = 0;
+    count_constraint_test(holds);
     return holds;
 }
 
@@ -250,6 +295,7 @@ INLINED static bool identify_one(const Expanded& from, u64 i, bool is_recording,
                           nullptr};
     try {
         if (only_new_states_count || is_inside(candidate)) {
+            if (spares_outsiders && !only_new_states_count) intern_waiting(candidate.state);
             fingerprint_candidate(candidate, i);
             candidate.is_inside = true;
         }
@@ -306,14 +352,6 @@ INLINED static Candidate* look_up(Candidate* first, Candidate* end, Prefetch pre
     return kept;
 }
 
-// Calls `take` with each component that waits to be interned.
-template <class F>
-static void for_waiting(const Candidate& candidate, F take) {
-    V* components = const_cast<V*>(candidate.state);  // a row of `successors`
-    for (u32 i = 0; i < SPECIFICATION.words; i++)
-        if (!is_word_of_value(components[i])) take(components[i]);
-}
-
 // Whether a state that is found in two places of a level is looked at in one of them: it is the same state.
 static bool is_examined_once() {
     return !keeps_going && SPECIFICATION.view == nullptr && SPECIFICATION.permutation_count <= 1;
@@ -328,9 +366,10 @@ static Novelty novelty_of(const Candidate& candidate) {
 
 static void examine(Candidate& candidate) {
     if (only_new_states_count) {
-        for_waiting(candidate, [](V& component) { component = intern_slow(component); });
+        if (!spares_outsiders) intern_waiting(candidate.state);
         candidate.is_inside = false;  // for the finding, if there is a fault
         if (!without_fault(candidate, 0, [&] { candidate.is_inside = holds_constraints(candidate); })) return;
+        if (spares_outsiders && candidate.is_inside) intern_waiting(candidate.state);
     }
     Novelty novelty = novelty_of(candidate);
     if (is_ordered()) in_order.held = novelty == Novelty::NEW && candidate.is_inside && candidate.before != nullptr;
@@ -350,8 +389,8 @@ FLATTENED static Candidate* drop_known(Candidate* first, Candidate* end) {
 
 static void examine_all(Candidate* first, Candidate* end) {
     end = drop_known(first, end);
-    if (only_new_states_count)
-        for (Candidate* candidate = first; candidate != end; candidate++) for_waiting(*candidate, prefetch_interned);
+    if (only_new_states_count && !spares_outsiders)
+        for (Candidate* candidate = first; candidate != end; candidate++) for_waiting(candidate->state, prefetch_interned);
     for (Candidate* candidate = first; candidate != end; candidate++) examine(*candidate);
 }
 
@@ -392,6 +431,7 @@ void examine_pending() {
     is_examining = false;
     pending.size = successors.size = 0;
     stop_waiting();
+    judge_outsiders();
 }
 
 // --- rounds ----------------------------------------------------------------------------------------------------------
@@ -401,6 +441,7 @@ void start_examining() {
     bool tests_each_step = has_any(STEPS) || has_any(STEP_CONSTRAINTS) || SPECIFICATION.counts_all ||
                            (has_any(CONSTRAINTS) && (keeps_going || !SPECIFICATION.has_pure_predicates));
     only_new_states_count = hashes_steps && identity == Identity::WORD && !tests_each_step;
+    may_spare_outsiders = !tests_each_step && !keeps_images && (only_new_states_count || !hashes_steps);
 }
 
 void start_round() {

@@ -5,6 +5,8 @@
 #include <cstdlib>
 #include <vector>
 
+#include "kinds.hpp"
+
 constexpr u64 VARIABLE_FACTOR = 0xa0761d6478bd642fu;
 
 static u64 variable_term(u32 variable, u64 hash) { return mix(hash + (variable + 1) * VARIABLE_FACTOR); }
@@ -36,48 +38,57 @@ static u64 permuted_hash(V v, u32 permutation) {
     return hashes == UNMOVED ? hash_of(v) : hashes[permutation];
 }
 
-// The hash of a value under each permutation; `room` is used where no object keeps them.
-static const u64* all_hashes(V v, u64* room) {
-    u32 count = SPECIFICATION.permutation_count;
-    const u64* known = is_pointer(v) ? hashes_of(object_of(v)) : UNMOVED;
-    if (known != UNMOVED) return known;
-    if (tag_of(v) == MODEL)
-        for (u32 i = 0; i < count; i++) room[i] = atom_hash(v, i);
-    else
-        std::fill(room, room + count, hash_of(v));
-    return room;
+static u64* new_hashes() {
+    Permanently stays;
+    return static_cast<u64*>(allocate(SPECIFICATION.permutation_count * sizeof(u64)));
 }
 
-static bool is_moved(V v) {
-    if (is_pointer(v)) return hashes_of(object_of(v)) != UNMOVED;
-    return tag_of(v) == MODEL && place_of(v) < SPECIFICATION.permuted_places;
+APART static u64* compute_hashes(V model) {
+    u32 count = SPECIFICATION.permutation_count;
+    u64* hashes = new_hashes();
+    for (u32 i = 0; i < count; i++) hashes[i] = atom_hash(model, i);
+    return std::count(hashes, hashes + count, hashes[0]) == count ? UNMOVED : hashes;
 }
 
-// Adds what an item of an object contributes to its sum, under each permutation. `room` holds two rows of hashes.
-static void add_item(const Object* object, u32 item, u64* sums, u64* room) {
+// The hashes of an interned value under all permutations, or UNMOVED.
+static const u64* hashes_of(V v) {
+    if (is_pointer(v)) return hashes_of(object_of(v));
+    if (tag_of(v) != MODEL || place_of(v) >= SPECIFICATION.permuted_places) return UNMOVED;
+    static __thread u64** of_models;
+    if (UNLIKELY(of_models == nullptr)) of_models = static_cast<u64**>(zeroed(SPECIFICATION.permuted_places * sizeof(u64*)));
+    u64*& known = of_models[place_of(v)];
+    return LIKELY(known != nullptr) ? known : known = compute_hashes(v);
+}
+
+static bool is_moved(V v) { return hashes_of(v) != UNMOVED; }
+
+// Adds what an item of an object contributes to its sum, under each permutation; to `common` if that is always the same.
+static void add_item(const Object* object, u32 item, u64* __restrict sums, u64& common) {
     u32 count = SPECIFICATION.permutation_count;
-    const u64* hashes = all_hashes(object->items()[item], room);
-    if (object->kind == SET) {
-        for (u32 i = 0; i < count; i++) sums[i] += element_term(hashes[i]);
-    } else if (object->kind == SEQUENCE) {
-        for (u32 i = 0; i < count; i++) sums[i] += place_term(item + 1, hashes[i]);
-    } else if (V key = object->domain->keys[item]; is_moved(key)) {
-        const u64* keys = all_hashes(key, room + count);
-        for (u32 i = 0; i < count; i++) sums[i] += pair_term(key_mix(keys[i]), hashes[i]);
-    } else {
-        for (u32 i = 0; i < count; i++) sums[i] += pair_term(object->domain->mixes[item], hashes[i]);
-    }
+    V value = object->items()[item];
+    const u64* hashes = hashes_of(value);
+    auto add = [&](auto term) {
+        if (hashes == UNMOVED)
+            common += term(hash_of(value));
+        else
+            for (u32 i = 0; i < count; i++) sums[i] += term(hashes[i]);
+    };
+    if (object->kind == SET) return add(element_term);
+    if (object->kind == SEQUENCE) return add([item](u64 hash) { return place_term(item + 1, hash); });
+    const u64* keys = hashes_of(object->domain->keys[item]);
+    if (keys == UNMOVED) return add([mixed = object->domain->mixes[item]](u64 hash) { return pair_term(mixed, hash); });
+    u64 fixed = hashes == UNMOVED ? hash_of(value) : 0;
+    for (u32 i = 0; i < count; i++) sums[i] += pair_term(key_mix(keys[i]), hashes == UNMOVED ? fixed : hashes[i]);
 }
 
 APART static u64* compute_hashes(Object* object) {
-    u64 count = SPECIFICATION.permutation_count;
-    std::vector<u64> room(3 * count);
+    u64 count = SPECIFICATION.permutation_count, common = salt_of(object->kind);
+    std::vector<u64> room(count);
     u64 *sums = room.data(), *hashes = UNMOVED;
-    for (u32 item = 0; item < object->size; item++) add_item(object, item, sums, sums + count);
+    for (u32 item = 0; item < object->size; item++) add_item(object, item, sums, common);
     if (u64(std::count(sums, sums + count, sums[0])) != count) {
-        Permanently stays;
-        hashes = static_cast<u64*>(allocate(count * sizeof(u64)));
-        for (u64 i = 0; i < count; i++) hashes[i] = mix(sums[i] + salt_of(object->kind));
+        hashes = new_hashes();
+        for (u64 i = 0; i < count; i++) hashes[i] = mix(sums[i] + common);
     }
     __atomic_store_n(&permuted_hashes(object), hashes, __ATOMIC_RELEASE);
     return hashes;
@@ -239,14 +250,11 @@ static void make_sums() {
 // What a component adds, for each permutation.
 static void write_terms(u32 variable, V v, u64* terms) {
     u32 count = SPECIFICATION.permutation_count;
-    const u64* hashes = is_pointer(v) ? hashes_of(object_of(v)) : UNMOVED;
-    if (hashes != UNMOVED) {
+    const u64* hashes = hashes_of(v);
+    if (hashes != UNMOVED)
         for (u32 i = 0; i < count; i++) terms[i] = variable_term(variable, hashes[i]);
-    } else if (tag_of(v) == MODEL) {
-        for (u32 i = 0; i < count; i++) terms[i] = variable_term(variable, atom_hash(v, i));
-    } else {
+    else
         std::fill(terms, terms + count, variable_term(variable, hash_of(v)));
-    }
 }
 
 // The same, valid until the next call. Few components recur in many states, so their terms are cached.
@@ -430,14 +438,6 @@ const u64* further_words_of(const V* state) {
     return words;
 }
 
-Known known_by_view(const V* state) {
-    V view = view_of(state);
-    if (identity == Identity::WORD) return Known{finished(hash_of(view)), nullptr};
-    u64* words = room_for_words();
-    words[0] = u64(intern(view));
-    return Known{finished(hash_of(view)), words};
-}
-
 bool are_further_words_values() {
     return identity == Identity::EXACT || (identity == Identity::TWO_WORDS && SPECIFICATION.view != nullptr);
 }
@@ -448,4 +448,58 @@ void found_again(u64* words) {
     reset(arena);
     const u64* here = further_words_of(reinterpret_cast<const V*>(words));
     std::copy(here, here + further_words(), words);
+}
+
+// --- a view that hides variables -------------------------------------------------------------------------------------
+
+bool hashes_orbits = true;
+constexpr V HIDDEN = FALSE_VALUE;  // stands for a variable that the view leaves out
+
+static const V* visible_part(const V* state) {
+    V* part = static_cast<V*>(allocate(SPECIFICATION.words * sizeof(V)));
+    for (u32 i = 0; i < SPECIFICATION.words; i++) part[i] = SPECIFICATION.viewed[i] ? state[i] : HIDDEN;
+    return part;
+}
+
+// Whether a hidden variable may decide which view the least image has: images are compared variable by variable.
+static bool depends_on_hidden(const V* state) {
+    bool is_hidden_moved = false;
+    for (u32 i = 0; i < SPECIFICATION.words; i++) {
+        if (!SPECIFICATION.viewed[i])
+            is_hidden_moved = is_hidden_moved || is_moved(state[i]);
+        else if (is_hidden_moved && is_moved(state[i]))
+            return true;
+    }
+    return false;
+}
+
+// The error where TLC finds no least image.
+static void require_comparable_images(const V* state) {
+    for (u32 i = 0; i < SPECIFICATION.words; i++) {
+        if (!is_moved(state[i]) || compares_with_images(i, state[i])) continue;
+        least_image(state);
+        return;
+    }
+}
+
+// The view of the least image is nearly always the least image of the view. Then it stands for its whole orbit, whose
+// fingerprint needs no images. Any other view is known by its own hash.
+static u64 fingerprint_of_orbit(const V* state) {
+    if (!depends_on_hidden(state)) {
+        require_comparable_images(state);
+        return fingerprint(visible_part(state));
+    }
+    const V* part = visible_part(least_image(state));
+    if (std::equal(part, part + SPECIFICATION.words, least_image(part))) return fingerprint(part);
+    return finished(hash_of(SPECIFICATION.view(part)) + SECOND_FACTOR);
+}
+
+Known known_by_view(const V* state) {
+    bool has_orbits = SPECIFICATION.viewed != nullptr && SPECIFICATION.permutation_count > 1 && identity == Identity::WORD;
+    if (has_orbits && hashes_orbits) return Known{fingerprint_of_orbit(state), nullptr};
+    V view = view_of(state);
+    if (identity == Identity::WORD) return Known{finished(hash_of(view)), nullptr};
+    u64* words = room_for_words();
+    words[0] = u64(intern(view));
+    return Known{finished(hash_of(view)), words};
 }

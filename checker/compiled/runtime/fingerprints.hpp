@@ -13,6 +13,10 @@ struct Known {
 Known known_by_view(const V* state);
 u64 fingerprint(const V* state);  // where there is no VIEW
 
+// Whether a VIEW that is a tuple of variables is hashed by its orbit under SYMMETRY. A search that goes on from an older
+// checkpoint hashes it like any other VIEW. The two ways share no fingerprint.
+extern bool hashes_orbits;
+
 // Without symmetry, for one of `successors` that differs only in these words from the last argument of `fingerprint`.
 void begin_fingerprint(u64 index, const V* values, const u32* words, u32 count);
 void finish_fingerprints();  // of all `successors`

@@ -1,6 +1,8 @@
 // Functions, sequences and records.
 #include "functions.hpp"
 
+#include <initializer_list>
+
 #include "interning.hpp"
 #include "search.hpp"
 
@@ -55,7 +57,13 @@ APART i64 search_domain(const Domain* domain, V key) {
         const V* items = object_of(key)->items();
         if (is_word_of_value(items[0]) && is_word_of_value(items[1])) return search_pair(domain, key, items[0], items[1]);
     }
-    return search_keys(domain, key);
+    // A loop over a domain asks for the same key again, or for the next one. That needs no hash and no index.
+    static __thread u32 last;
+    for (u32 position : {last, last + 1, 0u})
+        if (position < domain->size && same(domain->keys[position], key)) return last = position;
+    i64 position = search_keys(domain, key);
+    if (position >= 0) last = u32(position);
+    return position;
 }
 
 // The position of an argument from 1 where a table or arithmetic gives it; else 0.

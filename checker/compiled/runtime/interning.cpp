@@ -32,6 +32,7 @@ struct alignas(64) Shard {
     u64 size;
 };
 
+__thread u64 interned_count;
 static Shard shards[1 << SHARD_BITS];
 static Slots* tables[1 << SHARD_BITS];
 
@@ -83,6 +84,7 @@ static Object* add_interned(Object* made, u64 hash) {
     Object* known = find_in(table, value_of(made), hash, at);
     if (known != nullptr) return known;
     shard.size++;
+    interned_count++;
     __atomic_store_n(&made->flags, made->flags | INTERNED, __ATOMIC_RELEASE);
     fill(table->slots[at], hash, made);
     return made;

@@ -30,6 +30,8 @@ void prefetch_interned(V v);                             // before `intern`
 // Whether objects are looked for only where that is sure to be needed: components of successors are hashed first.
 extern __thread bool interns_later;
 
+extern __thread u64 interned_count;  // objects that this worker has added
+
 V wait_to_intern(V v);
 
 // A component of a successor: interned, or, while `interns_later`, an object that waits, which `intern` takes.

@@ -81,9 +81,12 @@ INLINED static bool cached_test(Memo& memo, u32 size, Key key, Test test) {
     if (is_key(row + 1, size, key)) {
         memo.hits++;
     } else {
-        row[0] = boolean(test());
-        for (u32 i = 0; i < size; i++) row[i + 1] = key(i);
+        bool is_true = test(), are_words = true;
         count_miss(memo, TRIAL / 2);
+        for (u32 i = 0; i < size; i++) are_words &= is_word_of_value(key(i));
+        if (!are_words) return is_true;  // the address of a component that is not interned is soon used again
+        row[0] = boolean(is_true);
+        for (u32 i = 0; i < size; i++) row[i + 1] = key(i);
     }
     return bool_of(row[0]);
 }
@@ -96,6 +99,30 @@ FLATTENED bool holds(Memo& memo, const u32* reads, bool (*test)(const V*), const
 bool holds(Memo& memo, const u32* reads, bool (*test)(const V*, const V*), const V* state, const V* following) {
     auto key = [=](u32 i) { return (i % 2 == 0 ? state : following)[reads[i / 2 + 1]]; };
     return cached_test(memo, 2 * reads[0], key, [=] { return test(state, following); });
+}
+
+static V interned_or_unset(V value);
+
+// Whether all values of a mapping have words. The test itself may not need one that has no value.
+static bool write_mapped(void (*mapping)(const V*, V*), const V* state, V* key, u32 size) {
+    try {
+        mapping(state, key);
+    } catch (const Fault&) {
+        return false;
+    }
+    for (u32 i = 0; i < size; i++)
+        if (!is_word_of_value(key[i]) && is_unset(key[i] = interned_or_unset(key[i]))) return false;
+    return true;
+}
+
+bool holds_mapped(Memo& memo, u32 size, void (*mapping)(const V*, V*), bool (*test)(const V*, const V*), const V* state,
+                  const V* following) {
+    if (is_resting(memo)) return test(state, following);
+    V key[2 * MOST_MAPPED];
+    if (write_mapped(mapping, state, key, size) && write_mapped(mapping, following, key + size, size))
+        return cached_test(memo, 2 * size, [&](u32 i) { return key[i]; }, [=] { return test(state, following); });
+    count_miss(memo, TRIAL / 2);
+    return test(state, following);
 }
 
 // --- expressions of actions ------------------------------------------------------------------------------------------

@@ -38,6 +38,12 @@ void keep_value(Memo& memo, const V* key, u32 size, V value);
 bool holds(Memo& memo, const u32* reads, bool (*test)(const V*), const V* state);
 bool holds(Memo& memo, const u32* reads, bool (*test)(const V*, const V*), const V* state, const V* following);
 
+// A test of a step that sees both states only through `size` state functions, such as those of a refinement mapping. It
+// is cached by their values, which `mapping` writes.
+constexpr u32 MOST_MAPPED = 16;
+bool holds_mapped(Memo& memo, u32 size, void (*mapping)(const V*, V*), bool (*test)(const V*, const V*), const V* state,
+                  const V* following);
+
 // --- expressions of actions ------------------------------------------------------------------------------------------
 
 // What one expression was, by the words its value depends on. Only what is good for ever is kept; where that is seldom

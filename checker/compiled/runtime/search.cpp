@@ -105,7 +105,7 @@ static u32 expand(u64 position) {
     copy_values(state, state_at(position), SPECIFICATION.words);
     u64 first = successors.size;
     Fault met{FaultKind::EVALUATION, nullptr};
-    interns_later = only_new_states_count;
+    interns_later = only_new_states_count || spares_outsiders;
     is_hashing = hashes_steps;
     if (is_hashing) note_known(fingerprint(state));
     try {
@@ -546,16 +546,23 @@ static void save(Saver& saver) {
     if (is_recorded) save_graph(saver);
 }
 
-// The states to expand next have been found, so they are in the table, unless this search knows states by other numbers.
-static void require_states_seen() {
-    if (is_ordered()) return;  // such a search goes on only from its own code, and evaluates a VIEW once
+static bool is_level_seen() {
     for (u64 position = 0; position < level_count; position++) {
         reset(arena);
         const V* state = state_at(position);
         Known known = SPECIFICATION.view != nullptr ? known_by_view(state)
                                                     : Known{fingerprint(state), further_words_of(state)};
-        if (!is_of_earlier_level(known)) give_up_numbers();
+        if (!is_of_earlier_level(known)) return false;
     }
+    return true;
+}
+
+// The states to expand next have been found, so they are in the table, unless this search knows states by other numbers.
+static void require_states_seen() {
+    // An ordered search goes on only from its own code, and evaluates a VIEW once.
+    if (is_ordered() || is_level_seen()) return;
+    hashes_orbits = false;
+    if (!is_level_seen()) give_up_numbers();
 }
 
 void restore_search(Loader& loader) {

@@ -38,6 +38,7 @@ struct Specification {
     int (*step_constraints)(const V* state, const V* following, const u8* skipped);
     u32 predicate_counts[PREDICATE_KINDS];
     V (*view)(const V* state);  // null where there is none
+    const u8* viewed;           // by variable: whether the view has it; null unless the view is a tuple of variables
     const u32* permutations;    // of places, one row after another, the identity first
     u32 permutation_count;
     u32 permuted_places;        // the length of a row

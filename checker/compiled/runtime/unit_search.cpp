@@ -1,6 +1,7 @@
 // States and the search for them: the same for every specification, compiled once and kept.
 #include "foreign.cpp"
 #include "fingerprints.cpp"
+#include "kinds.cpp"
 #include "frontier.cpp"
 #include "states.cpp"
 #include "initial.cpp"

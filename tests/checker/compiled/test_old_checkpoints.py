@@ -73,3 +73,13 @@ def test_the_interpreted_search_starts_again_where_there_are_other_actions(tmp_p
     changed = pickled(contents)
     (warning,) = resumed("interpreted", tmp_path, line_of(header, changed), changed)
     assert "the search starts again" in warning
+
+
+def test_a_search_goes_on_with_the_old_fingerprints_of_a_symmetric_view(tmp_path: Path) -> None:
+    (tmp_path / FILE).write_bytes((FILES / "format-2-view.checkpoint").read_bytes())
+    problem = load_problem(find_target(str(FILES / "Votes.tla"), None))
+    options = Options(checkpointing=Checkpointing(tmp_path, resume=tmp_path))
+    for limits in (Limits(max_states=70), Limits()):
+        result = CompiledEngine(2).check(problem, limits, None, options)
+        assert not any("starts again" in warning for warning in result.warnings)
+    assert (str(result.verdict), result.stats.generated, result.stats.distinct) == ("pass", 937, 104)

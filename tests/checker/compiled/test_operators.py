@@ -5,7 +5,8 @@ from __future__ import annotations
 import re
 
 from comitia.checker.compiled.build import RUNTIME
-from comitia.checker.compiled.emit_foreign import GET_AND_SET, is_foreign
+from comitia.checker.compiled.dependence import is_foreign
+from comitia.checker.compiled.emit_foreign import GET_AND_SET
 from comitia.checker.compiled.emit_operators import TESTS, VALUES
 from comitia.checker.compiled.emitter import VALUES as NODES
 from comitia.checker.compiled.natives import NATIVES

@@ -177,3 +177,74 @@ Spec == Init /\ [][Next]_<<x, y>> /\ WF_y(Next)
 Ends == <>(y = 2)
 """
     assert agreed(posed(tmp_path, body, "SPECIFICATION Spec\nCONSTRAINT Inside\nPROPERTY Ends")).verdict is verdict
+
+
+HISTORY = r"""
+CONSTANT Node
+VARIABLES log, count
+Init == log = <<>> /\ count = 0
+Next == \E n \in Node, v \in 1..9 : log' = Append(log, [by |-> n, value |-> v]) /\ count' = count + 1
+Symmetry == Permutations(Node)
+Short == Len(log) < 3
+Typed == log \in Seq([by : Node, value : 1..9])
+Late == \E i \in DOMAIN log \cup {0} : Len(log) < 3 \/ (i > 0 /\ log[i].value < 9)
+Failing == Len(log) < 3 \/ 1 \div (27 - log[1].value - log[2].value - log[3].value) >= 0
+"""
+
+
+@pytest.mark.parametrize(
+    ("config", "verdict"),
+    [
+        ("INVARIANT Typed", Verdict.PASS),
+        ("INVARIANT Typed Late", Verdict.INVARIANT),
+        ("INVARIANT Typed Late\nSYMMETRY Symmetry", Verdict.INVARIANT),
+        ("INVARIANT Failing\nSYMMETRY Symmetry", Verdict.ERROR),
+    ],
+)
+def test_states_outside_the_model_are_checked_without_being_interned(tmp_path, config, verdict):
+    model = posed(tmp_path, HISTORY, f"CONSTANT Node = {{a, b, c}}\nCONSTRAINT Short\n{config}")
+    assert agreed(model).verdict is verdict
+
+
+REFINING = r"""
+VARIABLES log, noise
+Init == log = <<>> /\ noise = 0
+Next == \/ Len(log) < 4 /\ \E v \in 1..3 : log' = Append(log, v) /\ UNCHANGED noise
+        \/ noise' = (noise + 1) %% 3 /\ UNCHANGED log
+values == {log[i] : i \in DOMAIN log}
+second == log[2]
+Grow == \E v \in 1..3 : values' = values \cup {v}
+Refined == [][%s]_<<values, %s>>
+"""
+
+
+@pytest.mark.parametrize(
+    ("action", "more", "verdict"),
+    [
+        ("Grow", "0", Verdict.PASS),
+        ("Grow /\\ noise < 2", "0", Verdict.ACTION),
+        ("Grow /\\ Cardinality(values') < 3", "noise - noise", Verdict.ACTION),
+        # The action needs no value of `second` where that has none.
+        ("(Grow \\/ UNCHANGED values) /\\ (values # {1, 2} \\/ second < 3)", "second", Verdict.PASS),
+        ("Grow /\\ second < 4", "second", Verdict.ERROR),
+    ],
+)
+def test_an_action_property_is_cached_by_its_refinement_mapping(tmp_path, action, more, verdict):
+    model = posed(tmp_path, REFINING % (action, more), "PROPERTY Refined")
+    assert "holds_mapped(" in translation(model, Options())
+    assert agreed(model).verdict is verdict
+
+
+def test_a_variable_outside_the_mapping_tells_steps_apart(tmp_path):
+    model = posed(tmp_path, REFINING % ("Grow /\\ (Len(log) < 3 \\/ values' = values)", "0"), "PROPERTY Refined")
+    assert agreed(model).verdict is Verdict.ACTION
+
+
+@pytest.mark.parametrize(("bound", "verdict"), [(300, Verdict.PASS), (299, Verdict.PROPERTY)])
+def test_a_property_with_hundreds_of_instances(tmp_path, bound, verdict):
+    body = rf"""
+VARIABLE x
+Init == x = 0
+Next == x < 300 /\ x' = x + 1
+Stays == \A i \in 1..300 : [](x = i => [](x \in i..{bound} \/ i < 299))"""
+    assert agreed(posed(tmp_path, body, "PROPERTY Stays")).verdict is verdict

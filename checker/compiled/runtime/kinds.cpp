@@ -1,0 +1,73 @@
+// Each variable has a tree with a node for each group of parts that a comparison can bring together, such as the elements
+// of a set. A node takes the kind of the first part that it meets. A value fits if all its parts have the kinds of their
+// nodes; then its images fit too, and no comparison of two of them meets different kinds.
+#include "kinds.hpp"
+
+#include <unordered_map>
+
+#include "search.hpp"
+
+namespace {
+
+struct KindNode {
+    u32 kind = 0;
+    std::unordered_map<u64, KindNode*> children;
+
+    KindNode& child(u64 key) {
+        KindNode*& found = children[key];
+        return *(found != nullptr ? found : found = new KindNode);
+    }
+};
+
+// Functions are compared by size, then by keys, and by values only if their domains are equal.
+enum Group : u64 { ELEMENTS, KEYS_BY_SIZE, VALUES, ITEMS_BY_SIZE, FIELDS_BY_DOMAIN };
+
+KindNode& group_of(KindNode& node, Group group, u32 number = 0) { return node.child(u64(group) << 32 | number); }
+
+bool fits(KindNode& node, V v);
+
+bool all_fit(KindNode& node, const V* items, u32 size) {
+    for (u32 i = 0; i < size; i++)
+        if (!fits(node, items[i])) return false;
+    return true;
+}
+
+bool parts_fit(KindNode& node, const Object* object) {
+    u32 size = object->size;
+    if (size == 0) return true;
+    if (object->kind == SET) return all_fit(group_of(node, ELEMENTS), object->items(), size);
+    bool is_sequence = object->kind == SEQUENCE;
+    KindNode& keys = group_of(node, KEYS_BY_SIZE, size);
+    if (!(is_sequence ? fits(keys, integer(1)) : all_fit(keys, object->domain->keys, size))) return false;
+    // A permutation may exchange any two values of a function, but none of a sequence or a record.
+    if (!is_sequence && tag_of(object->domain->keys[0]) != STRING) return all_fit(group_of(node, VALUES), object->items(), size);
+    KindNode& items = is_sequence ? group_of(node, ITEMS_BY_SIZE, size) : group_of(node, FIELDS_BY_DOMAIN, object->domain->number);
+    for (u32 i = 0; i < size; i++)
+        if (!fits(items.child(i), object->items()[i])) return false;
+    return true;
+}
+
+bool fits(KindNode& node, V v) {
+    if (is_untyped_model(v)) return true;
+    struct Fitting {
+        const KindNode* node;
+        V value;
+    };
+    constexpr int KEPT_BITS = 12;
+    static __thread Fitting known[1 << KEPT_BITS];
+    Fitting& kept = known[(u64(v) ^ u64(&node) << 20) * SET_SALT >> (64 - KEPT_BITS)];
+    if (kept.node == &node && same(kept.value, v)) return true;
+    u32 kind = u32(1 + tag_of(v) + ((is_pointer(v) ? is_function(v) : u8(model_type(v))) << 4));
+    if (node.kind == 0) node.kind = kind;
+    if (node.kind != kind || (is_pointer(v) && !parts_fit(node, object_of(v)))) return false;
+    kept = Fitting{&node, v};
+    return true;
+}
+
+}  // namespace
+
+bool compares_with_images(u32 variable, V value) {
+    static __thread KindNode* roots;
+    if (UNLIKELY(roots == nullptr)) roots = new KindNode[SPECIFICATION.words];
+    return fits(roots[variable], value);
+}

@@ -1,0 +1,64 @@
+"""Large constant sets are built by the search. Python neither builds them nor writes them out."""
+
+from __future__ import annotations
+
+import pytest
+from comitia.checker.compiled import folding
+from comitia.checker.compiled.auto import AutoEngine
+from comitia.checker.interpreted.program import Program
+from comitia.checker.result import Verdict
+
+from .test_shortcuts import agreed, posed
+
+pytestmark = pytest.mark.usefixtures("compiler")
+
+MODEL = r"""
+VARIABLE x
+Large == %s
+Init == x \in {v \in Large : TRUE}
+Next == \E v \in Large : x' = v
+Inv == x \in Large /\ Large # {}"""
+
+
+@pytest.fixture(autouse=True)
+def low_limit(monkeypatch):
+    monkeypatch.setattr(folding, "MOST_ENUMERATED", 20)
+
+
+@pytest.mark.parametrize(
+    ("large", "is_left", "verdict"),
+    [
+        (r"{<<a, b>> : a, b \in 1..5}", True, Verdict.PASS),
+        (r"{f[1] + f[2] : f \in [1..2 -> 1..5]}", True, Verdict.PASS),
+        (r"UNION {[1..n -> 1..3] : n \in 0..3}", True, Verdict.PASS),
+        (r"LET S == {a + b : <<a, b>> \in (1..5) \X (1..5)} IN S \cup {0}", True, Verdict.PASS),
+        (r"{a \div (b - 3) : a, b \in 1..5}", True, Verdict.ERROR),
+        (r"{<<a, b>> : a, b \in 1..4}", False, Verdict.PASS),
+        (r"{ToString(a * b) : a, b \in 1..5}", False, Verdict.PASS),
+    ],
+)
+def test_the_engines_agree(tmp_path, large, is_left, verdict):
+    model = posed(tmp_path, MODEL % large, "INVARIANT Inv")
+    assert folding.Folding(Program(model)).has_large_constant() is is_left
+    assert agreed(model).verdict is verdict
+
+
+def test_a_random_set_is_drawn_once(tmp_path):
+    body = MODEL % r"{<<a, b, Drawn>> : a, b \in 1..5}"
+    model = posed(tmp_path, f"Drawn == RandomElement(1..1000000)\n{body}", "INVARIANT Inv")
+    assert not folding.Folding(Program(model)).has_large_constant()
+
+
+def test_the_default_engine_compiles_at_once(tmp_path):
+    model = posed(tmp_path, MODEL % r"{<<a, b>> : a, b \in 1..5}", "INVARIANT Inv")
+    result = AutoEngine(patience_seconds=600).check(model)
+    assert (result.engine, result.verdict, result.stats.distinct) == ("compiled", Verdict.PASS, 25)
+    assert result.warnings == agreed(model).warnings
+
+
+def test_without_a_compiler_the_interpreter_builds_the_set(tmp_path, monkeypatch):
+    monkeypatch.setenv("PATH", "")
+    monkeypatch.delenv("CXX", raising=False)
+    monkeypatch.setattr("importlib.util.find_spec", lambda *_: None)
+    result = AutoEngine().check(posed(tmp_path, MODEL % r"{<<a, b>> : a, b \in 1..5}"))
+    assert (result.engine, result.verdict, result.stats.distinct) == ("interpreted", Verdict.PASS, 25)
