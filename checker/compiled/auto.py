@@ -1,8 +1,9 @@
 """The engine that is fastest for the search at hand: interpreted at once, compiled meanwhile where that takes long.
 
-The interpreter begins. A search that it has not ended after a moment is translated and compiled while it goes on;
-when the compiled search is ready, it begins anew and the interpreter stops. A model with a large constant set is
-compiled at once. Where nothing can be compiled the interpreter goes on to the end, and a warning says why.
+The interpreter begins. A search that it has not ended after a moment is translated and compiled; the interpreter goes
+on meanwhile if it is near the end or if compiling takes long. When the compiled search is ready, it begins anew and the
+interpreter stops. A model with a large constant set is compiled at once. Where nothing can be compiled the interpreter
+goes on to the end, and a warning says why.
 """
 
 from __future__ import annotations
@@ -32,6 +33,11 @@ if TYPE_CHECKING:
 
 PATIENCE_SECONDS = 0.3
 """How long the interpreter searches before anything is compiled: most models are small."""
+PAUSE_SECONDS = 3.0
+"""How long it pauses for the compiler. Searching meanwhile would make compiling take twice as long."""
+PAUSE_STEP_SECONDS = 0.05
+ENDING_RATIO = 8
+"""A search that has expanded this many states for each one on its queue may end before the compiler does."""
 
 
 class AutoEngine:
@@ -173,6 +179,7 @@ class _Handover(Checkpoints):
         self.warnings: list[str] = [] if kept is None else kept.warnings
         self.compiled: tuple[Unit, Translation, Path] | None = None
         self._due = time.monotonic() + patience_seconds
+        self._pause_end = 0.0
         self._translated: tuple[Unit, Translation] | None = None
         self._builder: Thread | None = None
         self._compiler: Compiler | None = None
@@ -194,11 +201,21 @@ class _Handover(Checkpoints):
         if self.compiled is not None:
             return True
         if self._builder is not None:
+            while self._builder.is_alive() and self._pauses():
+                self._builder.join(PAUSE_STEP_SECONDS)
             return self._is_built(self._builder)
         if time.monotonic() >= self._due:
             self._due = float("inf")
             self._start()
         return False
+
+    def _pauses(self) -> bool:
+        """Whether the interpreter waits for the compiler: its search is far from the end."""
+        search = self.run.search
+        if not isinstance(search, Search) or (self.kept is not None and self.kept.is_interrupted):
+            return False
+        waiting = len(search.states) - search.position
+        return waiting * ENDING_RATIO > search.position and time.monotonic() < self._pause_end
 
     def compile_now(self) -> None:
         """Translate and compile before the interpreter begins."""
@@ -243,6 +260,8 @@ class _Handover(Checkpoints):
             self.run.warnings.append(f"interpreted, which is slower: {reason}{place}")
             return
         self._translated, self._compiler = (unit, translation), compiler
+        if build.has_runtime(compiler):
+            self._pause_end = time.monotonic() + PAUSE_SECONDS
 
         def compile_text() -> None:
             try:

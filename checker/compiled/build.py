@@ -18,10 +18,11 @@ from collections.abc import Callable, Sequence
 from concurrent.futures import ThreadPoolExecutor
 from contextlib import suppress
 from functools import cache
+from itertools import chain
 from pathlib import Path
 from threading import Lock
 
-from ...model.caching import write_whole
+from ...model.caching import cache_folders, write_whole
 from ...model.structs import Struct, field, replace
 from ..workers import processors
 from .kept import PROGRAM, Make, find_in, find_or_make, make_in
@@ -270,6 +271,16 @@ def runtime_objects(compiler: Compiler) -> list[Path]:
     )
 
 
+def has_runtime(compiler: Compiler) -> bool:
+    """Whether the runtime is compiled already, so that a build is short."""
+    keys = (_runtime_key(compiler, unit) for unit in RUNTIME_UNITS)
+    return all(any(find_in(one, key, RUNTIME_OBJECT) for one in chain([PREBUILT], cache_folders())) for key in keys)
+
+
+def _runtime_key(compiler: Compiler, unit: Path) -> str:
+    return _digest(compiler, RUNTIME_OPTIMISATION, unit.name)
+
+
 def prebuild() -> None:
     """Compile the runtime into the package. Without a working compiler, the first large check does it instead."""
     shutil.rmtree(PREBUILT, ignore_errors=True)
@@ -283,7 +294,7 @@ def prebuild() -> None:
 def _runtime_units(compiler: Compiler, obtain: Callable[[str, Make], Path]) -> list[Path]:
     def compiled(unit: Path) -> Path:
         return obtain(
-            _digest(compiler, RUNTIME_OPTIMISATION, unit.name),
+            _runtime_key(compiler, unit),
             lambda place, _folder: _compile(compiler, RUNTIME_OPTIMISATION, ["-c", str(unit), "-o", str(place)]),
         )
 

@@ -72,16 +72,18 @@ def _conjunct(unit: Unit, conjunct: ir.Expr, title: str, arguments: str) -> str 
     is_action = "t" in arguments
     # [A]_v holds where A does; A alone reads few variables where v is often all of them.
     square = conjunct if isinstance(conjunct, ir.ActionSubscript) and not conjunct.is_angle else None
+    mapping = None if square is None else mapping_of(unit, square)
+    if mapping is not None:
+        square = None  # the mapping also tells whether v is unchanged
     remembered = conjunct if square is None else square.action
     reads = _key(unit, remembered)
-    mapping = None if square is None else mapping_of(unit, square)
     if reads is None and mapping is None:
         return f"{emit_test(unit, conjunct, title, is_action=is_action)}({arguments})"
     known, test = _test(unit, remembered, title, is_action=is_action)
     if square is None and [line.text for line in test.lines[1:-1]] == [HOLDS]:
         return None
     unit.add_function(test)
-    if square is None and _is_cheap(test):
+    if square is None and mapping is None and _is_cheap(test):
         return f"{known}({arguments})"
     if mapping is not None:
         known = emit_mapped_test(unit, mapping, known)

@@ -36,15 +36,15 @@ class RefinementMapping(Struct):
 
 
 def mapping_of(unit: Unit, square: ir.ActionSubscript) -> RefinementMapping | None:
-    """The mapping through which the action sees states; None if caching by it is wrong or gains nothing."""
+    """The mapping through which `[A]_v` sees states; None if caching by it is wrong or gains nothing."""
     program, facts = unit.program, unit.program.analysis.facts(square)
     if unit.counts_all or facts.impure or facts.free:
         return None
     functions = list(_state_functions(program, square.subscript))
-    if not functions or not is_known(unit, square.action) or not has_loop(program, square.action):
+    if not functions or not is_known(unit, square) or not has_loop(program, square.action):
         return None
-    mapping = _read_by(program, square.action, functions)
-    hides_variables = mapping.variables < program.analysis.facts(square.action).reads
+    mapping = _read_by(program, square, functions)
+    hides_variables = mapping.variables < facts.reads
     size = len(mapping.functions) + len(unit.words(mapping.variables))
     return mapping if hides_variables and size <= MOST_MAPPED else None
 
