@@ -15,6 +15,7 @@ from .emit_bits import bit, is_empty, mask_constant, mask_type
 from .emit_masks import among, codes_of, membership
 from .emit_packed import Codes, fitted, known_value, layout_of, mask_of_listed, set_of_listed
 from .emitter import CONSTANT_NUMBER, Emitter, emits_test, emits_value
+from .field_sieves import FieldSifted, sifted_set
 from .layouts import Layout, Mask
 from .narrowing import Condition, NarrowedSubsets, narrowed, narrowed_implication
 from .notation import INTEGER_LIMIT
@@ -38,6 +39,10 @@ def loop_domain(emitter: Emitter, node: ir.Expr, context: Context) -> Domain:
         return tuple(emitter.keep(Cpp(end, "int", bool(CONSTANT_NUMBER.fullmatch(end)))).text for end in (low, high))
     if isinstance(node, NarrowedSubsets):
         return (_narrowed_domain(emitter, node, context),)
+    if isinstance(node, FieldSifted):
+        whole = loop_domain(emitter, node.bound.set, context)
+        is_set = not isinstance(whole, Codes) and len(whole) == 1
+        return (sifted_set(emitter, node, whole[0], context),) if is_set else whole
     if isinstance(node, SiftedSet):
         codes = codes_of(emitter, node.bound.set, context)
         assert codes is not None

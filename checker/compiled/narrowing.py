@@ -14,6 +14,7 @@ from ...model.structs import Struct
 from ..interpreted.bindings import Atom, Context, Deferred, InlineOperator
 from .emit_recall import is_known
 from .emitter import Emitter
+from .field_sieves import field_sifted
 from .sifting import conjuncts, is_true, sifted
 
 MAX_CONDITIONS = 8
@@ -47,7 +48,8 @@ def narrowed(
     """The bound of a loop and what is left of its body, which is to be TRUE."""
     subsets = bound.set
     if not _are_subsets(subsets, bound, emitter):
-        return sifted(emitter, bound, body, context, action)
+        narrower, rest = sifted(emitter, bound, body, context, action)
+        return field_sifted(emitter, bound, body, context, action) if narrower is bound else narrower, rest
     items = list(conjuncts(body))
     conditions = _leading(emitter, bound.locals[0], items, context)
     if not conditions:
@@ -61,12 +63,12 @@ def narrowed_implication(
     emitter: Emitter, bound: ir.Bound, body: ir.Expr, context: Context
 ) -> tuple[ir.Bound, ir.Expr]:
     """The same for the body of an `\\A`: where it is an implication, for its left side."""
-    if emitter.unit.coverage is not None:  # which looks whether the left side is ever TRUE
-        return bound, body
     if not isinstance(body, ir.Builtin) or body.operator.name != "=>" or not emitter.unit.is_original(body):
         return bound, body
     antecedent, consequent = map(_value_like, body.args)
     assert antecedent is not None and consequent is not None
+    if emitter.unit.coverage is not None:  # which looks whether the whole left side is ever TRUE
+        return field_sifted(emitter, bound, antecedent, context), body
     narrower, rest = narrowed(emitter, bound, antecedent, context)
     if narrower is bound:
         return bound, body

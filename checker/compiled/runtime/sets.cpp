@@ -265,6 +265,43 @@ bool not_found(V value, Object* set) {
     return false;
 }
 
+// --- loops -----------------------------------------------------------------------------------------------------------
+
+// Whether `element[key] = wanted` is FALSE without an error; `wanted` is no pointer.
+INLINED static bool differs_in_field(V element, V key, V wanted) {
+    i64 position = is_expanded_function(element) ? position_of(element, key) : -1;
+    if (position < 0) return false;
+    V field = object_of(element)->items()[position];
+    if (same(field, wanted)) return false;
+    return tag_of(field) == tag_of(wanted) && (tag_of(field) != MODEL || is_untyped_model(field));
+}
+
+V FieldSieve::sift(V set, V key, V wanted, u32 hit) {
+    constexpr u32 LEAST = 3;
+    if (!is_kind(set, SET) || !is_interned(set) || is_pointer(wanted)) return set;
+    const Object* all = object_of(set);
+    if (all->size < LEAST || all->size > MOST) return set;
+    struct Sifted {
+        V set, key, wanted;
+        u64 left;  // a bit for each element
+    };
+    constexpr int KEPT_BITS = 10;
+    static __thread Sifted known[1 << KEPT_BITS];
+    Sifted& kept = known[(u64(set) ^ u64(key) << 32 ^ u64(wanted) << 16) * SET_SALT >> (64 - KEPT_BITS)];
+    if (!same(kept.set, set) || !same(kept.key, key) || !same(kept.wanted, wanted)) {
+        u64 bits = 0;
+        for (u32 i = 0; i < all->size; i++) bits |= u64(!differs_in_field(all->items()[i], key, wanted)) << i;
+        kept = Sifted{set, key, wanted, bits};
+    }
+    u32 size = 0;
+    for (u64 bits = kept.left; bits != 0; bits &= bits - 1) items[size++] = all->items()[__builtin_ctzll(bits)];
+    if (hit != NO_HIT && size != all->size) hits[hit] = 1;
+    left.kind = SET;
+    left.flags = 0;
+    left.size = size;
+    return value_of(&left);
+}
+
 // --- operators -------------------------------------------------------------------------------------------------------
 
 static Object* merged(const Object* a, const Object* b) {

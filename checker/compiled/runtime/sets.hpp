@@ -150,6 +150,16 @@ struct Each {
     }
 };
 
+// Room for the elements of a set that one loop goes through.
+struct FieldSieve {
+    static constexpr u32 MOST = 64;
+    Object left;
+    V items[MOST];
+
+    // The set without elements whose field `key` surely differs from `wanted`. Marks the counter `hit` if there are any.
+    V sift(V set, V key, V wanted, u32 hit);
+};
+
 // The elements of a set under construction.
 struct Collector {
     static constexpr u64 FEW = 8;  // that lie in it

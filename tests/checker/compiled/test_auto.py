@@ -176,3 +176,27 @@ def test_random_behaviours_are_the_same_in_either(tmp_path: Path, more: str, eng
     assert (result.verdict, behaviour(result)) == (expected.verdict, behaviour(expected))
     figures = [(one.generated, one.depth, one.behaviours) for one in (result.stats, expected.stats)]
     assert figures[0] == figures[1]
+
+
+@pytest.mark.parametrize(
+    ("init", "has_runtime", "engine"),
+    [(r"x \in 0..899", True, "compiled"), (r"x \in 0..899", False, "interpreted"), ("x = 0", True, "interpreted")],
+)
+def test_the_interpreter_pauses_for_a_short_build_if_its_queue_is_long(
+    tmp_path, monkeypatch, init, has_runtime, engine
+):
+    class EndsWhenAwaited(_Now):
+        waits = 0
+
+        def is_alive(self):
+            return self.waits < 10
+
+        def join(self, timeout=None):
+            self.waits += 1
+
+    monkeypatch.setattr(auto, "Thread", EndsWhenAwaited)
+    monkeypatch.setattr(auto, "ENDING_RATIO", 1)
+    monkeypatch.setattr(auto, "PAUSE_SECONDS", 3600)
+    monkeypatch.setattr(build, "has_runtime", lambda compiler: has_runtime)
+    result = AutoEngine(1, 0.0).check(problem(tmp_path, CONFIG, CLOCK.replace("x = 0", init, 1)))
+    assert (result.engine, result.stats.distinct) == (engine, 1000)

@@ -248,3 +248,32 @@ Init == x = 0
 Next == x < 300 /\ x' = x + 1
 Stays == \A i \in 1..300 : [](x = i => [](x \in i..{bound} \/ i < 299))"""
     assert agreed(posed(tmp_path, body, "PROPERTY Stays")).verdict is verdict
+
+
+MESSAGES = r"""
+VARIABLES msgs, seen
+Init == seen = {} /\ msgs = {[type |-> "a", n |-> i] : i \in 1..3} \cup {%s}
+Receive(kind) == \E m \in msgs : m.type = kind /\ seen' = seen \cup {<<m>>} /\ UNCHANGED msgs
+Never == \E m \in msgs : "c" = m.type /\ m.n > 0 /\ UNCHANGED <<msgs, seen>>
+Send == \E i \in 4..5 : msgs' = msgs \cup {[type |-> "b", n |-> Cardinality({m \in msgs : m.n = i})]} /\ UNCHANGED seen
+Next == Receive("b") \/ Never \/ Send
+Shape == seen \subseteq {<<m>> : m \in msgs}
+Positive == \A m \in msgs : m.type = "a" /\ m.n # 2 => m.n > 0
+"""
+
+
+@pytest.mark.parametrize(
+    ("more", "verdict"),
+    [
+        ('[type |-> "b", n |-> 4]', Verdict.PASS),
+        ('[type |-> "a", n |-> 0]', Verdict.INVARIANT),
+        ("[n |-> 1]", Verdict.ERROR),
+        ("[type |-> 1, n |-> 1, more |-> 1]", Verdict.ERROR),
+        ('[type |-> <<"b">>, n |-> 1, more |-> 1]', Verdict.ERROR),
+    ],
+)
+def test_a_loop_skips_only_elements_whose_field_plainly_differs(tmp_path, more, verdict):
+    config = "CONSTANT Node = {a, b}\nSYMMETRY Symmetry\nINVARIANT Shape Positive"
+    model = posed(tmp_path, f"CONSTANT Node\nSymmetry == Permutations(Node){MESSAGES % more}", config)
+    assert translation(model, Options()).count(".sift(") == 4
+    assert agreed(model).verdict is verdict
