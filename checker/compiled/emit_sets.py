@@ -41,8 +41,9 @@ def loop_domain(emitter: Emitter, node: ir.Expr, context: Context) -> Domain:
         return (_narrowed_domain(emitter, node, context),)
     if isinstance(node, FieldSifted):
         whole = loop_domain(emitter, node.bound.set, context)
-        is_set = not isinstance(whole, Codes) and len(whole) == 1
-        return (sifted_set(emitter, node, whole[0], context),) if is_set else whole
+        if isinstance(whole, Codes) or len(whole) != 1:
+            return whole
+        return (sifted_set(emitter, node, whole[0], context),)
     if isinstance(node, SiftedSet):
         codes = codes_of(emitter, node.bound.set, context)
         assert codes is not None
