@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import os
 import signal
+from collections import Counter
 from collections.abc import Iterator
 from pathlib import Path
 
@@ -60,9 +61,9 @@ def pytest_addoption(parser: pytest.Parser) -> None:
     parser.addoption(
         "--tlc-states",
         type=int,
-        default=5_000,
+        default=300,
         metavar="N",
-        help="have TLC check models of the catalog that generate no more than N states (default 5000; 0: all)",
+        help="have TLC check models of the catalog that generate no more than N states (default 300; 0: all)",
     )
     parser.addoption(
         "--crashes",
@@ -78,6 +79,7 @@ def pytest_addoption(parser: pytest.Parser) -> None:
         metavar="N",
         help="write N models in another way, which must change no figure (default 40)",
     )
+    parser.addoption("--all-cases", action="store_true", help="run every case of the tests that are marked `sampled`")
     parser.addoption("--regenerate", action="store_true", help="write golden files anew instead of comparing with them")
 
 
@@ -118,8 +120,22 @@ def quick_java() -> Iterator[None]:
         yield
 
 
-def pytest_collection_modifyitems(items: list[pytest.Item]) -> None:
+def skip_unsampled(items: list[pytest.Item]) -> None:
+    """Of the cases of a test that is marked `sampled(N)`, the first and every Nth after it run."""
+    cases: Counter[str] = Counter()
+    for item in items:
+        if (sampled := item.get_closest_marker("sampled")) is not None:
+            test = item.nodeid.partition("[")[0]
+            if cases[test] % sampled.args[0]:
+                item.add_marker(pytest.mark.skip(reason="not in the sample (--all-cases)"))
+            cases[test] += 1
+
+
+@pytest.hookimpl(trylast=True)  # after -k has chosen
+def pytest_collection_modifyitems(config: pytest.Config, items: list[pytest.Item]) -> None:
     """Tests that take minutes start first, so that no worker is left alone with one at the end."""
+    if not config.getoption("--all-cases"):
+        skip_unsampled(items)
     items.sort(key=lambda item: item.get_closest_marker("long") is None)
 
 

@@ -168,10 +168,10 @@ def _is_felt(kind: str, event: Event, following: Event) -> bool:
     return event["action"] in ("Timeout", "BecomeLeader", "ClientRequest", "Crash", "Restart")
 
 
-def outcomes() -> Iterator[Outcome]:
-    """Every fault with what is said of it."""
+def outcomes(every: int = 1) -> Iterator[Outcome]:
+    """Every fault, or every so many, with what is said of it."""
     validators: dict[str, Validator] = {"locks": load_validator(LEASE_LOCK), "Raft": raft_validator()}
-    for fault in (*lease_faults(), *raft_faults()):
+    for fault in (*lease_faults(), *raft_faults())[::every]:
         yield Outcome(fault, replay(validators[fault.system], fault.lines, hinted=True))
 
 

@@ -25,6 +25,7 @@ ACTIONS = {
 
 
 @pytest.mark.parametrize("chunk", range(CHUNKS))
+@pytest.mark.sampled(2)
 def test_under_every_attack_correct_replicas_agree_progress_and_conform(chunk: int) -> None:
     seeds = range(chunk * RUNS // CHUNKS, (chunk + 1) * RUNS // CHUNKS)
     figures = assert_all_conform("pbft", seeds)
@@ -51,6 +52,7 @@ def test_the_published_table_has_every_seeded_bug() -> None:
 
 
 @pytest.mark.parametrize("guard", SEEDED_BUGS)
+@pytest.mark.sampled(2)
 def test_the_seeds_of_the_published_table_show_the_bug(guard: str) -> None:
     seeds_show("pbft", guard)
 

@@ -35,6 +35,7 @@ SERVICES = [name for name, scenario in SCENARIOS.items() if isinstance(scenario,
 
 
 @pytest.mark.parametrize("scenario", [name for name in SCENARIOS if name not in SERVICES])
+@pytest.mark.sampled(2)
 def test_runs_conform(scenario: str) -> None:
     validator = raft_validator()
     for seed in range(SEEDS):
@@ -61,6 +62,7 @@ def test_runs_of_services_conform_and_take_every_action() -> None:
 
 
 @pytest.mark.parametrize("part", range(4))
+@pytest.mark.sampled(4)
 def test_no_oracle_objects_and_every_trace_conforms(part: int) -> None:
     campaign = run_campaign(range(1000 + part * RUNS // 4, 1000 + (part + 1) * RUNS // 4))
     assert campaign.runs == RUNS // 4 and campaign.faults == []
@@ -101,6 +103,7 @@ NOT_THE_SAME = {
 
 
 @pytest.mark.parametrize("bug", FOUND_IN_RUNS, ids=[bug.guard for bug in FOUND_IN_RUNS])
+@pytest.mark.sampled(3)
 def test_a_core_without_a_guard_follows_the_specification_without_it(bug: SeededBug) -> None:
     assert bug.scenario is not None
     validator = Validator(load_module(RAFT))

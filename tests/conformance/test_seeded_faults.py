@@ -9,12 +9,15 @@ from . import lock_service
 from .harness import numbered, replay
 from .seeded_faults import LEASE_LOCK, Outcome, outcomes
 
-MIN_NAMED = 45
+FAULTS, MOST_MISSED = 50, 5
 
 
 @pytest.fixture(scope="module")
-def table() -> list[Outcome]:
-    return list(outcomes())
+def table(request: pytest.FixtureRequest) -> list[Outcome]:
+    every = 1 if request.config.getoption("--all-cases") else 5
+    found = list(outcomes(every))
+    assert len(found) * every == FAULTS
+    return found
 
 
 def test_good_runs_of_the_lock_service_conform() -> None:
@@ -26,10 +29,9 @@ def test_good_runs_of_the_lock_service_conform() -> None:
 
 
 def test_every_fault_is_refused(table: list[Outcome]) -> None:
-    assert len(table) == 50
     assert [one.fault.what for one in table if not one.is_refused] == []
 
 
 def test_the_first_message_or_hint_names_the_cause(table: list[Outcome]) -> None:
     missed = [(one.fault.kind, one.fault.what, one.first_hint) for one in table if not one.is_named]
-    assert len(table) - len(missed) >= MIN_NAMED, missed
+    assert len(missed) / len(table) <= MOST_MISSED / FAULTS, missed

@@ -43,10 +43,12 @@ def installed() -> None:
 
 def models() -> list[object]:
     """Every model of the catalog as a test parameter."""
-    return [
-        pytest.param(model, id=model.name, marks=pytest.mark.long if (model.distinct or 0) > LONG_DISTINCT else ())
-        for model in catalog()
-    ]
+    return [pytest.param(model, id=model.name, marks=marks_of(model)) for model in catalog()]
+
+
+def marks_of(model: CatalogModel) -> list[pytest.MarkDecorator]:
+    is_long = (model.distinct or 0) > LONG_DISTINCT
+    return [pytest.mark.long] * is_long + [pytest.mark.sampled(3)] * (model.bug is not None)
 
 
 @pytest.mark.parametrize("model", models())

@@ -57,6 +57,7 @@ def test_what_tlc_cannot_read_itself(path: Path, tmp_path: Path) -> None:
 
 
 @pytest.mark.parametrize("module", SPECS, ids=lambda path: path.stem)
+@pytest.mark.sampled(3)
 def test_a_spec_exported(module: Path, tmp_path: Path) -> None:
     compare(find_target(str(module)), tmp_path)
 

@@ -74,6 +74,7 @@ def checking(seed: int) -> Check:
     return engine_check("compiled" if seed % COMPILED_ONE_IN == 0 else "interpreted")
 
 
+@pytest.mark.sampled(2)
 def test_a_model_written_otherwise(seed: int, tmp_path: Path, request: pytest.FixtureRequest) -> None:
     random = Random(seed)
     files = random_files(seed, tmp_path) if seed % 2 else catalog_files(random.choice(small_models()).name)

@@ -70,6 +70,7 @@ def models() -> list[Path]:
 
 
 @pytest.mark.parametrize("module", models(), ids=lambda path: path.stem)
+@pytest.mark.sampled(3)
 def test_the_figures_of_actions(tmp_path: Path, module: Path) -> None:
     found = ours(module, Options(coverage=True))
     if found.verdict is not Verdict.PASS:

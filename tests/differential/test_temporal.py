@@ -41,6 +41,7 @@ def figures(result: CheckResult | tlc.TlcResult) -> tuple[object, ...]:
 
 
 @pytest.mark.parametrize("seed", SEEDS)
+@pytest.mark.sampled(2)
 def test_random_formulas_in_both(seed: int, tmp_path: Path) -> None:
     """Those that hold are put to TLC together; of the others, which it must find violated one by one, the first."""
     random = Random(seed)

@@ -55,5 +55,6 @@ def difference(seed: int, folder: Path) -> str | None:
 
 
 @pytest.mark.parametrize("seed", SEEDS)
+@pytest.mark.sampled(2)
 def test_a_random_spec_in_both(seed: int, tmp_path: Path) -> None:
     assert difference(seed, tmp_path) is None

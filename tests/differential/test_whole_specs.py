@@ -68,5 +68,6 @@ def tlc_outcome(result: tlc.TlcResult) -> tuple[object, ...]:
 
 
 @pytest.mark.parametrize("seed", SEEDS)
+@pytest.mark.sampled(2)
 def test_a_random_spec_in_both(seed: int, tmp_path: Path) -> None:
     assert difference(seed, tmp_path) is None

@@ -39,6 +39,7 @@ def test_formulas_with_actions_anywhere(seed: int, tmp_path: Path) -> None:
 
 
 @pytest.mark.parametrize("seed", range(20))
+@pytest.mark.sampled(3)
 def test_while_the_search_goes_on(seed: int, tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr(Run, "first_early_check", 1)
     monkeypatch.setattr(Run, "early_growth", 1)
