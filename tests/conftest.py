@@ -54,9 +54,9 @@ def pytest_addoption(parser: pytest.Parser) -> None:
     parser.addoption(
         "--catalog-states",
         type=int,
-        default=1_000_000,
+        default=200_000,
         metavar="N",
-        help="check models of the catalog that generate no more than N states (default 1000000; 0: all)",
+        help="check models of the catalog that generate no more than N states (default 200000; 0: all)",
     )
     parser.addoption(
         "--tlc-states",

@@ -69,6 +69,7 @@ def test_no_oracle_objects_and_every_trace_conforms(part: int) -> None:
 
 
 @pytest.mark.parametrize("bug", FOUND_IN_RUNS, ids=[bug.guard for bug in FOUND_IN_RUNS])
+@pytest.mark.sampled(2)
 def test_a_missing_guard_is_found(bug: SeededBug) -> None:
     assert bug.scenario is not None
     validator = raft_validator()

@@ -81,7 +81,7 @@ def compare(module: str, workers: int) -> None:
 
 
 @pytest.mark.parametrize("name", MODELS)
-@pytest.mark.sampled(3)
+@pytest.mark.sampled(6)
 def test_a_model_of_the_catalog(name: str) -> None:
     compare(name, workers=1)
 

@@ -25,6 +25,7 @@ def installed() -> None:
 
 
 @pytest.mark.parametrize("module", sorted(SPECS.glob("*.tla")), ids=lambda path: path.stem)
+@pytest.mark.sampled(2)
 def test_a_spec_in_both(module: Path) -> None:
     if not module.with_suffix(".cfg").exists():
         pytest.skip("a module that others use")

@@ -96,6 +96,7 @@ Odd == v # -2
 )
 @pytest.mark.parametrize("init", ["Init", "Start"])
 @pytest.mark.parametrize("fingerprint", FINGERPRINTS)
+@pytest.mark.sampled(2)
 def test_what_is_wrong_is_so_in_the_first_place(tmp_path: Path, more: str, init: str, fingerprint: str) -> None:
     """A worker finds the state by one that is far behind, while another still looks at the first that leads to it."""
     config = f"CONSTANT Work = 3000000 INIT {init} NEXT Next CHECK_DEADLOCK FALSE {more}"

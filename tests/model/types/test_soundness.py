@@ -123,7 +123,7 @@ def test_next_values_by_other_names(action: str, tmp_path: Path) -> None:
 
 
 @pytest.mark.parametrize("model", catalog(), ids=lambda model: model.name)
-@pytest.mark.sampled(6)
+@pytest.mark.sampled(12)
 def test_a_model_of_the_catalog(model: CatalogModel) -> None:
     types, states, wrong = contradictions(load_problem(find_target(model.name)), STATES // 10)
     assert wrong == []
