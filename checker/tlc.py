@@ -16,7 +16,8 @@ import subprocess
 import tempfile
 import time
 import zipfile
-from collections.abc import Iterator, Sequence
+from collections.abc import Generator, Iterator, Sequence
+from contextlib import contextmanager
 from dataclasses import dataclass
 from importlib.util import find_spec
 from pathlib import Path
@@ -75,6 +76,13 @@ class Installation:
     def command(self, *arguments: str) -> list[str]:
         options = ["-XX:+UseParallelGC", "-Djava.awt.headless=true", "-Dtlc2.tool.impl.Tool.cdot=true"]
         return [self.java, *options, "-cp", str(self.jar), "tlc2.TLC", "-tool", *arguments]
+
+    def command_in(self, folder: Path, *arguments: str) -> list[str]:
+        """`command`, with TLC's temporary files in a scratch folder. Concurrent runs must not share these files."""
+        unpacked = folder / "unpacked"
+        unpacked.mkdir()
+        java, *rest = self.command(*arguments)
+        return [java, f"-Djava.io.tmpdir={unpacked}", *rest]
 
 
 @dataclass(frozen=True, slots=True)
@@ -156,6 +164,17 @@ def run_tlc(
     `library` holds further folders of modules, beside those that come along. Raises InputError where TLC is not
     installed, ConfigError where the configuration is malformed, subprocess.TimeoutExpired.
     """
+    with staged(module, config, check_deadlock, workers, library) as (command, folder):
+        start = time.monotonic()
+        code, output = _run(command, folder, timeout_seconds)
+    return parse_output(output, code, time.monotonic() - start)
+
+
+@contextmanager
+def staged(
+    module: Path, config: Path, check_deadlock: bool, workers: int, library: Sequence[Path] = ()
+) -> Generator[tuple[list[str], Path]]:
+    """The command that checks a model, and the scratch folder to run it in."""
     tlc = installation()
     source = read_source(config)
     text = source.text
@@ -173,11 +192,7 @@ def run_tlc(
         for place in (STANDARD_FOLDER, *library, module.parent):
             _copy_modules(place, folder)
         (folder / "TlcModel.cfg").write_text(text, encoding="utf-8")
-        start = time.monotonic()
-        code, output = _run(
-            tlc.command(*options, "-metadir", str(folder / "meta"), module.stem), folder, timeout_seconds
-        )
-    return parse_output(output, code, time.monotonic() - start)
+        yield tlc.command_in(folder, *options, "-metadir", str(folder / "meta"), module.stem), folder
 
 
 def _copy_modules(source: Path, folder: Path) -> None:
@@ -186,11 +201,8 @@ def _copy_modules(source: Path, folder: Path) -> None:
 
 
 def _run(command: list[str], folder: Path, timeout_seconds: float | None) -> tuple[int, str]:
-    # TLC unpacks the standard modules there: runs at the same time must not share the place.
-    unpacked = folder / "unpacked"
-    unpacked.mkdir()
     done = subprocess.run(
-        [command[0], f"-Djava.io.tmpdir={unpacked}", *command[1:]],
+        command,
         cwd=folder,
         stdin=subprocess.DEVNULL,
         stdout=subprocess.PIPE,
@@ -287,7 +299,7 @@ def evaluate_constants(
         (folder / f"{CONSTANTS_MODULE}.tla").write_text(constants_module(expressions, extends), encoding="utf-8")
         (folder / f"{CONSTANTS_MODULE}.cfg").write_text("", encoding="utf-8")
         arguments = ["-workers", "1", "-metadir", str(folder / "meta"), CONSTANTS_MODULE]
-        code, output = _run(tlc.command(*arguments), folder, timeout_seconds)
+        code, output = _run(tlc.command_in(folder, *arguments), folder, timeout_seconds)
     if code in (150, 151, 255) or "Starting..." not in output.partition("SANY finished")[2]:
         raise InputError(f"TLC does not read the expressions:\n{output}")
     printed = dict(_printed_values(output))

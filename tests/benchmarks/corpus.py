@@ -12,6 +12,7 @@ from __future__ import annotations
 
 import hashlib
 import json
+import re
 import subprocess
 import sys
 import time
@@ -31,6 +32,12 @@ MANIFEST_SECONDS = range(5, 301)
 LEAST_SECONDS = 1.0
 START_SECONDS = 20
 """What a trial may take beyond its search."""
+COMMENTS = re.compile(r"\\\*[^\n]*|\(\*.*?\*\)", re.DOTALL)
+STATEMENTS = (
+    "CONSTANTS?|INVARIANTS?|PROPERT(?:Y|IES)|INIT|NEXT|SPECIFICATION|SYMMETRY|VIEW|CONSTRAINTS?|ACTION_CONSTRAINTS?"
+    "|CHECK_DEADLOCK|ALIAS|POSTCONDITION"
+)
+PROPERTIES = re.compile(rf"\bPROPERT(?:Y|IES)\b(?:\s+(?!(?:{STATEMENTS})\b)[\w!]+)*")
 
 
 @dataclass(frozen=True, slots=True)
@@ -47,6 +54,12 @@ class Model:
         program = [sys.executable, "-c", "from comitia.checker.start import main; main()"]
         deadlock = [] if self.check_deadlock else ["--no-deadlock"]
         return [*program, "check", str(self.module), "--config", str(self.config), *deadlock, *options]
+
+    def safety_config(self) -> str | None:
+        """The text of the configuration without its PROPERTY statements; None if it has none."""
+        text = COMMENTS.sub("", self.config.read_text(encoding="utf-8"))
+        has_properties = any(len(statement.split()) > 1 for statement in PROPERTIES.findall(text))
+        return PROPERTIES.sub("", text) if has_properties else None
 
 
 def module_of(config: Path) -> Path | None:

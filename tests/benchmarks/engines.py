@@ -13,7 +13,6 @@ from __future__ import annotations
 import compileall
 import json
 import os
-import re
 import statistics
 import subprocess
 import sys
@@ -22,46 +21,18 @@ import time
 from collections.abc import Iterator
 from dataclasses import asdict, dataclass, replace
 from pathlib import Path
-from unittest.mock import patch
 
 import click
 import comitia.checker
 import comitia.model
-from comitia.checker.catalog import Target
 from comitia.checker.compiled import build
-from comitia.checker.export import exported
-from comitia.checker.tlc import run_tlc
 from comitia.model.caching import CACHE_VARIABLE
 
 from .corpus import Model, candidates
+from .peer import Run, run_theirs
 
-LONG_SECONDS = 8
-"""If our check takes this long in the survey, TLC gets a trial first."""
-TRIAL_SECONDS = 20
-TRIAL_MARGIN = 1.5
-COMMENTS = re.compile(r"\\\*[^\n]*|\(\*.*?\*\)", re.DOTALL)
-STATEMENTS = (
-    "CONSTANTS?|INVARIANTS?|PROPERT(?:Y|IES)|INIT|NEXT|SPECIFICATION|SYMMETRY|VIEW|CONSTRAINTS?|ACTION_CONSTRAINTS?"
-    "|CHECK_DEADLOCK|ALIAS|POSTCONDITION"
-)
-PROPERTIES = re.compile(rf"\bPROPERT(?:Y|IES)\b(?:\s+(?!(?:{STATEMENTS})\b)[\w!]+)*")
-
-
-@dataclass(frozen=True, slots=True)
-class Run:
-    """What one checker said of a model, and how long its process and its search took."""
-
-    verdict: str
-    generated: int | None
-    distinct: int | None
-    seconds: float
-    search_seconds: float = 0.0
-    message: str = ""
-
-    @property
-    def figures(self) -> tuple[str, int | None, int | None]:
-        """What must be equal. The depth that TLC prints varies with several workers."""
-        return self.verdict, self.generated or 0, self.distinct or 0
+REPEATED_SECONDS = 5
+"""A longer run of ours varies little, and is not repeated."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -76,7 +47,7 @@ class Row:
 
     @property
     def differs(self) -> bool:
-        return self.ours.verdict == "error" or (self.tlc.verdict != "timeout" and self.tlc.figures != self.ours.figures)
+        return self.ours.verdict == "error" or self.tlc.figures != self.ours.figures
 
     @property
     def ratio(self) -> float:
@@ -95,42 +66,20 @@ class Row:
                 f"{run.verdict} {run.generated} {run.distinct} {run.message[:200]}" for run in (self.tlc, self.ours)
             ]
             return f"{self.name} DIFFERS: TLC {said[0]}; ours {said[1]}"
-        more = "> " if self.tlc.verdict == "timeout" else ""
-        cells = [self.name, f"{self.ours.distinct:,}", f"{more}{self.tlc.seconds:.0f}", f"{self.ours.seconds:.1f}"]
-        cells += [f"{more}{self.ratio:.0f}", self.bound]
+        cells = [self.name, f"{self.ours.distinct:,}", f"{self.tlc.seconds:.0f}", f"{self.ours.seconds:.1f}"]
+        cells += [f"{self.ratio:.0f}", self.bound]
         cells += [] if self.safety_seconds is None else [f"{self.safety_seconds:.1f}"]
         return f"| {' | '.join(cells)} |"
 
 
 def without_properties(model: Model, folder: Path) -> Model | None:
     """The model without its PROPERTY statements; None if it has none."""
-    text = COMMENTS.sub("", model.config.read_text(encoding="utf-8"))
-    if not any(len(statement.split()) > 1 for statement in PROPERTIES.findall(text)):
+    text = model.safety_config()
+    if text is None:
         return None
     changed = folder / "Model.cfg"
-    changed.write_text(PROPERTIES.sub("", text), encoding="utf-8")
+    changed.write_text(text, encoding="utf-8")
     return replace(model, config=changed)
-
-
-def run_theirs(model: Model, workers: int, timeout: float) -> Run:
-    """TLC on what `comitia export` writes, since TLC does not bring the modules for proofs."""
-    texts = exported(Target(model.name, model.module, model.config, model.check_deadlock)).texts
-    with tempfile.TemporaryDirectory() as folder:
-        for name, text in texts.items():
-            Path(folder, name).write_text(text, encoding="utf-8")
-        files = [Path(folder, name) for name in list(texts)[:2]]
-        try:
-            found = run_tlc(*files, check_deadlock=model.check_deadlock, workers=workers, timeout_seconds=timeout)
-        except subprocess.TimeoutExpired:
-            return Run("timeout", None, None, timeout)
-    return Run(str(found.verdict), found.generated, found.distinct, found.seconds, message=found.message)
-
-
-def is_beyond_tlc(model: Model, generated: int, workers: int, timeout: float) -> bool:
-    """Whether TLC's pace in a short trial is far too slow to generate so many states within the timeout."""
-    with patch.dict(os.environ, JAVA_TOOL_OPTIONS=f"-Dtlc2.TLC.stopAfter={TRIAL_SECONDS}"):
-        reached = run_theirs(model, workers, 2 * TRIAL_SECONDS).generated
-    return bool(reached) and TRIAL_SECONDS * generated / reached > TRIAL_MARGIN * timeout
 
 
 def recounted(row: Row, model: Model, timeout: float) -> Row:
@@ -140,7 +89,7 @@ def recounted(row: Row, model: Model, timeout: float) -> Row:
     """
     if not row.differs or row.tlc.verdict != row.ours.verdict:
         return row
-    alone = run_theirs(model, 1, 2 * timeout)
+    alone = run_theirs(model, 1, row.ours.generated or 0, 2 * timeout)
     if alone.verdict != row.tlc.verdict:
         return row
     click.echo(f"{row}; on one worker TLC has {alone.generated} {alone.distinct}", err=True)
@@ -171,7 +120,10 @@ def measure(model: Model, theirs: Run, workers: int, repeats: int, cache: Path) 
         return run_ours(model, workers)
 
     def median(model: Model) -> Run:
-        return sorted((uncached(model) for _ in range(repeats)), key=lambda run: run.seconds)[repeats // 2]
+        runs = [uncached(model)]
+        while len(runs) < repeats and runs[0].seconds < REPEATED_SECONDS:
+            runs.append(uncached(model))
+        return sorted(runs, key=lambda run: run.seconds)[len(runs) // 2]
 
     ours, safety = median(model), without_properties(model, cache)
     _, translation_seconds = _timed(model.command("--emit-cpp", "-"))
@@ -191,8 +143,8 @@ def summary(rows: list[Row]) -> str:
 
 
 def report(rows: list[Row], least_seconds: float) -> Iterator[str]:
-    """The tables of the models that TLC finishes and needs long enough for, then all rows that differ."""
-    agreed = [row for row in rows if not row.differs and row.tlc.verdict != "timeout"]
+    """The tables of the models that TLC needs long enough for, then all rows that differ."""
+    agreed = [row for row in rows if not row.differs]
     long = sorted((row for row in agreed if row.tlc.seconds >= least_seconds), key=lambda row: -row.tlc.seconds)
     for has_properties in (False, True):
         if chosen := [row for row in long if (row.safety_seconds is not None) == has_properties]:
@@ -202,8 +154,7 @@ def report(rows: list[Row], least_seconds: float) -> Iterator[str]:
             yield from (f"| {' | '.join(columns)} |", "|---" * len(columns) + "|", *map(str, chosen), "")
     if long:
         yield f"All {summary(long)}."
-    timeouts = sum(row.tlc.verdict == "timeout" for row in rows)
-    yield f"{len(agreed)} of {len(rows)} models have equal figures; TLC did not finish {timeouts}."
+    yield f"{len(agreed)} of {len(rows)} models have equal figures."
     yield from (str(row) for row in rows if row.differs)
 
 
@@ -244,20 +195,17 @@ def main(
         build.runtime_objects(build.find_compiler())
         compile_bytecode()
         for model in sorted(models, key=lambda model: surveyed[model.name]["wall_seconds"]):
-            found = surveyed[model.name]
-            needs_trial = model.name not in known and found["wall_seconds"] >= LONG_SECONDS
-            if needs_trial and is_beyond_tlc(model, found["generated"], workers, timeout):
-                click.echo(f"{model.name}: left out after TLC's trial", err=True)
+            theirs = known.get(model.name) or run_theirs(model, workers, surveyed[model.name]["generated"], timeout)
+            if theirs.verdict == "timeout":
+                click.echo(f"{model.name}: TLC is too slow, and was stopped after {theirs.seconds:.0f} s", err=True)
                 continue
-            theirs = known.get(model.name) or run_theirs(model, workers, timeout)
-            has_row = theirs.verdict != "timeout" and theirs.seconds >= least_seconds
-            row = measure(model, theirs, workers, repeats if has_row else 1, Path(cache))
+            row = measure(model, theirs, workers, repeats if theirs.seconds >= least_seconds else 1, Path(cache))
             rows.append(recounted(row, model, timeout))
             click.echo(rows[-1], err=True)
             if out is not None:
                 out.write_text(json.dumps(list(map(asdict, rows)), indent=1), encoding="utf-8")
     click.echo("\n".join(report(rows, least_seconds)))
-    click.echo(f"{len(models) - len(rows)} further models were left out after TLC's trial.")
+    click.echo(f"{len(models) - len(rows)} further models take TLC longer than {timeout:.0f} s.")
     sys.exit(any(row.differs for row in rows))
 
 

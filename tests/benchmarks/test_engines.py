@@ -7,11 +7,12 @@ import json
 from ..checker.interpreted.models import COUNTER, COUNTER_CONFIG
 from . import engines
 from .corpus import Model, candidates, models_in, trial
-from .engines import Row, Run, report, without_properties
+from .engines import Row, report, without_properties
+from .peer import Run
 
 
-def row(theirs, ours, *, distinct=50, safety=None, verdict="pass"):
-    return Row("M", Run(verdict, 100, 50, theirs), Run("pass", 100, distinct, ours, ours / 2), ours / 4, safety)
+def row(theirs, ours, *, distinct=50, safety=None):
+    return Row("M", Run("pass", 100, 50, theirs), Run("pass", 100, distinct, ours, ours / 2), ours / 4, safety)
 
 
 def test_properties_are_left_out_where_safety_is_compared(tmp_path):
@@ -27,12 +28,12 @@ def test_properties_are_left_out_where_safety_is_compared(tmp_path):
 
 
 def test_the_mean_is_over_equal_models_that_take_long():
-    rows = [row(40, 1), row(40, 4, safety=3), row(1, 1), row(300, 1, verdict="timeout"), row(90, 1, distinct=49)]
+    rows = [row(40, 1), row(40, 4, safety=3), row(1, 1), row(90, 1, distinct=49)]
     lines = list(report(rows, 10))
     assert "| M | 50 | 40 | 4.0 | 10 | search 50% | 3.0 |" in lines
     assert lines[-3:] == [
         "All 2 models: geometric mean 20.0, least 10.0.",
-        "3 of 5 models have equal figures; TLC did not finish 1.",
+        "3 of 4 models have equal figures.",
         "M DIFFERS: TLC pass 100 50 ; ours pass 100 49 ",
     ]
 
@@ -48,14 +49,6 @@ def test_a_model_is_found_once_and_tried_without_its_deadlock(tmp_path):
     survey = tmp_path / "survey.json"
     survey.write_text(json.dumps({model.name: {**trial(model, 600), "wall_seconds": 2}}))
     assert [one.check_deadlock for one in candidates(tmp_path, survey)] == [False]
-
-
-def test_a_model_is_left_out_only_if_tlc_is_far_too_slow(monkeypatch):
-    def is_beyond(reached):
-        monkeypatch.setattr(engines, "run_theirs", lambda *_: Run("pass", reached, reached, 21))
-        return engines.is_beyond_tlc(None, 3000, 2, 300)
-
-    assert [is_beyond(reached) for reached in (100, 150, 3000, 0, None)] == [True, False, False, False, False]
 
 
 def test_counts_that_differ_must_equal_those_of_one_worker(monkeypatch):

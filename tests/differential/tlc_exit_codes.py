@@ -25,11 +25,9 @@ def tlc_exit_code(case: Archive) -> str | None:
         return None
     with tempfile.TemporaryDirectory(prefix="comitia-case-") as scratch:
         folder = Path(scratch)
-        (folder / "unpacked").mkdir()
         case.unpack(folder, [name for name in case.files if name.endswith((".tla", ".cfg"))])
-        java, *arguments = installed.command("-workers", "1", "-config", "Spec.cfg", "-metadir", "meta", "Spec")
         done = subprocess.run(
-            [java, f"-Djava.io.tmpdir={folder / 'unpacked'}", *arguments],
+            installed.command_in(folder, "-workers", "1", "-config", "Spec.cfg", "-metadir", "meta", "Spec"),
             cwd=folder,
             stdin=subprocess.DEVNULL,
             capture_output=True,
