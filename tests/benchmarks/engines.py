@@ -47,7 +47,7 @@ class Row:
 
     @property
     def differs(self) -> bool:
-        return self.ours.verdict == "error" or self.tlc.figures != self.ours.figures
+        return self.ours.verdict == "error" or (self.tlc.verdict != "timeout" and self.tlc.figures != self.ours.figures)
 
     @property
     def ratio(self) -> float:
@@ -66,8 +66,9 @@ class Row:
                 f"{run.verdict} {run.generated} {run.distinct} {run.message[:200]}" for run in (self.tlc, self.ours)
             ]
             return f"{self.name} DIFFERS: TLC {said[0]}; ours {said[1]}"
-        cells = [self.name, f"{self.ours.distinct:,}", f"{self.tlc.seconds:.0f}", f"{self.ours.seconds:.1f}"]
-        cells += [f"{self.ratio:.0f}", self.bound]
+        more = "> " if self.tlc.verdict == "timeout" else ""
+        cells = [self.name, f"{self.ours.distinct:,}", f"{more}{self.tlc.seconds:.0f}", f"{self.ours.seconds:.1f}"]
+        cells += [f"{more}{self.ratio:.0f}", self.bound]
         cells += [] if self.safety_seconds is None else [f"{self.safety_seconds:.1f}"]
         return f"| {' | '.join(cells)} |"
 
@@ -143,8 +144,8 @@ def summary(rows: list[Row]) -> str:
 
 
 def report(rows: list[Row], least_seconds: float) -> Iterator[str]:
-    """The tables of the models that TLC needs long enough for, then all rows that differ."""
-    agreed = [row for row in rows if not row.differs]
+    """The tables of the models that TLC finishes and needs long enough for, then all rows that differ."""
+    agreed = [row for row in rows if not row.differs and row.tlc.verdict != "timeout"]
     long = sorted((row for row in agreed if row.tlc.seconds >= least_seconds), key=lambda row: -row.tlc.seconds)
     for has_properties in (False, True):
         if chosen := [row for row in long if (row.safety_seconds is not None) == has_properties]:
@@ -154,7 +155,8 @@ def report(rows: list[Row], least_seconds: float) -> Iterator[str]:
             yield from (f"| {' | '.join(columns)} |", "|---" * len(columns) + "|", *map(str, chosen), "")
     if long:
         yield f"All {summary(long)}."
-    yield f"{len(agreed)} of {len(rows)} models have equal figures."
+    timeouts = sum(row.tlc.verdict == "timeout" for row in rows)
+    yield f"{len(agreed)} of {len(rows)} models have equal figures; TLC did not finish {timeouts}."
     yield from (str(row) for row in rows if row.differs)
 
 
@@ -196,16 +198,13 @@ def main(
         compile_bytecode()
         for model in sorted(models, key=lambda model: surveyed[model.name]["wall_seconds"]):
             theirs = known.get(model.name) or run_theirs(model, workers, surveyed[model.name]["generated"], timeout)
-            if theirs.verdict == "timeout":
-                click.echo(f"{model.name}: TLC is too slow, and was stopped after {theirs.seconds:.0f} s", err=True)
-                continue
-            row = measure(model, theirs, workers, repeats if theirs.seconds >= least_seconds else 1, Path(cache))
+            has_row = theirs.verdict != "timeout" and theirs.seconds >= least_seconds
+            row = measure(model, theirs, workers, repeats if has_row else 1, Path(cache))
             rows.append(recounted(row, model, timeout))
             click.echo(rows[-1], err=True)
             if out is not None:
                 out.write_text(json.dumps(list(map(asdict, rows)), indent=1), encoding="utf-8")
     click.echo("\n".join(report(rows, least_seconds)))
-    click.echo(f"{len(models) - len(rows)} further models take TLC longer than {timeout:.0f} s.")
     sys.exit(any(row.differs for row in rows))
 
 

@@ -20,7 +20,7 @@ from .corpus import Model
 FREQUENT_PROGRESS = "-Dtlc2.TLC.progressInterval=10"
 """Only for models without properties: TLC may check properties at each report, so more reports would slow it down."""
 WARM_SECONDS = 20
-"""TLC's pace counts after this time, when Java has compiled it."""
+"""TLC is not stopped for its pace before this time, because Java is still compiling it."""
 PACE_MARGIN = 1.2
 """How much faster than its best pace so far TLC is assumed to become."""
 

@@ -11,8 +11,8 @@ from .engines import Row, report, without_properties
 from .peer import Run
 
 
-def row(theirs, ours, *, distinct=50, safety=None):
-    return Row("M", Run("pass", 100, 50, theirs), Run("pass", 100, distinct, ours, ours / 2), ours / 4, safety)
+def row(theirs, ours, *, distinct=50, safety=None, verdict="pass"):
+    return Row("M", Run(verdict, 100, 50, theirs), Run("pass", 100, distinct, ours, ours / 2), ours / 4, safety)
 
 
 def test_properties_are_left_out_where_safety_is_compared(tmp_path):
@@ -28,12 +28,12 @@ def test_properties_are_left_out_where_safety_is_compared(tmp_path):
 
 
 def test_the_mean_is_over_equal_models_that_take_long():
-    rows = [row(40, 1), row(40, 4, safety=3), row(1, 1), row(90, 1, distinct=49)]
+    rows = [row(40, 1), row(40, 4, safety=3), row(1, 1), row(300, 1, verdict="timeout"), row(90, 1, distinct=49)]
     lines = list(report(rows, 10))
     assert "| M | 50 | 40 | 4.0 | 10 | search 50% | 3.0 |" in lines
     assert lines[-3:] == [
         "All 2 models: geometric mean 20.0, least 10.0.",
-        "3 of 4 models have equal figures.",
+        "3 of 5 models have equal figures; TLC did not finish 1.",
         "M DIFFERS: TLC pass 100 50 ; ours pass 100 49 ",
     ]
 
