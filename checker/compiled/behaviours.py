@@ -11,7 +11,7 @@ must come to the same verdict.
 
 from __future__ import annotations
 
-from collections.abc import Mapping, Sequence
+from collections.abc import Sequence
 from dataclasses import dataclass
 from typing import overload
 
@@ -27,11 +27,12 @@ from ..interpreted.recording import Recording
 from ..interpreted.search import Search, all_found
 from ..liveness.branches import Branch
 from ..liveness.check import LivenessViolation, violations
+from ..liveness.formula import Atom
 from ..liveness.graph import Numbers, Truths
 from ..liveness.lasso import Lasso
 from ..result import Counterexample
-from .emit_temporal import Key, key_of
-from .fairness import Suspicion
+from .emit_temporal import key_of
+from .fairness import FairnessQuestions, Suspicion
 from .notation import Reader
 from .process import SearchProcess
 from .replay import beyond, follow
@@ -119,7 +120,7 @@ class CompiledSearch(Struct, frozen=False):
 
     recorded: RecordedGraph
     labels: Sequence[int]
-    questions: Mapping[Key, int]
+    fairness: FairnessQuestions
     steps: int
     """No fewer than the graph has."""
     _whole: list[CompiledBehaviours] = field(default_factory=list)
@@ -141,8 +142,8 @@ class CompiledSearch(Struct, frozen=False):
         graph, edge_labels, ends = behaviour_graph(
             parents, origins, targets, self._named(labels), has_images=has_images
         )
-        program, questions = recorded.program, self.questions
-        return CompiledBehaviours(program, states, graph, edge_labels, ends, recorded=recorded, questions=questions)
+        program, fairness = recorded.program, self.fairness
+        return CompiledBehaviours(program, states, graph, edge_labels, ends, recorded=recorded, fairness=fairness)
 
     def _among(self, suspicion: Suspicion) -> ReplayedBehaviours:
         """What there is among the states of a suspicion, and those on the way to them."""
@@ -265,13 +266,29 @@ class CompiledBehaviours(ReplayedBehaviours):
     """Predicates are evaluated by the search; those that have no number, by the interpreter."""
 
     recorded: RecordedGraph
-    questions: Mapping[Key, int]
+    fairness: FairnessQuestions
+
+    def on_states(self, atom: Atom) -> Truths:
+        labelled = self.fairness.labelled.get(atom)
+        if labelled is None:
+            return Behaviours.on_states(self, atom)
+        enabled = self._by_labels(atom)[: self.graph.size]
+        return enabled if labelled.guard is None else enabled & self.on_states(labelled.guard)
+
+    def on_edges(self, atom: Atom, edges: Numbers) -> Truths:
+        if atom in self.fairness.labelled:
+            return self._by_labels(atom)[edges]
+        return Behaviours.on_edges(self, atom, edges)
+
+    def _by_labels(self, atom: Atom) -> Truths:
+        bits = np.frombuffer(self.fairness.bits(self.fairness.labelled[atom]), np.uint8)
+        return np.unpackbits(bits, bitorder="little").astype(np.bool_)
 
     def _numbered(self, index: int) -> Numbers:
         return self.recorded.column(index).astype(np.int64)
 
     def _each(self, expr: ir.Expr, values: Values, items: Numbers, on_steps: bool) -> Truths:
-        number = self.questions.get(key_of(expr, values, on_steps=on_steps))
+        number = self.fairness.questions.get(key_of(expr, values, on_steps=on_steps))
         if number is None:
             return Behaviours._each(self, expr, values, items, on_steps)
         sources = self.graph.sources[items] if on_steps else items

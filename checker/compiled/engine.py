@@ -196,8 +196,15 @@ class CompiledRun(Run):
             self._prepare_order()
         group = self.group()
         layouts = self._layouts(beyond.dependence, bool(group))
-        coverage = self.program.coverage
-        return Unit(self.program, group, coverage, self.plan(), layouts=layouts, dependence=beyond.dependence)
+        return Unit(
+            self.program,
+            group,
+            self.program.coverage,
+            self.plan(),
+            labels_fairness=self.checkpointing is None,  # a checkpoint has one label for each action
+            layouts=layouts,
+            dependence=beyond.dependence,
+        )
 
     def beyond_state(self) -> Beyond:
         """The place that looks furthest beyond the state."""
@@ -389,18 +396,18 @@ class CompiledRun(Run):
         """Those of the states found so far."""
         from .fairness import FairnessQuestions
 
-        # Where all evaluations are counted, they are those of the interpreter.
-        fairness = None if unit.counts_all else FairnessQuestions(running, self.program, unit.questions)
+        fairness = FairnessQuestions(running, self.program, unit.questions, unit.labelled)
 
         @cache
         def recorded() -> CompiledSearch:
             from .behaviours import CompiledSearch, RecordedGraph  # loads numpy
 
             graph = RecordedGraph(running, self.program)
-            return CompiledSearch(graph, self._labels(unit), unit.questions, search.stats.generated)
+            return CompiledSearch(graph, self._labels(unit), fairness, search.stats.generated)
 
         def behaviours_for(branch: Branch) -> Behaviours | None:
-            suspicion = None if fairness is None else fairness.suspicion(branch)
+            # Where all evaluations are counted, they are those of the interpreter.
+            suspicion = None if unit.counts_all else fairness.suspicion(branch)
             return None if suspicion is not None and not suspicion.states else recorded().behaviours(suspicion)
 
         return behaviours_for
@@ -515,10 +522,10 @@ class CompiledRun(Run):
         stats.fingerprints = fingerprints(answer, self.options.fingerprint)
         for index in self.program.action_labels:
             label = self.program.labels[index]
-            generated, distinct = answer.actions[unit.labels.index(label)]
             name = label.name or UNNAMED_ACTION
-            before = stats.actions.get(name, (0, 0))
-            stats.actions[name] = (before[0] + generated, before[1] + distinct)
+            counts = [answer.actions[number] for number, one in enumerate(unit.labels) if one == label]
+            generated, distinct = map(sum, zip(stats.actions.get(name, (0, 0)), *counts, strict=True))
+            stats.actions[name] = (generated, distinct)
         return stats
 
 

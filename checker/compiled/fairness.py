@@ -11,7 +11,7 @@ asked about.
 from __future__ import annotations
 
 from array import array
-from collections.abc import Iterable, Mapping
+from collections.abc import Iterable, Mapping, Sequence
 from enum import IntEnum
 from itertools import islice
 from typing import Any
@@ -24,6 +24,7 @@ from ..liveness.branches import Branch
 from ..liveness.formula import And, Atom, Formula, Kind, Literal, Or, is_of_states
 from ..liveness.tableau import tableau
 from .emit_temporal import Key, key_of
+from .fair_actions import Labelled
 from .process import SearchProcess
 from .replay import beyond
 
@@ -44,6 +45,8 @@ class Form(IntEnum):
     TEST = 5
     STEP = 6
     CYCLIC = 7
+    TAKEN = 8
+    ENABLED = 9
 
 
 class _NotAsked(Exception):
@@ -76,7 +79,8 @@ class FairnessQuestions(Struct, frozen=False):
     process: SearchProcess
     program: Program
     questions: Mapping[Key, int]
-    _known: dict[Formula | Atom, int] = field(default_factory=dict)
+    labelled: Mapping[Atom, Labelled]
+    _known: dict[Formula | Atom | Labelled, int] = field(default_factory=dict)
     """The numbers of predicates."""
     _new: list[Predicate] = field(default_factory=list)
     """Those that the search is yet to be told of: the last ones."""
@@ -98,6 +102,15 @@ class FairnessQuestions(Struct, frozen=False):
         answer = self._ask("fair", 0, described)
         assert isinstance(answer, bytes)
         return Suspicion(array(NUMBER, answer).tolist())
+
+    def bits(self, labelled: Labelled) -> bytes:
+        """What the labels say of each edge, or of each state: one bit each, the lowest first."""
+        if labelled not in self._known:
+            self._ask("truths", len(self._known), [labelled.variables is None, *_by_labels(labelled)])
+            self._known[labelled] = len(self._known)
+        answer = self._ask("bits", self._known[labelled], [])
+        assert isinstance(answer, bytes)
+        return answer
 
     def _ask(self, what: str, number: int, numbers: Numbers) -> bytes | dict[str, Any]:
         return self.process.ask(what, number, len(numbers), array(NUMBER, numbers).tobytes())
@@ -151,10 +164,13 @@ class FairnessQuestions(Struct, frozen=False):
         on_steps = atom.kind is not Kind.STATE
         if atom.kind is Kind.CHANGE:
             return [Form.NOT, *self._part(ir.Unchanged(atom.expr.span, atom.expr), atom.values, on_steps)]
-        body = self._part(atom.expr, atom.values, on_steps)
+        labelled = self.labelled.get(atom)
+        body = self._part(atom.expr, atom.values, on_steps) if labelled is None else _by_labels(labelled)
+        if labelled is not None and labelled.guard is not None:
+            body = _joined(Form.ALL, [self._atom(labelled.guard), body])
         if not on_steps:
             return body
-        if is_next(self.program, atom.expr):
+        if labelled is None and is_next(self.program, atom.expr):
             body = _joined(Form.ANY, [[Form.STEP], body])
         conditions = [[Form.TRUTHS, self._number(condition)] for condition in atom.conditions]
         if atom.on_cycles:
@@ -179,7 +195,13 @@ class FairnessQuestions(Struct, frozen=False):
         return [Form.TEST, number, on_steps and facts.primed, *_list(sorted(facts.reads))]
 
 
-def _list(numbers: Numbers) -> Numbers:
+def _by_labels(labelled: Labelled) -> Numbers:
+    if labelled.variables is None:
+        return [Form.TAKEN, *_list(labelled.labels)]
+    return [Form.ENABLED, *_list(labelled.labels), *_list(sorted(labelled.variables))]
+
+
+def _list(numbers: Sequence[int]) -> Numbers:
     return [len(numbers), *numbers]
 
 

@@ -34,9 +34,9 @@ class Folding:
         if not self.leaves_large or not self.program.analysis.is_closed(node):
             return False
         if isinstance(node, ir.Call) and not node.args and (body := self._body(node)) is not None:
-            return self.is_large(body) and self._is_pure(node)
+            return self.is_large(body) and self.is_pure(node)
         if node not in self._large:
-            self._large[node] = self._is_set(node) and self._is_pure(node) and self._is_abandoned(node)
+            self._large[node] = self._is_set(node) and self.is_pure(node) and self._is_abandoned(node)
         return self._large[node]
 
     def has_large_constant(self) -> bool:
@@ -57,7 +57,7 @@ class Folding:
             return self._is_set(node.body)
         return isinstance(node, SET_FORMS) or (isinstance(node, ir.Builtin) and node.operator.name in SET_OPERATORS)
 
-    def _is_pure(self, node: ir.Node) -> bool:
+    def is_pure(self, node: ir.Node) -> bool:
         """Whether it does not matter when, how often and by which engine an expression is evaluated."""
         for part in nodes_of(self.program, node):
             if isinstance(part, ir.Definition) and effect_of(part):

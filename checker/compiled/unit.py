@@ -21,6 +21,7 @@ from ..interpreted.library import native_of
 from ..interpreted.parts import variables_of
 from ..interpreted.program import Label, Program
 from ..interpreted.program import Values as Bound
+from ..liveness.formula import Atom
 from ..liveness.plan import Obligation, atoms
 from . import emit_functions, emit_logic, emit_operators, emit_sets  # noqa: F401  # they register with the emitter
 from .cpp import Cpp, atom
@@ -33,6 +34,7 @@ from .emit_predicates import emit_predicates
 from .emit_recall import is_recalled, write_recall
 from .emit_temporal import Key, emit_questions
 from .emitter import Emitter
+from .fair_actions import NO_CONDITIONS, Conditions, FairActions, Labelled, NextWalk, to_compile
 from .folding import Folding
 from .layouts import Array, Layout, Layouts, Mask, Numbers, Values
 from .natives import NATIVES, Native
@@ -70,6 +72,7 @@ class Unit:
         obligations: Sequence[Obligation] = (),
         *,
         folds: bool = True,
+        labels_fairness: bool = True,
         layouts: Layouts | None = None,
         dependence: Dependence = Dependence.STATE,
     ) -> None:
@@ -85,10 +88,18 @@ class Unit:
         """The parts of temporal properties that can be asked about (`emit_temporal`)."""
         self.dependence = dependence
         """How far evaluations look beyond the state."""
+        self.labels_fairness = labels_fairness and dependence is Dependence.STATE and not self.counts_all
+        """Whether labels may decide fairness conditions (`fair_actions`)."""
+        self.labelled: dict[Atom, Labelled] = {}
+        """The atoms that they do decide."""
         self.sites: list[Site] = []
         """Where values are asked for that have no C++, by number."""
         self.layouts = layouts if layouts is not None else Layouts()
         self.labels: list[Label] = []
+        """By the number that the search has for them. An action has several if fairness tells its steps apart."""
+        self.label_conditions: list[Conditions] = []
+        """By the same number: the fairness conditions that such a step belongs to."""
+        self._label_numbers: dict[tuple[Label, Conditions], int] = {}
         self.names: list[str] = []
         """Of strings and model values, by place, as the text has them."""
         self._counter = 0
@@ -372,17 +383,18 @@ class Unit:
             found = self._recalled[definition] = is_recalled(self, definition)
         return found
 
-    def _walk(self, name: str, parameters: str, node: ir.Expr, emitter: Emitter, *, is_step: bool) -> None:
-        walk = CppWalk(emitter, lambda walk: finish_state(walk, self._label_index(walk)), is_step=is_step)
-        with emitter.writer.function(f"static void {name}({parameters})", end="}"):
+    def _walk(self, name: str, parameters: str, node: ir.Expr, walk: CppWalk) -> None:
+        with walk.emitter.writer.function(f"static void {name}({parameters})", end="}"):
             walk.run(node, Context({}))
-        self.add_function(emitter.writer)
+        self.add_function(walk.emitter.writer)
 
-    def _label_index(self, walk: CppWalk) -> int:
+    def label_index(self, walk: CppWalk, conditions: Conditions = NO_CONDITIONS) -> int:
+        """The number of the label of the action that is being walked, for its steps that belong to these conditions."""
         label = Label.of(walk.action)
-        if label not in self.labels:
+        index = self._label_numbers.setdefault((label, conditions), len(self.labels))
+        if index == len(self.labels):
             self.labels.append(label)
-        index = self.labels.index(label)
+            self.label_conditions.append(conditions)
         if label not in self.program.labels:
             self.program.labels.append(label)
         if walk.is_step:
@@ -398,14 +410,16 @@ class Unit:
         try:
             init = Emitter(self, following={})
             init.is_init = True
-            self._walk("init", "", problem.init, init, is_step=False)
+            self._walk("init", "", problem.init, CppWalk(init, lambda walk: finish_state(walk, self.label_index(walk))))
             following = Emitter(self, current="s", following={})
             following.recalls = not self.counts_all
-            self._walk("next", "const V* s", problem.next, following, is_step=True)
+            fair = FairActions(self, atoms(self.obligations) if self.labels_fairness else ())
+            self._walk("next", "const V* s", problem.next, NextWalk(following, fair))
+            self.labelled = fair.labelled()
             for name, predicates, is_action in _predicates(problem):
                 emit_predicates(self, name, predicates, is_action=is_action)
             self._view()
-            self.questions = emit_questions(self, atoms(self.obligations))
+            self.questions = emit_questions(self, to_compile(atoms(self.obligations), self.labelled))
             return self._assembled()
         except NotEncodable as error:
             raise Declined(f"the compiled engine cannot hold {error}") from error

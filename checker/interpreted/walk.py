@@ -319,7 +319,11 @@ class Walk(ABC):
         with self.path(), self.emitter.loops(bounds, context, [node.body]) as inner:
             self.round_begins()
             self.passed(node)
-            self.walk(body, inner, then)
+            self.witnessed(node, body, inner, then)
+
+    def witnessed(self, node: ir.Quantifier, body: ir.Expr, context: Context, then: Continuation) -> None:
+        """What is left of the body of an `\\E`, within its loops."""
+        self.walk(body, context, then)
 
     def every(self, node: ir.Quantifier, context: Context, then: Continuation) -> None:
         """`\\A` is the conjunction of its instances: one that branches does so in each of them."""

@@ -25,6 +25,7 @@ static void add_edges(u32 worker) {
     for (u64 state = share.first_state; state < share.end_state; state++) {
         u32* row = edge;
         graph_edges.starts[state] = u64(row - all);
+        graph_edges.first_steps[state] = u64(step - targets.data());
         for (const u32* end = step + step_counts[state]; step != end; step++) {
             if (*step == state) graph_edges.loops.set(state);
             if (keeps_images || *step != state) *edge++ = *step;
@@ -131,6 +132,8 @@ static void index_sources(Edges& edges) {
 const Edges& behaviour_edges() {
     if (graph_edges.starts.size() != 0) return graph_edges;
     graph_edges.starts.resize(state_count + 1);
+    graph_edges.first_steps.resize(state_count + 1);
+    graph_edges.first_steps[state_count] = targets.size();
     graph_edges.targets.resize(targets.size() + state_count);
     graph_edges.loops.assign(state_count);
     divide_states(options.workers);
@@ -145,6 +148,7 @@ const Edges& behaviour_edges() {
 
 void forget_edges() {
     graph_edges.starts.release();
+    graph_edges.first_steps.release();
     graph_edges.targets.release();
     graph_edges = Edges{};
 }

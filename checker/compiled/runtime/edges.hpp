@@ -22,6 +22,7 @@ struct BitArray {
 
 struct Edges {
     Rows<u64> starts;  // by state, then how many there are
+    Rows<u64> first_steps;  // the same of steps
     Rows<u32> targets;
     std::vector<u32> sources;     // of every 64th edge
     std::vector<u32> components;  // by state: the number of its strongly connected component

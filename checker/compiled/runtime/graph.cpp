@@ -27,8 +27,9 @@ static std::vector<Numbering> component_numbers;  // by word of a state: of thes
 std::vector<std::vector<u32>> columns;  // by word of a state: the number of each state's
 std::vector<std::vector<u32>> image_columns;  // the same for the states that steps lead to, where they are kept
 std::vector<u32> step_counts, parents;
+std::vector<u64> lost_labels;
 Rows<u32> targets;
-static Rows<u32> labels;                // by step
+Rows<u32> step_labels;
 static std::vector<u32> parent_labels;  // by state: the action by which it was found
 
 // --- while the search goes on ----------------------------------------------------------------------------------------
@@ -155,7 +156,7 @@ static void number_columns(u32) {
     }
 }
 
-// Consecutive positions of the explored level. One worker writes their steps to `targets` and `labels`, from `first` on.
+// Consecutive positions of the explored level. One worker writes their steps to `targets` and `step_labels`, from `first` on.
 struct StepBlock {
     u64 first, count;
 };
@@ -169,13 +170,14 @@ static void plan_steps(u64 last_place) {
     step_blocks.clear();
     for (u64 position = 0; position < explored.size(); position++) {
         u64& count = explored[position].count;
+        if (position < last) lost_labels[level_start + position] = 0;
         if (position >= last) count = position > last ? 0 : std::min(count, ordinal_of_place(last_place) + 1);
         if (position % BLOCK_POSITIONS == 0) step_blocks.push_back(StepBlock{size, 0});
         step_blocks.back().count += count;
         size += count;
     }
     targets.resize(size);
-    labels.resize(size);
+    step_labels.resize(size);
 }
 
 // Whether a step's target must be looked up: it is inside the model, and not known to be the state `own` itself.
@@ -202,7 +204,7 @@ static u64 collect_keys(u64 first, u64 end, u32 further, u64* keys) {
 
 // Writes the steps whose targets have numbers, and marks the others OUTSIDE. `found` has one spare item at its end.
 static void write_steps(u64 first, u64 end, u32 further, const u32* found, StepBlock& block) {
-    u32 *target = targets.data() + block.first, *label = labels.data() + block.first;
+    u32 *target = targets.data() + block.first, *label = step_labels.data() + block.first;
     u64 count = 0;
     for (u64 position = first; position < end; position++) {
         const StepsOf from = explored[position];
@@ -216,6 +218,7 @@ static void write_steps(u64 first, u64 end, u32 further, const u32* found, StepB
             found += is_looked_up;
             if (number == 0) {
                 step->fingerprint = OUTSIDE;
+                lost_labels[state] |= bit_of_label(step->label);
                 continue;
             }
             target[count] = number - 1;
@@ -269,6 +272,7 @@ static void number_states(u32 workers) {
     state_count = parents.size();
     if (state_numbers.count != state_count) throw Fault{FaultKind::CONTRADICTION, "a state was found twice"};
     step_counts.resize(state_count);
+    lost_labels.resize(state_count, OTHER_LABELS);
     bool is_first_level = level_start == 0;
     recycle(new_keys, is_first_level);
     for (std::vector<u64>& words : new_words) recycle(words, is_first_level);
@@ -295,7 +299,7 @@ void record_level(u64 count, u64 last_place, bool is_initial, u32 workers) {
     plan_steps(last_place);
     share(workers, add_steps);
     join_blocks(targets);
-    join_blocks(labels);
+    join_blocks(step_labels);
     if (keeps_images) share(workers, add_images);
     u64 size = explored.size();
     level_start += size;
@@ -318,7 +322,7 @@ static std::vector<u32> step_origins() {
 
 // --- checkpoints -----------------------------------------------------------------------------------------------------
 
-static Rows<u32>* const OF_STEPS[] = {&targets, &labels};
+static Rows<u32>* const OF_STEPS[] = {&targets, &step_labels};
 static std::vector<u32>* const OF_STATES[] = {&parents, &parent_labels};
 
 void save_graph(Saver& saver) {
@@ -358,6 +362,7 @@ void restore_graph(Loader& loader, u64 size) {
     std::vector<u32> origins;
     loader.get_items(origins);
     step_counts.assign(state_count, 0);
+    lost_labels.assign(state_count, OTHER_LABELS);
     for (u32 origin : origins) step_counts[origin]++;
     for (Rows<u32>* numbers : OF_STEPS) loader.get_items(*numbers);
     for (std::vector<u32>* numbers : OF_STATES) loader.get_items(*numbers);
@@ -538,7 +543,7 @@ static bool answer_between(const std::vector<u32>& states) {
     std::vector<u32> found;
     for (u64 state = 0, first = 0; state < state_count; first += step_counts[state++])
         for (u64 step = first; chosen[state] && step < first + step_counts[state]; step++)
-            if (chosen[targets[step]]) found.insert(found.end(), {u32(step), u32(state), targets[step], labels[step]});
+            if (chosen[targets[step]]) found.insert(found.end(), {u32(step), u32(state), targets[step], step_labels[step]});
     return answer_numbers(found);
 }
 
@@ -547,6 +552,7 @@ static bool serve(u32 workers, const char* what, u64 number, u64 count) {
     if (std::strcmp(what, "states") == 0) return serve_test(workers, u32(number), count, false);
     if (std::strcmp(what, "steps") == 0) return serve_test(workers, u32(number), count, true);
     if (std::strcmp(what, "truths") == 0) return read_numbers(asked, count) && serve_truths(workers, number, asked);
+    if (std::strcmp(what, "bits") == 0) return serve_bits(u32(number));
     if (std::strcmp(what, "fair") == 0) return read_numbers(asked, count) && serve_fairness(workers, asked);
     if (std::strcmp(what, "between") == 0) return read_numbers(asked, count) && answer_between(asked);
     if (std::strcmp(what, "column") == 0) return answer_numbers(column_of(u32(number), false));
@@ -554,7 +560,7 @@ static bool serve(u32 workers, const char* what, u64 number, u64 count) {
     if (std::strcmp(what, "components") == 0) return answer_components(u32(number));
     if (std::strcmp(what, "origins") == 0) return answer_numbers(step_origins());
     if (std::strcmp(what, "targets") == 0) return answer_bytes(targets.data(), targets.size() * sizeof(u32));
-    if (std::strcmp(what, "labels") == 0) return answer_bytes(labels.data(), labels.size() * sizeof(u32));
+    if (std::strcmp(what, "labels") == 0) return answer_bytes(step_labels.data(), step_labels.size() * sizeof(u32));
     if (std::strcmp(what, "parents") == 0) return answer_numbers(parents);
     if (std::strcmp(what, "parent_labels") == 0) return answer_numbers(parent_labels);
     if (std::strcmp(what, "hits") == 0) return answer_bytes(all_hits, SPECIFICATION.points * 2 * sizeof(u64));

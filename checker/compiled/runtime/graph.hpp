@@ -43,8 +43,23 @@ extern bool keeps_images;
 extern u64 state_count;
 extern std::vector<std::vector<u32>> columns, image_columns;  // by word of a state, then by state or step: a number
 extern std::vector<u32> step_counts;                          // by state: how many steps begin there
-extern Rows<u32> targets;                                     // by step, in the order of its origin
+extern std::vector<u64> lost_labels;                          // by state: of its steps that are not in the graph
+extern Rows<u32> targets, step_labels;                        // by step, in the order of its origin
 extern std::vector<u32> parents;                              // by state: where it was found first, or NO_STATE
+
+constexpr u64 OTHER_LABELS = u64(1) << 63;  // later ones, and unknown ones: those of a state that was not expanded
+inline u64 bit_of_label(u32 label) { return label < 63 ? u64(1) << label : OTHER_LABELS; }
+
+// The number of a word of a state; from the number of states on, of the image of a step.
+inline u32 number_at(u32 word, u64 end) { return end < state_count ? columns[word][end] : image_columns[word][end - state_count]; }
+
+// Whether some words differ between a state and such an end.
+inline bool differs_at(u64 state, u64 end, const std::vector<u32>& words) {
+    if (!keeps_images && words.size() == SPECIFICATION.words) return end != state;
+    for (u32 word : words)
+        if (columns[word][state] != number_at(word, end)) return true;
+    return false;
+}
 
 // Some words of the state of that number; from the number of states on, of the image of a step.
 void load_words(u64 end, const std::vector<u32>& words, V* state);

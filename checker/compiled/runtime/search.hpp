@@ -70,6 +70,7 @@ extern __thread u32 composed;  // states between the parts of composed actions, 
 // Adds `state` (null in Init) with new values in some words. `step` holds the label, the counter of coverage to mark if
 // anything changes, the number of these words, and their indices.
 void found(const V* state, const u32* step, V* values);
+inline void relabel(V label) { successors.labels[successors.size - 1] = u32(int_of(label)); }  // the last one
 
 [[noreturn]] COLD void incomplete();   // an action that gives some variable no value
 [[noreturn]] COLD void unassigned();   // a variable used before it has one

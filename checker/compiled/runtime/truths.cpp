@@ -8,6 +8,7 @@
 
 #include "answer.hpp"
 #include "closures.hpp"
+#include "labels.hpp"
 #include "locks.hpp"
 
 // --- predicates ------------------------------------------------------------------------------------------------------
@@ -21,6 +22,8 @@ enum class PredicateForm : u32 {
     TEST,     // of that number, whether it reads what the step leads to, and the variables it reads
     STEP,     // more than stuttering
     CYCLIC,   // an edge on a cycle
+    TAKEN,    // by a step with one of so many labels
+    ENABLED,  // a step with one of so many labels changes some of so many variables
     FORMS,
 };
 
@@ -29,6 +32,7 @@ struct Predicate {
     u32 number;  // of truths, or a test
     bool reads_following;
     std::vector<u32> words;  // that it reads, of a state
+    LabelSet labels;
     std::vector<Predicate> parts;
     u32 memo;  // a test's, among those of a worker
 };
@@ -52,7 +56,20 @@ private:
     u64 at = 0;
 
     bool variables(std::vector<u32>& words);
+    bool labels(LabelSet& set);
 };
+
+bool Reading::labels(LabelSet& set) {
+    u32 count, label;
+    if (!next(count)) return false;
+    set.has.resize(SPECIFICATION.labels);
+    for (u32 i = 0; i < count; i++) {
+        if (!next(label) || label >= SPECIFICATION.labels) return false;
+        set.has[label] = true;
+        set.bits |= bit_of_label(label);
+    }
+    return true;
+}
 
 bool Reading::variables(std::vector<u32>& words) {
     u32 count, variable;
@@ -89,6 +106,8 @@ bool Reading::predicate(Predicate& read, bool of_edges) {
             if (!next(read.number) || !next(following)) return false;
             read.reads_following = following != 0;
             return (of_edges || !read.reads_following) && variables(read.words);
+        case PredicateForm::TAKEN: return of_edges && labels(read.labels);
+        case PredicateForm::ENABLED: return !of_edges && labels(read.labels) && variables(read.words);
         default: return of_edges;
     }
 }
@@ -186,8 +205,13 @@ public:
                 return wanted & edges_from(truths.bits);
             }
             case PredicateForm::CYCLIC: return wanted & edges.cyclic.words[first / 64];
-            case PredicateForm::CHANGES: return each(wanted, [&] { return changes(predicate); });
+            case PredicateForm::CHANGES:
+                return each(wanted, [&] { return differs_at(state, edges.end_of(state, edge), predicate.words); });
             case PredicateForm::TEST: return each(wanted, [&] { return test(predicate); });
+            case PredicateForm::TAKEN:
+                return each(wanted, [&] { return has_step_to(edges, state, edges.end_of(state, edge), predicate.labels); });
+            case PredicateForm::ENABLED:
+                return each(wanted, [&] { return has_changing_step(edges, state, predicate.labels, predicate.words); });
             default: return each(wanted, [&] { return edges.is_step(state, edge); });
         }
     }
@@ -238,18 +262,6 @@ private:
         return found;
     }
 
-    u32 number_after(u32 word, u64 end) const {
-        return end < state_count ? columns[word][end] : image_columns[word][end - state_count];
-    }
-
-    bool changes(const Predicate& predicate) const {
-        u64 end = edges.end_of(state, edge);
-        if (!keeps_images && predicate.words.size() == SPECIFICATION.words) return end != state;
-        for (u32 word : predicate.words)
-            if (columns[word][state] != number_after(word, end)) return true;
-        return false;
-    }
-
     bool test(const Predicate& predicate) {
         TestMemo& memo = memos[predicate.memo];
         if (memo.is_resting()) return evaluate(predicate);
@@ -257,7 +269,7 @@ private:
         for (u32 word : predicate.words) key[width++] = columns[word][state];
         if (predicate.reads_following) {
             u64 end = edges.end_of(state, edge);
-            for (u32 word : predicate.words) key[width++] = number_after(word, end);
+            for (u32 word : predicate.words) key[width++] = number_at(word, end);
         }
         u32* row = memo.find(key.data(), width);
         if (row[0] == UNKNOWN) row[0] = evaluate(predicate) ? HOLDS : FAILS;
@@ -276,7 +288,7 @@ private:
     }
 };
 
-constexpr u64 PER_BLOCK = 4096;  // no two blocks share a word of bits
+constexpr u64 PER_BLOCK = LABEL_BLOCK;  // no two blocks share a word of bits
 
 static void note_failure(Evaluation& evaluation, u64 item, const Fault& fault) {
     Holding holding(evaluation.lock);
@@ -312,6 +324,7 @@ static void evaluate_blocks(Evaluation& evaluation) {
 static void evaluate(Evaluation& evaluation, u32 workers) {
     static Evaluation* shared;
     shared = &evaluation;
+    expect_label_questions();
     run_on(evaluation.size > PER_BLOCK ? workers : 1, [](u32) { evaluate_blocks(*shared); });
 }
 
@@ -325,7 +338,14 @@ const Truths& truths_of(u32 number) { return all_truths[number]; }
 
 void forget_truths() {
     all_truths.clear();
+    forget_found_again();
     forget_edges();
+}
+
+bool serve_bits(u32 number) {
+    if (!are_known(number)) return false;
+    const std::vector<u64>& words = all_truths[number].bits.words;
+    return answer_bytes(words.data(), words.size() * sizeof(u64));
 }
 
 bool serve_truths(u32 workers, u64 number, const std::vector<u32>& asked) {

@@ -17,3 +17,4 @@ void forget_truths();  // and edges: the graph is about to grow
 
 // `truths NUMBER COUNT`, then so many numbers that are the predicate; see `compiled/fairness.py`.
 bool serve_truths(u32 workers, u64 number, const std::vector<u32>& asked);
+bool serve_bits(u32 number);  // `bits NUMBER 0`: what that predicate is on each state, or on each edge

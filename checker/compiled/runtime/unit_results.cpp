@@ -3,6 +3,7 @@
 #include "violations.cpp"
 #include "graph.cpp"
 #include "edges.cpp"
+#include "labels.cpp"
 #include "truths.cpp"
 #include "fairness.cpp"
 #include "simulation.cpp"

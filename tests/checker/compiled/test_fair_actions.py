@@ -1,0 +1,150 @@
+"""Labels decide a fairness condition only where Next enumerates its whole action, and then as the interpreter does."""
+
+from __future__ import annotations
+
+from random import Random
+
+import pytest
+from comitia.checker.compiled.engine import CompiledEngine, CompiledRun
+from comitia.checker.engine import Limits, Options
+from comitia.checker.interpreted.engine import InterpretedEngine, Run
+from comitia.checker.interpreted.failures import prepared_interpreter
+
+from ..interpreted.models import behaviour, problem
+
+FORMS = r"""---- MODULE Forms ----
+EXTENDS Integers, TLC
+VARIABLES x, y
+vars == <<x, y>>
+S == {{1, 2, 3}}
+A(i) == x # i /\ x' = i /\ UNCHANGED y
+B(i, j) == x = i /\ y' = j /\ UNCHANGED x
+Both(i) == A(i) \/ B(i, 0) \/ (x = i /\ x' = 0 /\ y' = 0)
+Either(P, Q) == P \/ Q
+Next == {next}
+Spec == x = 0 /\ y = 0 /\ [][Next]_vars /\ {fairness}
+Live == []<>(x = 1)
+====
+"""
+EACH = r"\A i \in S : WF_vars(A(i))"
+BOTH, STEP, NEITHER = {"state", "step"}, {"step"}, set()
+"""What labels decide: ENABLED and the step, the step alone, or nothing."""
+
+
+@pytest.mark.parametrize(
+    ("following", "fairness", "decided"),
+    [
+        (r"\E i \in S : A(i)", EACH, BOTH),
+        (r"\E i \in 0..5 : Both(i)", EACH, BOTH),
+        (r"A(1) \/ Either(A(2), A(1 + 2))", EACH, BOTH),
+        (r"\E i, j \in S : B(j, i)", r"\A i \in S : SF_y(\E j \in {1, 2} : B(i, j))", BOTH),
+        (r"\E i \in S : Both(i)", r"\A i \in S : WF_vars(y # 1 /\ Both(i))", BOTH),
+        (r"\E i \in {x, y} : Both(i)", "WF_x(Next)", BOTH),
+        (r"\E i \in S : A(i)", r"\A i \in S : WF_<<x + y>>(A(i))", STEP),
+        (r"\E i \in S : A(i) \/ (ToString(x) = ToJson(x) /\ B(i, i))", EACH, STEP),
+        (r"\E i \in {1, 2} : A(i)", r"WF_vars(\E i \in S : A(i))", NEITHER),
+        (r"\E i \in S : B(i, i)", r"WF_vars(\E i, j \in S : B(i, j))", NEITHER),
+        (r"\E i \in S : A(i) \/ B(i, 0)", "WF_vars(Both(1))", NEITHER),
+        (r"\E i \in S : y = 0 /\ A(i)", EACH, NEITHER),
+        (r"\E i \in S : A(i) /\ y' = 0", EACH, NEITHER),
+        (r"\E i \in S : IF y = 0 THEN A(i) ELSE B(i, 0)", EACH, NEITHER),
+        (r"\E i \in S : y = 0 => A(i)", EACH, NEITHER),
+        (r"\E i \in S : <<A(i)>>_y", EACH, NEITHER),
+        (r"\E i \in S : \A j \in {1} : A(i)", EACH, NEITHER),
+        (r"\E i \in S \ {y} : A(i)", EACH, NEITHER),
+        (r"\E j \in 1..y : \E i \in S : A(i)", EACH, NEITHER),
+        (r"\E j \in {} : \E i \in S : A(i)", EACH, NEITHER),
+        (r"\E i \in S : A(i + y)", EACH, NEITHER),
+        (r"\E i \in S : A(i) \cdot A(2)", EACH, NEITHER),
+        (r"\E i \in S : A(i)", r"WF_vars(A(1) /\ y' = 1)", NEITHER),
+        (r"\E i \in S : A(i)", r"WF_vars(x' = 2 /\ A(1))", NEITHER),
+        (r"\E i \in S : A(i)", r"WF_vars(A(y))", NEITHER),
+    ],
+)
+def test_what_labels_decide(following, fairness, decided, tmp_path):
+    text = FORMS.format(next=following, fairness=fairness).replace("TLC", "TLC, Json")
+    posed = problem(tmp_path, "SPECIFICATION Spec PROPERTY Live", text)
+    with prepared_interpreter():
+        unit, _ = CompiledRun(posed, None, Options(), 1).translated()
+    assert {atom.kind.value for atom in unit.labelled} == decided
+
+
+PROCESSES = r"""---- MODULE Processes ----
+EXTENDS Integers, TLC
+CONSTANTS P
+VARIABLES pc, n
+vars == <<pc, n>>
+Go(p, steps) == \E step \in steps : pc[p] = step[1] /\ pc' = [pc EXCEPT ![p] = step[2]]
+A(p) == Go(p, {a}) /\ UNCHANGED n
+B(p, k) == n # k /\ Go(p, {b}) /\ n' = k
+Proc(p) == A(p) \/ (\E k \in 0..1 : B(p, k)) \/ (Go(p, {c}) /\ UNCHANGED n)
+Tick == n' = (n + 1) % 4 /\ UNCHANGED pc
+Next == (\E p \in P : Proc(p) \/ B(p, 2)) \/ Tick
+Spec == pc = [p \in P |-> 0] /\ n = 0 /\ [][Next]_vars /\ {fairness}
+Small == n < 3
+Slow == n' # n + 2 /\ (n = 1 => vars' # vars)
+Same == Permutations(P)
+Shown == <<pc, n % 2>>
+{properties}
+====
+"""
+ACTIONS = (
+    "A(p)",
+    "Proc(p)",
+    "B(p, 1)",
+    r"\E k \in 0..2 : B(p, k)",
+    r"\E k \in 0..3 : B(p, k)",
+    r"\E q \in P : A(q)",
+    r"A(p) \/ Tick",
+    r"n # 1 /\ Proc(p)",
+    "Tick",
+)
+SUBSCRIPTS = ("vars", "vars", "pc", "n", "<<pc[p]>>")
+SETTINGS = ("", "CONSTRAINT Small", "ACTION_CONSTRAINT Slow", "SYMMETRY Same", "VIEW Shown")
+PLACES = range(4)
+
+
+def random_processes(random, folder, setting):
+    def steps():
+        return "{" + ", ".join(f"<<{random.choice(PLACES)}, {random.choice(PLACES)}>>" for _ in range(3)) + "}"
+
+    def fair():
+        return rf"(\A p \in P : {random.choice('WS')}F_{random.choice(SUBSCRIPTS)}({random.choice(ACTIONS)}))"
+
+    def goal():
+        return random.choice(
+            [rf"\A p \in P : []<>(pc[p] # {random.choice(PLACES)})", f"[]<>(n # {random.randrange(3)})"]
+        )
+
+    properties = [rf"F{index} == {fair()} /\ {fair()} => {goal()}" for index in range(16)]
+    text = PROCESSES.format(
+        a="{<<0, 1>>, <<1, 2>>, <<2, 3>>}", b=steps(), c=steps(), fairness=fair(), properties="\n".join(properties)
+    )
+    names = " ".join(f"F{index}" for index in range(16))
+    return problem(folder, f"SPECIFICATION Spec CONSTANT P = {{p1, p2}} PROPERTIES {names} {setting}", text)
+
+
+def told(result):
+    stats = result.stats
+    return (
+        [one.violated for one in result.violations],
+        behaviour(result),
+        stats.distinct,
+        stats.actions,
+        result.warnings,
+    )
+
+
+@pytest.mark.usefixtures("compiler")
+@pytest.mark.sampled(13)
+@pytest.mark.parametrize("seed", range(60))
+def test_random_fairness_as_in_the_interpreter(seed, tmp_path, monkeypatch):
+    """Also in a search that is cut short or checked at each level, where some states have no steps yet."""
+    monkeypatch.setattr(Run, "first_early_check", 1)
+    monkeypatch.setattr(Run, "early_growth", 1)
+    posed = random_processes(Random(seed), tmp_path, SETTINGS[seed % len(SETTINGS)])
+    for limits, keep_going in [(Limits(), True), (Limits(), False), (Limits(max_states=14), True)]:
+        options = Options(keep_going=keep_going)
+        theirs = InterpretedEngine().check(posed, limits, None, options)
+        assert theirs.error is None
+        assert told(CompiledEngine(2).check(posed, limits, None, options)) == told(theirs)
