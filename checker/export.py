@@ -27,7 +27,7 @@ from ..model.semantics import ir
 from ..model.semantics.operators import FALLBACK
 from ..model.source import Span
 from ..model.syntax.lexer import IDENTIFIER as IDENTIFIER_PATTERN
-from ..model.syntax.lexer import KEYWORDS
+from ..model.syntax.words import KEYWORDS
 from ..model.values import cardinality, is_set, model_value, show
 from .catalog import NO_SETTINGS, Target, find_target
 from .interpreted.failures import constant_value

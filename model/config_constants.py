@@ -12,8 +12,8 @@ from .config_tokens import NO_COMMAS, Cursor, Token
 from .diagnostics import ConfigError, ParseError, did_you_mean
 from .semantics.expressions import MAX_DEPTH, too_deep
 from .semantics.operators import CANONICAL_SYMBOLS
-from .syntax.lexer import KEYWORDS as RESERVED_WORDS
-from .syntax.lexer import MAX_DIGITS
+from .syntax.words import KEYWORDS as RESERVED_WORDS
+from .syntax.words import MAX_DIGITS
 from .values.sets import interval
 
 END_OF_TEXT = "the end of the text"

@@ -6,7 +6,6 @@ two are never mixed. Each class carries the exit code of `comitia`, which is TLC
 
 from __future__ import annotations
 
-import difflib
 from collections.abc import Iterable
 
 from .source import Span
@@ -115,6 +114,8 @@ class TraceError(SpecError):
 
 def did_you_mean(name: str, known: Iterable[str]) -> str | None:
     """A hint naming the known name nearest to `name`, or None where none is near."""
+    import difflib  # slow to import
+
     near = difflib.get_close_matches(name, sorted(set(known)), n=1, cutoff=0.6)
     return f"did you mean `{near[0]}`?" if near else None
 

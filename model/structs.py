@@ -29,25 +29,6 @@ def field(*, default_factory: Callable[[], T]) -> T:
     return _Factory(default_factory)  # type: ignore[return-value]
 
 
-class StructMeta(type):
-    """Turns the annotations of a class into its slots; its fields are those of its bases, then its own."""
-
-    def __new__(
-        cls, name: str, bases: tuple[type, ...], namespace: dict[str, Any], *, eq: bool = False, frozen: bool = True
-    ) -> StructMeta:
-        own = tuple(namespace.get("__annotations__", ()))
-        fields = [field for base in bases for field in getattr(base, "__match_args__", ())] + list(own)
-        defaults = {name: default for base in bases for name, default in getattr(base, "_defaults", {}).items()}
-        defaults |= {name: namespace.pop(name) for name in own if name in namespace}
-        namespace |= {"__slots__": own, "__match_args__": tuple(fields), "_defaults": defaults}
-        namespace.setdefault("__init__", _initialise)
-        if eq:
-            namespace["_compared"] = attrgetter(*fields)
-            namespace["__eq__"] = _is_equal
-            namespace["__hash__"] = _hash if frozen else None
-        return super().__new__(cls, name, bases, namespace)
-
-
 def _initialise(self: object, *values: object, **named: object) -> None:
     """The `__init__` of a class until its first object is made."""
     kind: Any = type(self)
@@ -80,12 +61,30 @@ def _hash(self: Any) -> int:
 
 
 @dataclass_transform(eq_default=False, frozen_default=True, field_specifiers=(field,))
-class Struct(metaclass=StructMeta):
+class Struct:
     """A class with the fields that its annotations name, in order, and those of its base before them.
 
     Objects are known by identity, unless `eq=True`: then by their values. That fields do not change, unless
     `frozen=False`, is for the type checker to see to.
     """
+
+    __match_args__ = ()
+
+    # With a metaclass the fields could be slots, but `isinstance` and `match` would take three times as long.
+    def __init_subclass__(cls, *, eq: bool = False, frozen: bool = True) -> None:
+        kind: Any = cls
+        own = cls.__annotations__
+        defaults = {name: vars(cls)[name] for name in own if name in vars(cls)}
+        for name in defaults:
+            delattr(cls, name)
+        kind.__match_args__ += tuple(own)
+        kind._defaults = getattr(cls, "_defaults", {}) | defaults
+        if "__init__" not in vars(cls):
+            kind.__init__ = _initialise
+        if eq:
+            kind._compared = attrgetter(*kind.__match_args__)
+            kind.__eq__ = _is_equal
+            kind.__hash__ = _hash if frozen else None
 
     def __repr__(self) -> str:
         return f"{type(self).__name__}({', '.join(f'{name}={value!r}' for name, value in values_of(self).items())})"
@@ -103,4 +102,7 @@ def names_of(struct: Struct) -> tuple[str, ...]:
 
 def replace(struct: S, **changes: Any) -> S:
     """A copy with other values in some fields."""
-    return type(struct)(**{**values_of(struct), **changes})
+    for name in struct.__match_args__:
+        if name not in changes:
+            changes[name] = getattr(struct, name)
+    return type(struct)(**changes)

@@ -14,9 +14,8 @@ import shutil
 import signal
 import subprocess
 import sys
-from collections.abc import Callable, Sequence
-from concurrent.futures import ThreadPoolExecutor
-from contextlib import suppress
+from collections.abc import Callable, Iterator, Sequence
+from contextlib import contextmanager, suppress
 from functools import cache
 from itertools import chain
 from pathlib import Path
@@ -220,17 +219,29 @@ def _compile_parts(compiler: Compiler, parts: Sequence[str], folder: Path, place
         source.write_text(text, encoding="utf-8")
         objects.append(str(source.with_suffix(".o")))
         commands.append(["-I", str(RUNTIME), "-c", str(source), "-o", objects[-1]])
+    with _runtime_meanwhile(compiler) as runtime:
+        _compile_sooner(compiler, [*compiler.sparing, *_headers(compiler)], *commands)
+        objects = [*map(str, runtime()), *objects]
+    # Of functions that both have, the linker takes the first: those of the runtime are the faster ones.
+    _compile_sooner(compiler, _linker(compiler), [*objects, "-o", str(place)])
+
+
+@contextmanager
+def _runtime_meanwhile(compiler: Compiler) -> Iterator[Callable[[], list[Path]]]:
+    """Gives a function that waits for the runtime, which is compiled meanwhile if it is missing."""
+    found = _compiled_runtime(compiler)
+    if found is not None:
+        yield lambda: found
+        return
+    from concurrent.futures import ThreadPoolExecutor  # slow to import
+
+    beside = replace(compiler, jobs=compiler.jobs.part())
     with ThreadPoolExecutor(1) as pool:
-        beside = replace(compiler, jobs=compiler.jobs.part())
         try:
-            runtime = pool.submit(runtime_objects, beside)
-            _compile_sooner(compiler, [*compiler.sparing, *_headers(compiler)], *commands)
-            objects = [*map(str, runtime.result()), *objects]
+            yield pool.submit(runtime_objects, beside).result
         except BaseException:
             beside.jobs.stop()
             raise
-    # Of functions that both have, the linker takes the first: those of the runtime are the faster ones.
-    _compile_sooner(compiler, _linker(compiler), [*objects, "-o", str(place)])
 
 
 def _headers(compiler: Compiler) -> list[str]:
@@ -273,8 +284,20 @@ def runtime_objects(compiler: Compiler) -> list[Path]:
 
 def has_runtime(compiler: Compiler) -> bool:
     """Whether the runtime is compiled already, so that a build is short."""
-    keys = (_runtime_key(compiler, unit) for unit in RUNTIME_UNITS)
-    return all(any(find_in(one, key, RUNTIME_OBJECT) for one in chain([PREBUILT], cache_folders())) for key in keys)
+    return _compiled_runtime(compiler) is not None
+
+
+def _compiled_runtime(compiler: Compiler) -> list[Path] | None:
+    objects: list[Path] = []
+    for unit in RUNTIME_UNITS:
+        key = _runtime_key(compiler, unit)
+        found = next(
+            filter(None, (find_in(one, key, RUNTIME_OBJECT) for one in chain([PREBUILT], cache_folders()))), None
+        )
+        if found is None:
+            return None
+        objects.append(found)
+    return objects
 
 
 def _runtime_key(compiler: Compiler, unit: Path) -> str:
@@ -292,6 +315,8 @@ def prebuild() -> None:
 
 
 def _runtime_units(compiler: Compiler, obtain: Callable[[str, Make], Path]) -> list[Path]:
+    from concurrent.futures import ThreadPoolExecutor
+
     def compiled(unit: Path) -> Path:
         return obtain(
             _runtime_key(compiler, unit),
@@ -303,20 +328,16 @@ def _runtime_units(compiler: Compiler, obtain: Callable[[str, Make], Path]) -> l
 
 
 @cache
-def runtime_text() -> str:
-    return "".join(path.read_text(encoding="utf-8") for path in sorted(RUNTIME.iterdir()))
-
-
-@cache
-def _runtime_digest() -> str:
-    return hashlib.sha256(runtime_text().encode()).hexdigest()
+def runtime_digest() -> str:
+    """Of the sources of the runtime."""
+    return hashlib.blake2b(b"".join((RUNTIME / name).read_bytes() for name in sorted(os.listdir(RUNTIME)))).hexdigest()
 
 
 def _digest(compiler: Compiler, optimisation: str, *texts: str) -> str:
     """Tells apart what differs in anything that a compiler makes a file of, or for."""
     tools = (_machine(), *compiler.command, compiler.version, *compiler.flags(optimisation))
-    whole = "\0".join((*tools, _runtime_digest(), *texts))
-    return hashlib.sha256(whole.encode()).hexdigest()[:32]
+    whole = "\0".join((*tools, runtime_digest(), *texts))
+    return hashlib.blake2b(whole.encode()).hexdigest()[:32]
 
 
 @cache

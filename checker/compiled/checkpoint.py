@@ -29,7 +29,7 @@ from ..checkpoint import (
     warnings_about,
 )
 from ..engine import Checkpointing, Options
-from .build import runtime_text
+from .build import runtime_digest
 from .process import Saving
 from .translation import Translation
 from .unit import Unit
@@ -74,7 +74,7 @@ class Checkpoints:
 
     def saving(self, unit: Unit, translation: Translation, *, packs: bool) -> Saving:
         """What the search is told."""
-        digest = hashlib.sha256(f"{translation.text}\0{runtime_text()}".encode()).hexdigest()
+        digest = hashlib.sha256(f"{translation.text}\0{runtime_digest()}".encode()).hexdigest()
         made_by = f"{sys.byteorder}-endian {digest}"
         resume = None
         if self._header is not None and self.checkpointing.resume is not None:

@@ -1,8 +1,8 @@
 """Fairness conditions that the labels of the recorded steps decide, so that their actions are compiled only in Next.
 
 Most actions under WF and SF are disjuncts of Next, such as `Send(p)`. The search finds all their steps anyway. It gives
-these steps labels of their own. Then a step is an A step if it has one of A's labels, and `<<A>>_v` is enabled where such
-a step changes v.
+these steps labels of their own. Then a step is an A step if it has one of A's labels, and `<<A>>_v` is enabled where
+such a step changes v.
 
 That is exact only if Next enumerates all of A in every state. So the walk of Next records the calls that it reaches
 through nothing but disjunctions and quantifiers over constant sets. An action that these calls do not cover is compiled
@@ -188,7 +188,7 @@ class FairActions:
             if type(domain) is not frozenset or not domain:
                 return None
             try:
-                found.update(dict.fromkeys(bound.locals, list(ordered(domain))))
+                found.update(dict.fromkeys(bound.locals, tuple(ordered(domain))))
             except EvaluationError:
                 return None
         return found if math.prod(map(len, found.values())) <= MOST_INSTANCES else None

@@ -1,15 +1,15 @@
-"""Files that a compiler made, kept in the cache: each has a digest of its content in its name, which is compared before
-the file is run, linked or included.
+"""Files that a compiler made, kept in the cache: each has a checksum of its content in its name, which is compared
+before the file is run, linked or included.
 
 So a file that lost or changed bytes (power cut, full disk, bad memory) is made again, and never gives a verdict.
 """
 
 from __future__ import annotations
 
-import hashlib
 import os
 import shutil
 import tempfile
+import zlib
 from collections.abc import Callable
 from contextlib import suppress
 from pathlib import Path
@@ -18,7 +18,6 @@ from ...model.caching import cache_folders, is_writable
 
 PROGRAM = ".check"
 """The ending of files that are run."""
-DIGEST_DIGITS = 32
 ROOM_BYTES = 32 << 20
 """What the first build in an empty folder takes, several times over."""
 
@@ -46,7 +45,11 @@ def find_or_make(key: str, ending: str, make: Make) -> Path:
 
 def find_in(folder: Path, key: str, ending: str) -> Path | None:
     """The file of that key in one folder, if it is intact. A damaged one is removed."""
-    for path in folder.glob(f"{key}-*{ending}"):
+    try:
+        names = os.listdir(folder)
+    except OSError:
+        return None
+    for path in (folder / name for name in names if name.startswith(f"{key}-") and name.endswith(ending)):
         with suppress(OSError):
             if path.name == _name(key, path, ending) and (ending != PROGRAM or os.access(path, os.X_OK)):
                 return path
@@ -56,9 +59,7 @@ def find_in(folder: Path, key: str, ending: str) -> Path | None:
 
 def _name(key: str, path: Path, ending: str) -> str:
     """The name of a file with this content."""
-    with path.open("rb") as file:
-        digest = hashlib.file_digest(file, "sha256").hexdigest()
-    return f"{key}-{digest[:DIGEST_DIGITS]}{ending}"
+    return f"{key}-{zlib.crc32(path.read_bytes()):08x}{ending}"
 
 
 def _holds_programs(folder: Path) -> bool:

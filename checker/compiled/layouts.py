@@ -18,12 +18,12 @@ from __future__ import annotations
 import functools
 import itertools
 from collections.abc import Callable, Iterable, Sequence
-from dataclasses import dataclass, field
 from functools import cached_property
 
 from ...model.diagnostics import EvaluationError
 from ...model.problem import Problem
 from ...model.semantics import ir
+from ...model.structs import Struct, field
 from ...model.types import BoolType, IntType, SetType, StructType, Type, Types, infer_types, join, universe
 from ...model.values import core
 from ...model.values.core import FALSE, TRUE, Bool, Domain, ModelValue, Value, expanded
@@ -60,8 +60,7 @@ def is_enumerable(value: Value) -> bool:
     return True
 
 
-@dataclass(eq=False)
-class Layout:
+class Layout(Struct):
     """Codes of values: `number` is the layout's own, by which it is known in the text."""
 
     number: int
@@ -76,11 +75,11 @@ class Layout:
         """Whether TLC compares any two of its values, so that they are equal where their codes are."""
         return True
 
-    @property
+    @cached_property
     def bits(self) -> int:
         return (self.count - 1).bit_length()
 
-    @property
+    @cached_property
     def words(self) -> int:
         """How many words a code is as a component of a state."""
         return max(1, -(-self.bits // WORD_BITS))
@@ -110,7 +109,6 @@ class Truths(Layout):
         return int(value.truth) if type(value) is Bool else None
 
 
-@dataclass(eq=False)
 class Numbers(Layout):
     """Integers from `low` to `high`."""
 
@@ -125,7 +123,6 @@ class Numbers(Layout):
         return value - self.low if type(value) is int and self.low <= value <= self.high else None
 
 
-@dataclass(eq=False)
 class Values(Layout):
     """Values one by one."""
 
@@ -169,7 +166,6 @@ class Values(Layout):
         return self._codes.get(expanded(value))
 
 
-@dataclass(eq=False)
 class Mask(Layout):
     """Sets of elements that have codes."""
 
@@ -190,7 +186,6 @@ class Mask(Layout):
         return None if None in codes else sum(1 << code for code in codes if code is not None)
 
 
-@dataclass(eq=False)
 class Array(Layout):
     """Functions over `domain`: `parts` for each of its keys in order."""
 
@@ -198,14 +193,11 @@ class Array(Layout):
     parts: tuple[Layout, ...]
     keys: Layout | None
     """The layout of the keys whose codes are their places, where the keys are no integers."""
-    shifts: tuple[int, ...] = field(init=False)
 
-    def __post_init__(self) -> None:
-        shifts, at = [], 0
-        for part in self.parts:
-            shifts.append(at)
-            at += part.bits
-        self.shifts = tuple(shifts)
+    @cached_property
+    def shifts(self) -> tuple[int, ...]:
+        """The first bit of each part."""
+        return tuple(itertools.accumulate((part.bits for part in self.parts), initial=0))[:-1]
 
     @property
     def count(self) -> int:
@@ -249,8 +241,7 @@ class Array(Layout):
         return code
 
 
-@dataclass
-class Layouts:
+class Layouts(Struct, frozen=False):
     """The layouts of one model, made on demand: the same for types that are the same."""
 
     all: list[Layout] = field(default_factory=list)

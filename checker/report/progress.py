@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-import shutil
 import time
 from typing import TextIO
 
@@ -31,6 +30,8 @@ class ProgressLine:
         then, generated = self._previous
         rate = (stats.generated - generated) / (now - then) if now > then else 0.0
         self._previous = (now, stats.generated)
+        import shutil  # slow to import
+
         width = shutil.get_terminal_size().columns - 1
         self._stream.write(ERASE_LINE + progress_text(stats, rate, now - self._start)[:width])
         self._stream.flush()

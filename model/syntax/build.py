@@ -14,9 +14,10 @@ from typing import Any, NamedTuple
 from ..diagnostics import ParseError
 from ..source import Span
 from . import tree
-from .lexer import MAX_DIGITS, Token
+from .lexer import Token
 from .precedence import Item, Operand, fold, unwrap
 from .proofs import Step, check_proof
+from .words import MAX_DIGITS
 
 Children = list[Any]
 """What the parser hands over: tokens and results of these methods, as the grammar says."""

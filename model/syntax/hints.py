@@ -10,8 +10,9 @@ from collections.abc import Callable
 
 from ..diagnostics import did_you_mean
 from .layout import CLOSING_BRACKETS, ENDS_OPERAND, WORDS
-from .lexer import KEYWORDS, kinds
+from .lexer import kinds
 from .place import ENDS, PAIRS, WORDING, Place, adjacent, bracket, is_a
+from .words import KEYWORDS
 
 SPOKEN_WORDS = kinds(
     "ASSUME ASSUMPTION CASE CHOOSE CONSTANT ELSE EXCEPT EXTENDS IF INSTANCE LAMBDA LET LET_IN LOCAL MODULE OTHER "

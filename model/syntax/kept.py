@@ -7,6 +7,7 @@ parser, or it is made anew.
 from __future__ import annotations
 
 import io
+import os
 import pickle
 import sys
 import zlib
@@ -18,8 +19,6 @@ from ..caching import cached
 from ..source import Source
 from . import tree
 
-FEWEST_CHARACTERS = 4_000
-"""Shorter texts are parsed in hardly more time than it takes to look for their trees."""
 PARSER = Path(__file__).parent
 SOURCE = "source"
 """What stands for the text in a tree that is kept."""
@@ -27,7 +26,7 @@ SOURCE = "source"
 
 def module_of(source: Source, name: str) -> tree.Module:
     """As `parse_module` of `parser`; `name` tells apart the modules of one file. Raises ParseError."""
-    if source.path is None or len(source.text) < FEWEST_CHARACTERS:
+    if source.path is None:
         return _parsed(source)
     place = f"{source.path.absolute()}!{name}".encode(errors="surrogateescape")
     origin = f"{_version()}\n{source.text}".encode(errors="surrogatepass")
@@ -48,9 +47,8 @@ def _parsed(source: Source) -> tree.Module:
 @cache
 def _version() -> str:
     """Tells parsers apart: by the files that they are, and the Python that reads them."""
-    files = sorted(path for folder in (PARSER, PARSER.parent) for path in folder.iterdir() if path.is_file())
-    stats = [path.stat() for path in files]
-    return f"{sys.version_info[:2]} {[(stat.st_mtime_ns, stat.st_size) for stat in stats]}"
+    stats = [entry.stat() for folder in (PARSER, PARSER.parent) for entry in os.scandir(folder) if entry.is_file()]
+    return f"{sys.version_info[:2]} {sorted((stat.st_mtime_ns, stat.st_size) for stat in stats)}"
 
 
 class _Writer(pickle.Pickler):

@@ -14,7 +14,8 @@ from __future__ import annotations
 
 from ..diagnostics import ParseError
 from ..source import Span
-from .lexer import KEYWORDS, Token, kinds
+from .lexer import Token, kinds
+from .words import KEYWORDS
 
 LIST, CASE_BODY = "LIST", "CASE_BODY"
 SOFT = frozenset({LIST, CASE_BODY})

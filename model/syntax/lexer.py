@@ -12,6 +12,7 @@ import re
 from ..diagnostics import ParseError
 from ..source import Source, Span
 from .symbols import INFIX, POSTFIX, PREFIX, SPELLINGS, canonical
+from .words import KEYWORDS
 
 
 class Token:
@@ -39,54 +40,6 @@ def kinds(names: str) -> frozenset[str]:
     """A set of token types, written with spaces between them."""
     return frozenset(names.split())
 
-
-KEYWORDS: dict[str, str] = {
-    word: kind
-    for kind, words in {
-        "ASSUME": "ASSUME",
-        "ASSUMPTION": "ASSUMPTION AXIOM",
-        "BY": "BY",
-        "CASE": "CASE",
-        "CHOOSE": "CHOOSE",
-        "CONSTANT": "CONSTANT CONSTANTS",
-        "DEF": "DEF DEFS",
-        "DEFINE": "DEFINE",
-        "ELSE": "ELSE",
-        "EXCEPT": "EXCEPT",
-        "EXTENDS": "EXTENDS",
-        "HAVE": "HAVE",
-        "HIDE": "HIDE",
-        "IF": "IF",
-        "INSTANCE": "INSTANCE",
-        "LAMBDA": "LAMBDA",
-        "LET": "LET",
-        "LET_IN": "IN",
-        "LOCAL": "LOCAL",
-        "MODULE": "MODULE",
-        "NEW": "NEW",
-        "OBVIOUS": "OBVIOUS",
-        "OMITTED": "OMITTED",
-        "ONLY": "ONLY",
-        "OTHER": "OTHER",
-        "PICK": "PICK",
-        "PREFIX": "ENABLED UNCHANGED SUBSET UNION DOMAIN",
-        "PROOF": "PROOF",
-        "PROVE": "PROVE",
-        "QED": "QED",
-        "RECURSIVE": "RECURSIVE",
-        "SUFFICES": "SUFFICES",
-        "SYMBOL_LEVEL": "STATE ACTION ACTIONS TEMPORAL TEMPORALS",
-        "TAKE": "TAKE",
-        "THEN": "THEN",
-        "THEOREM": "THEOREM LEMMA PROPOSITION COROLLARY",
-        "USE": "USE",
-        "VARIABLE": "VARIABLE VARIABLES",
-        "WITH": "WITH",
-        "WITNESS": "WITNESS",
-    }.items()
-    for word in words.split()
-}
-"""The reserved words."""
 
 PUNCTUATION: dict[str, str] = {
     spelling: kind
@@ -122,9 +75,6 @@ QUANTIFIERS = {"\\forall": "\\A", "∀": "\\A", "\\exists": "\\E", "∃": "\\E"}
 
 OPERATOR_KINDS = {"=": "EQUALS", "\\in": "MEMBER", "-": "MINUS", "-.": "NEGATIVE", "/\\": "JUNCTION", "\\/": "JUNCTION"}
 """The operators that have a terminal of their own."""
-
-MAX_DIGITS = 4000
-"""Digits of a number: Python reads no more than 4,300 of them."""
 
 
 def _symbol_kinds() -> dict[str, tuple[str, str]]:

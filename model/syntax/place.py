@@ -4,7 +4,8 @@ from __future__ import annotations
 
 from ..source import Span
 from .layout import BRACKETS, CLOSING_BRACKETS, Layout
-from .lexer import KEYWORDS, PUNCTUATION, Lexer, Token
+from .lexer import PUNCTUATION, Lexer, Token
+from .words import KEYWORDS
 
 WORDING: dict[str, str] = {
     **{kind: f"`{spelling}`" for spelling, kind in reversed(PUNCTUATION.items())},

@@ -5,10 +5,10 @@ from __future__ import annotations
 import sys
 from collections.abc import Iterable, Iterator, Mapping, Sequence
 from contextlib import contextmanager
-from dataclasses import dataclass, field
 from typing import Final, Protocol
 
 from ..semantics import ir
+from ..structs import Struct, field
 from ..values.core import Domain, Value
 from . import actions, expressions, guards, rows
 from .actions import UNASSIGNED
@@ -82,8 +82,7 @@ class Checked(Model, Protocol):
     def view(self) -> NamedExpr | None: ...
 
 
-@dataclass(slots=True)
-class Types:
+class Types(Struct, eq=True, frozen=False):
     """What was inferred. Every value that is met in a search is of the type given here.
 
     `variables`: in every state found, those outside the model included. `constants`: those without parameters.

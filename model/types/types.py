@@ -8,14 +8,12 @@ where their domains are unknown (`MapType`). `unions.join_all` is what makes uni
 from __future__ import annotations
 
 from collections.abc import Iterable
-from typing import Any, Final, TypeVar
+from typing import Any, Final, Self
 from weakref import WeakValueDictionary
 
 from ..source import Span
-from ..structs import Struct, StructMeta, values_of
+from ..structs import Struct, names_of, values_of
 from ..values.core import BOOLEANS, FALSE, TRUE, Bool, Domain, ModelValue, Value, sequence_domain
-
-T = TypeVar("T")
 
 EXACT_LIMIT: Final = 256
 """Elements up to which a set that is a constant is known element by element."""
@@ -28,23 +26,21 @@ TAG_LIMIT: Final = 24
 _made: WeakValueDictionary[tuple[object, ...], Any] = WeakValueDictionary()
 
 
-class _Interned(StructMeta):
-    """Makes a class give the same object for the same fields, which are given by place. Types compare by identity."""
+class Type(Struct):
+    """A set of TLA+ values. The same fields, which are given by place, give the same object."""
 
-    def __call__(cls: type[T], *args: object) -> T:
-        key = (cls, *args)
+    def __init_subclass__(cls) -> None:
+        super().__init_subclass__()
+        cls.__init__ = object.__init__  # `__new__` sets the fields
+
+    def __new__(cls, *fields: object) -> Self:
+        key = (cls, *fields)
         found = _made.get(key)
         if found is None:
-            found = _made[key] = type.__call__(cls, *args)
+            found = _made[key] = object.__new__(cls)
+            for name, value in zip(names_of(found), fields, strict=True):
+                setattr(found, name, value)
         return found
-
-
-class _WeaklyReferable:
-    __slots__ = ("__weakref__",)
-
-
-class Type(Struct, _WeaklyReferable, metaclass=_Interned):
-    """A set of TLA+ values."""
 
     def __reduce__(self) -> tuple[type[Type], tuple[object, ...]]:
         return type(self), tuple(values_of(self).values())

@@ -22,7 +22,7 @@ from comitia.checker.engine import Limits
 from comitia.checker.interpreted.engine import InterpretedEngine
 from comitia.checker.loading import load_problem
 from comitia.model.diagnostics import InputError, SpecError
-from comitia.model.syntax.lexer import KEYWORDS as RESERVED
+from comitia.model.syntax.words import KEYWORDS as RESERVED
 
 from ..archive import read_archive
 

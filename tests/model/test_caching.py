@@ -9,7 +9,7 @@ from comitia.model import caching
 from comitia.model.caching import CACHE_VARIABLE, cache_folder
 from comitia.model.source import Source
 from comitia.model.syntax import kept, lalr, parser, tree
-from comitia.model.syntax.kept import FEWEST_CHARACTERS, module_of
+from comitia.model.syntax.kept import module_of
 from comitia.model.syntax.parser import parse_module
 
 MODULE = "---- MODULE M ----\nA == \\A x \\in {1, 2} : x > 0\n====\n"
@@ -63,10 +63,7 @@ def test_there_may_be_no_place_for_it(monkeypatch: pytest.MonkeyPatch, tmp_path:
 # --- modules ---------------------------------------------------------------------------------------------------------
 
 
-LONG = MODULE.replace("====", "\\* \n" * FEWEST_CHARACTERS + "====")
-
-
-def written(path: Path, text: str = LONG) -> Source:
+def written(path: Path, text: str = MODULE) -> Source:
     path.write_text(text)
     return Source(path.name, text, path)
 
@@ -87,7 +84,7 @@ def test_another_module_is_parsed(monkeypatch: pytest.MonkeyPatch, tmp_path: Pat
     monkeypatch.setenv(CACHE_VARIABLE, str(tmp_path / "cache"))
     module_of(written(tmp_path / "M.tla"), "M")
     parses = counted(monkeypatch)
-    text = LONG.replace("x > 0", "x > 1") if change == "text" else LONG
+    text = MODULE.replace("x > 0", "x > 1") if change == "text" else MODULE
     source = written(tmp_path / ("N.tla" if change == "path" else "M.tla"), text)
     if change == "parser":
         monkeypatch.setattr(kept, "_version", lambda: "another")
@@ -110,7 +107,7 @@ def test_a_tree_that_is_spoiled_is_made_anew(monkeypatch: pytest.MonkeyPatch, tm
 
 def test_what_is_nested_too_deep_to_be_kept(monkeypatch: pytest.MonkeyPatch, tmp_path: Path) -> None:
     monkeypatch.setenv(CACHE_VARIABLE, str(tmp_path / "cache"))
-    deep = LONG.replace("x > 0", "~" * 400 + "(x > 0)")
+    deep = MODULE.replace("x > 0", "~" * 400 + "(x > 0)")
     assert isinstance(module_of(written(tmp_path / "M.tla", deep), "M"), tree.Module)
 
 

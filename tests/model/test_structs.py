@@ -122,10 +122,5 @@ def test_it_is_shown_as_a_dataclass_is() -> None:
     assert repr(Named(1, name="a")) == repr(DataNamed(1, name="a")).replace("Data", "")
 
 
-def test_it_has_slots_alone() -> None:
-    with pytest.raises(AttributeError):
-        Leaf(1).other = 2  # type: ignore[attr-defined]
-
-
 def test_it_is_pickled() -> None:
     assert pickle.loads(pickle.dumps(Named(1, 3, "a", ["b"]))) == Named(1, 3, "a", ["b"])

@@ -7,11 +7,10 @@ model values their name. A number that is read loses its fraction, as in TLC; nu
 from __future__ import annotations
 
 import json
-from decimal import Decimal
 from typing import Any
 
 from ....model.diagnostics import EvaluationError
-from ....model.syntax.lexer import MAX_DIGITS
+from ....model.syntax.words import MAX_DIGITS
 from ....model.values.core import Bool, LazyFunction, ModelValue, Value, boolean, function, sequence
 from ....model.values.order import ordered
 from ....model.values.sets import LazySet
@@ -72,6 +71,8 @@ def value_of(text: str, where: str) -> Value:
 
 def _whole(text: str) -> int:
     """A number with a point or an exponent without its fraction. Raises OverflowError where it is very large."""
+    from decimal import Decimal  # slow to import
+
     number = Decimal(text)
     if number.adjusted() >= MAX_DIGITS:
         raise OverflowError

@@ -379,7 +379,7 @@ def test_a_search_goes_on_from_other_code(tmp_path: Path, monkeypatch: pytest.Mo
     """There are no vacuity warnings then: what was recorded for them belongs to places of that code."""
     posed, folder = walk(tmp_path), tmp_path / "checkpoint"
     check(posed, Options(checkpointing=Checkpointing(folder)), Limits(max_states=100))
-    monkeypatch.setattr("comitia.checker.compiled.checkpoint.runtime_text", lambda: "another")
+    monkeypatch.setattr("comitia.checker.compiled.checkpoint.runtime_digest", lambda: "another")
     result = check(posed, Options(checkpointing=Checkpointing(folder, resume=folder)))
     assert essence(result) == essence(check(posed))
     assert result.warnings == ()
