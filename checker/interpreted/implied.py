@@ -18,6 +18,7 @@ from ...model.semantics import ir
 from ...model.structs import Struct, field
 from ...model.values import sets
 from ...model.values.core import Value
+from ...model.values.enumeration import LargeEnumeration, enumerating_at_most
 from .predicates import conjuncts
 from .program import Program
 from .runtime import EVALUATION_FAILURES
@@ -49,7 +50,11 @@ class _Types(Struct, frozen=False):
         if membership is None:
             return
         variable, operator, elements = membership
-        known = self.program.constant_value(elements)
+        try:
+            with enumerating_at_most(MAX_STATES):
+                known = self.program.constant_value(elements)
+        except LargeEnumeration:
+            return  # the compiled search has built this set itself
         if known is None:
             return
         try:
