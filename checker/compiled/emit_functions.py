@@ -11,7 +11,7 @@ from ..interpreted.membership import may_be_infinite
 from .cpp import Cpp, atom
 from .emit_listed import value_at_listed
 from .emit_packed import application, field_of_value, known_value, layout_of, updated
-from .emit_recall import MAX_SITE_WORDS
+from .emit_recall import MAX_SITE_WORDS, recalled_item
 from .emit_sets import value_list
 from .emitter import Emitter, emits_value
 from .layouts import Array, Values
@@ -215,8 +215,13 @@ def _update_item(emitter: Emitter, function: Cpp, updates: Sequence[ir.Update], 
     result = emitter.fresh("w")
     writer.write(f"V {result} = {old};")
     with writer.block(f"if ({'is_sequence_updated' if function.kind == 'seq' else 'is_updated'}({old}, {key}))"):
-        new = apply_updates(emitter, Cpp(f"apply({old}, {key})", None, is_last), updates, step + 1, context)
-        writer.write(f"{result} = updated({old}, {key}, {new.boxed});")
+        item = emitter.keep(Cpp(f"apply({old}, {key})", None, is_last))
+
+        def emit() -> str:
+            return apply_updates(emitter, item, updates, step + 1, context).boxed
+
+        found = None if is_last or step else recalled_item(emitter, item.text, updates, step + 1, context, emit)
+        writer.write(f"{result} = updated({old}, {key}, {found or emit()});")
     if coverage is not None:
         with writer.block("else"):
             for update in updates:

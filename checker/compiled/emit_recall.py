@@ -8,7 +8,7 @@ the elements that names stand for. What it was for them is recalled, for ever or
 
 from __future__ import annotations
 
-from collections.abc import Callable, Iterator
+from collections.abc import Callable, Iterator, Sequence
 from contextlib import contextmanager
 from typing import TYPE_CHECKING, Final
 
@@ -276,6 +276,28 @@ def recalled(emitter: Emitter, node: ir.Expr, context: Context, emit: Callable[[
     if words is None or (emitter.recalling is not None and not emitter.recalling - frozenset(words)):
         return None
     emitter.share_long_values(node, context)
+    return _looked_up(emitter, words, emit)
+
+
+def recalled_item(
+    emitter: Emitter, item: str, updates: Sequence[ir.Update], step: int, context: Context, emit: Callable[[], str]
+) -> str | None:
+    """The same for what some updates make of `item`, which their paths reach before `step`.
+
+    One process's record recurs far more often than the function of all records does.
+    """
+    if not emitter.recalls:
+        return None
+    words = Words(emitter)
+    words.whole[item] = None
+    for update in updates:
+        within = context.bind({update.at: INNER})
+        if not all(words.reads(node, within) for node in (*update.path[step:], update.value)):
+            return None
+    return _looked_up(emitter, words.all(), emit) if len(words.all()) <= MAX_SITE_WORDS else None
+
+
+def _looked_up(emitter: Emitter, words: Sequence[str], emit: Callable[[], str]) -> str:
     site, key, value = emitter.unit.site(), emitter.fresh("k"), emitter.fresh("v")
     emitter.writer.write(f"const V {key}[] = {{{', '.join(words)}}};")
     emitter.writer.write(f"V {value} = recalled({site}, {key});")
