@@ -8,14 +8,12 @@ from __future__ import annotations
 
 import json
 import operator
-from base64 import b64decode, b64encode
 from collections.abc import Callable, Mapping, Sequence
 from typing import TYPE_CHECKING, Any
 
 from ...model.diagnostics import EvaluationError, SpecError
 from ...model.values.core import Value
 from ...model.values.order import rank_of, string_order
-from ..interpreted.checkpoint import NotKept, pickled, registers_kept, restore_registers, unpickled
 from ..interpreted.library import NATIVES
 from ..interpreted.library.tlc import evaluated
 from ..interpreted.program import Program, State
@@ -76,6 +74,10 @@ class Foreign:
 
     def _registers(self, kept: str) -> bytes:
         """What a checkpoint keeps of the registers, or nothing, once they are again what was kept."""
+        from base64 import b64decode, b64encode
+
+        from ..interpreted.checkpoint import NotKept, pickled, registers_kept, restore_registers, unpickled
+
         registers = self.program.registers
         if kept:
             contents = unpickled(b64decode(kept))

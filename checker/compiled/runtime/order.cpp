@@ -150,7 +150,12 @@ APART bool equal_slow(V a, V b) {
 
 bool equal(V a, V b) {
     if (tag_of(a) == tag_of(b) && !is_pointer(a) && (tag_of(a) != MODEL || is_untyped_model(a))) return same(a, b);
-    return same(a, b) || equal_slow(a, b);
+    if (same(a, b)) return true;
+    if (is_kind(a, SET) && is_kind(b, SET)) {  // often a test for the empty set
+        const Object *x = object_of(a), *y = object_of(b);
+        if (x->size != y->size && !((x->flags | y->flags) & UNORDERED)) return false;
+    }
+    return equal_slow(a, b);
 }
 
 // --- order -----------------------------------------------------------------------------------------------------------

@@ -370,8 +370,8 @@ static V with_element(Object* set, V value) {
 }
 
 static V without_element(Object* set, V value) {
-    bool is_found = set->size > 0 && same(set->items()[0], value);  // as in a recursion with CHOOSE
-    const V* place = is_found ? set->items() : place_for(set, value, is_found);
+    bool is_found;
+    const V* place = place_for(set, value, is_found);
     if (!is_found) return value_of(set);
     u64 before = u64(place - set->items());
     Object* made = new_object(SET, set->size - 1);
@@ -454,7 +454,7 @@ V set_intersection(V a, V b) {
     return is_finite(b) && !is_finite(a) ? combined(INTERSECTION, b, a) : combined(INTERSECTION, a, b);
 }
 
-V set_difference(V a, V b) {
+APART static V difference_slow(V a, V b) {
     if (is_kind(a, SET) && is_kind(b, SET)) {
         Object *x = object_of(a), *y = object_of(b);
         if (y->size == 0) return a;
@@ -466,6 +466,18 @@ V set_difference(V a, V b) {
     require_set(a);
     require_set(b);
     return combined(DIFFERENCE, a, b);
+}
+
+// A recursion over a set takes out what CHOOSE has found, which is mostly the first element.
+V set_difference(V a, V b) {
+    if (!is_kind(a, SET) || !is_kind(b, SET)) return difference_slow(a, b);
+    const Object *x = object_of(a), *y = object_of(b);
+    bool is_first = y->size == 1 && x->size > 0 && same(x->items()[0], y->items()[0]) && !(x->flags & UNORDERED);
+    if (!is_first) return difference_slow(a, b);
+    Object* made = new_object(SET, x->size - 1);
+    copy_values(made->items(), x->items() + 1, made->size);
+    if (x->flags & (INTERNED | PLAIN)) made->flags |= PLAIN;
+    return value_of(made);
 }
 
 V united(V sets) {
