@@ -14,7 +14,7 @@ from typing import TYPE_CHECKING, Final
 
 from ...model.semantics import ir
 from ..interpreted.analysis import bound_by
-from ..interpreted.bindings import Atom, Context, Deferred, InlineOperator, Py, stable_key
+from ..interpreted.bindings import Atom, Context, Deferred, InlineOperator, Py, ThunkParameter, stable_key
 from ..interpreted.program import Program
 from .dependence import nodes_of
 from .writer import Writer
@@ -206,6 +206,9 @@ class Words:
             if binding is not INNER:
                 self.whole[self.emitter.known(binding.py).boxed] = None
             return self._are_few()
+        if isinstance(binding, ThunkParameter):
+            self.whole[f"{binding.name}->value"] = None  # nothing is kept as long as it has none
+            return self._are_few()
         if isinstance(binding, Deferred):
             outer = binding.context
             return self.reads(binding.expr, outer.joined(within.primed))
@@ -268,9 +271,16 @@ def words_of(emitter: Emitter, node: ir.Expr, context: Context) -> list[str] | N
     return words.all()
 
 
+def _is_stateless_loop(emitter: Emitter, node: ir.Expr, context: Context) -> bool:
+    """Whether a loop builds a value from arguments alone, such as the neighbours of a cell. Few such values occur."""
+    if emitter.unit.counts_all or emitter.current is None or not isinstance(node, (ir.SetMap, ir.FunctionConstructor)):
+        return False
+    return not emitter.analysis.facts(node).reads
+
+
 def recalled(emitter: Emitter, node: ir.Expr, context: Context, emit: Callable[[], str]) -> str | None:
     """The name of what an expression of an action was, or else of what `emit` gives; None where it is not recalled."""
-    if not emitter.recalls:
+    if not (emitter.recalls or _is_stateless_loop(emitter, node, context)):
         return None
     words = words_of(emitter, node, context)
     if words is None or (emitter.recalling is not None and not emitter.recalling - frozenset(words)):

@@ -5,6 +5,8 @@ from __future__ import annotations
 import pytest
 from comitia.checker.compiled import folding
 from comitia.checker.compiled.auto import AutoEngine
+from comitia.checker.interpreted import implied
+from comitia.checker.interpreted.predicates import conjuncts
 from comitia.checker.interpreted.program import Program
 from comitia.checker.result import Verdict
 
@@ -62,3 +64,12 @@ def test_without_a_compiler_the_interpreter_builds_the_set(tmp_path, monkeypatch
     monkeypatch.setattr("importlib.util.find_spec", lambda *_: None)
     result = AutoEngine().check(posed(tmp_path, MODEL % r"{<<a, b>> : a, b \in 1..5}"))
     assert (result.engine, result.verdict, result.stats.distinct) == ("interpreted", Verdict.PASS, 25)
+
+
+def test_vacuity_warnings_do_not_build_a_large_type(tmp_path, monkeypatch):
+    monkeypatch.setattr(implied, "MAX_STATES", 20)
+    model = posed(tmp_path, MODEL % r"{f[1] + f[2] : f \in [1..2 -> 1..5]}" + r" /\ x > 0", "INVARIANT Inv")
+    program = Program(model)
+    assert not list(implied.implied_by_types(program))
+    program.constant_value(next(conjuncts(program, model.invariants[0].expr)).args[1])
+    assert list(implied.implied_by_types(program)), "a set that is built already is used"

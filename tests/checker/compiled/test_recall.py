@@ -178,3 +178,37 @@ def test_a_value_that_no_state_has_need_not_fit_into_one(tmp_path: Path, limit: 
     """An infinite set as a next value is an error where a state has it: here only if a later conjunct holds."""
     posed = problem(tmp_path, "INIT Init\nNEXT Next\n", UNREACHED.replace("LIMIT", limit))
     assert CompiledEngine().check(posed).verdict is InterpretedEngine().check(posed).verdict is verdict
+
+
+ITEMS = r"""---- MODULE Items ----
+EXTENDS Integers, Sequences, FiniteSets
+VARIABLES node, turn
+Init == node = [p \in {"a", "b"} |-> [log |-> <<>>, seen |-> {}, n |-> 0]] /\ turn = 0
+RECURSIVE Sum(_)
+Sum(S) == IF S = {} THEN 0 ELSE LET x == CHOOSE y \in S : TRUE IN x + Sum(S \ {x})
+Near(c, far) ==
+    IF turn = 2 THEN {}
+    ELSE IF c = 0 THEN {c + d : d \in {0, 1}}
+    ELSE IF turn = 1 THEN {(c + far + d) % 3 : d \in {0, 1}}
+    ELSE {(c * d + turn + Cardinality({e \in 0..3 : e < c \/ e = 3 - c})) % 3 : d \in {1, 2}}
+Step(p, v) ==
+    /\ turn' = (turn + v) % 3
+    /\ \/ node' = [node EXCEPT ![p].n = (@ + v + turn) % 3, ![p].seen = Near(node[p].n, 2 \div node[p].n)]
+       \/ node' = [node EXCEPT ![p].log = IF @ = <<>> THEN <<v>> ELSE Tail(@), ![p].n = turn']
+       \/ node' = [node EXCEPT ![p].log[v] = Sum(node["a"].seen) % 2]
+Next == \E p \in {"a", "b"}, v \in 1..2 : Step(p, v)
+====
+"""
+
+
+@pytest.mark.parametrize("flags", ["-O0", "-O0 -DTRIAL_MISSES=2"])
+def test_updated_items_and_loops_over_arguments_are_cached(tmp_path, flags, monkeypatch):
+    """An item depends on `@`, on names and on other variables. An argument without a value is never evaluated."""
+    monkeypatch.setenv(build.FLAGS_VARIABLE, flags)
+    posed = problem(tmp_path, "INIT Init NEXT Next", ITEMS)
+    text = translation(posed, Options())
+    assert re.search(r"V (w_\d+) = apply\(s\[0\].*\n *const V k_\d+\[\] = \{\1,", text)
+    assert re.search(r"const V k_\d+\[\] = \{.*far_\d+->value", text)
+    found, expected = (engine.check(posed) for engine in (CompiledEngine(2), InterpretedEngine()))
+    assert found.verdict is expected.verdict is Verdict.PASS
+    assert (found.stats.actions, found.warnings) == (expected.stats.actions, expected.warnings)
