@@ -196,11 +196,12 @@ class CompiledRun(Run):
             self._prepare_order()
         group = self.group()
         layouts = self._layouts(beyond.dependence, bool(group))
+        # A simulation checks no temporal property. It draws labels at random, so fairness must not split them.
         return Unit(
             self.program,
             group,
             self.program.coverage,
-            self.plan(),
+            () if self.program.registers.is_simulation else self.plan(),
             labels_fairness=self.checkpointing is None,  # a checkpoint has one label for each action
             layouts=layouts,
             dependence=beyond.dependence,

@@ -6,7 +6,7 @@ from random import Random
 
 import pytest
 from comitia.checker.compiled.engine import CompiledEngine, CompiledRun
-from comitia.checker.engine import Limits, Options
+from comitia.checker.engine import Limits, Options, Simulation
 from comitia.checker.interpreted.engine import InterpretedEngine, Run
 from comitia.checker.interpreted.failures import prepared_interpreter
 
@@ -148,3 +148,14 @@ def test_random_fairness_as_in_the_interpreter(seed, tmp_path, monkeypatch):
         theirs = InterpretedEngine().check(posed, limits, None, options)
         assert theirs.error is None
         assert told(CompiledEngine(2).check(posed, limits, None, options)) == told(theirs)
+
+
+@pytest.mark.usefixtures("compiler")
+def test_fairness_does_not_change_the_behaviours_of_a_seed(tmp_path):
+    text = FORMS.format(next=r"\E i \in S : Both(i) \/ B(i, y + 1)", fairness=EACH).replace(
+        "Live ==", "Low == y < 4\nLive =="
+    )
+    posed = problem(tmp_path, "SPECIFICATION Spec PROPERTY Live INVARIANT Low", text)
+    ours, theirs = (one.simulate(posed, Simulation(200, 40, 7)) for one in (CompiledEngine(), InterpretedEngine()))
+    assert ours.violated == "Low"
+    assert (behaviour(ours), ours.stats.generated) == (behaviour(theirs), theirs.stats.generated)
