@@ -60,7 +60,7 @@ def is_enumerable(value: Value) -> bool:
     return True
 
 
-class Layout(Struct):
+class Layout(Struct, frozen=False):
     """Codes of values: `number` is the layout's own, by which it is known in the text."""
 
     number: int
@@ -98,7 +98,7 @@ class Layout(Struct):
         return f"L[{self.number}]"
 
 
-class Truths(Layout):
+class Truths(Layout, frozen=False):
     """FALSE, TRUE."""
 
     @property
@@ -109,7 +109,7 @@ class Truths(Layout):
         return int(value.truth) if type(value) is Bool else None
 
 
-class Numbers(Layout):
+class Numbers(Layout, frozen=False):
     """Integers from `low` to `high`."""
 
     low: int
@@ -123,7 +123,7 @@ class Numbers(Layout):
         return value - self.low if type(value) is int and self.low <= value <= self.high else None
 
 
-class Values(Layout):
+class Values(Layout, frozen=False):
     """Values one by one."""
 
     values: tuple[Value, ...]
@@ -166,7 +166,7 @@ class Values(Layout):
         return self._codes.get(expanded(value))
 
 
-class Mask(Layout):
+class Mask(Layout, frozen=False):
     """Sets of elements that have codes."""
 
     element: Layout
@@ -186,7 +186,7 @@ class Mask(Layout):
         return None if None in codes else sum(1 << code for code in codes if code is not None)
 
 
-class Array(Layout):
+class Array(Layout, frozen=False):
     """Functions over `domain`: `parts` for each of its keys in order."""
 
     domain: Domain
