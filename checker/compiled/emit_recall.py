@@ -271,7 +271,7 @@ def words_of(emitter: Emitter, node: ir.Expr, context: Context) -> list[str] | N
     return words.all()
 
 
-def _is_stateless_loop(emitter: Emitter, node: ir.Expr, context: Context) -> bool:
+def _is_stateless_loop(emitter: Emitter, node: ir.Expr) -> bool:
     """Whether a loop builds a value from arguments alone, such as the neighbours of a cell. Few such values occur."""
     if emitter.unit.counts_all or emitter.current is None or not isinstance(node, (ir.SetMap, ir.FunctionConstructor)):
         return False
@@ -280,7 +280,7 @@ def _is_stateless_loop(emitter: Emitter, node: ir.Expr, context: Context) -> boo
 
 def recalled(emitter: Emitter, node: ir.Expr, context: Context, emit: Callable[[], str]) -> str | None:
     """The name of what an expression of an action was, or else of what `emit` gives; None where it is not recalled."""
-    if not (emitter.recalls or _is_stateless_loop(emitter, node, context)):
+    if not (emitter.recalls or _is_stateless_loop(emitter, node)):
         return None
     words = words_of(emitter, node, context)
     if words is None or (emitter.recalling is not None and not emitter.recalling - frozenset(words)):

@@ -4,6 +4,8 @@
 #include <algorithm>
 #include <numeric>
 
+#include "answer.hpp"
+
 // The steps of those states of a block that wait on the queue, or have steps that leave the model. A step is its label,
 // then a bit for each word that it changes.
 struct FoundAgain {
@@ -23,7 +25,9 @@ static void add_successors(const V* state, std::vector<u32>& steps) {
     interns_later = true;
     try {
         enumerate(state);
-    } catch (const Fault&) {
+    } catch (const Fault& fault) {
+        // The search may never meet this fault itself, and steps that are only assumed would hide a violation.
+        if (fault.kind == FaultKind::MEMORY) give_up(fault);
         steps.insert(steps.end(), step_width(), ANY_LABEL);
     }
     interns_later = false;

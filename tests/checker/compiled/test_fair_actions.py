@@ -9,6 +9,8 @@ from comitia.checker.compiled.engine import CompiledEngine, CompiledRun
 from comitia.checker.engine import Limits, Options, Simulation
 from comitia.checker.interpreted.engine import InterpretedEngine, Run
 from comitia.checker.interpreted.failures import prepared_interpreter
+from comitia.checker.result import Verdict
+from comitia.model.structs import replace
 
 from ..interpreted.models import behaviour, problem
 
@@ -159,3 +161,22 @@ def test_fairness_does_not_change_the_behaviours_of_a_seed(tmp_path):
     ours, theirs = (one.simulate(posed, Simulation(200, 40, 7)) for one in (CompiledEngine(), InterpretedEngine()))
     assert ours.violated == "Low"
     assert (behaviour(ours), ours.stats.generated) == (behaviour(theirs), theirs.stats.generated)
+
+
+@pytest.mark.usefixtures("compiler")
+def test_no_verdict_if_memory_runs_out_while_a_state_is_expanded_again(tmp_path, monkeypatch):
+    """The only state has a step that leaves the model and does not change x, so stuttering there is fair."""
+    text = FORMS.format(next="B(0, 1)", fairness="WF_x(B(0, 1))").replace("Live ==", "Low == y = 0\nLive ==")
+    posed = problem(tmp_path, "SPECIFICATION Spec PROPERTY Live CONSTRAINT Low", text)
+    assert CompiledEngine().check(posed).verdict is Verdict.PROPERTY
+    built, header = CompiledRun.built, "static void next(const V* s) {"
+    failing = header + 'static int calls; if (calls++) throw Fault{FaultKind::MEMORY, "out of memory"};'
+
+    def built_to_fail(run, translation):
+        functions = [function.replace(header, failing) for function in translation.functions]
+        return built(run, replace(translation, functions=functions))
+
+    monkeypatch.setattr(CompiledRun, "built", built_to_fail)
+    result = CompiledEngine().check(posed)
+    assert result.verdict is Verdict.ERROR
+    assert "out of memory" in str(result.error)
