@@ -6,6 +6,7 @@ gone through for what can be collected, then or later.
 
 import gc
 import sys
+from collections.abc import Callable
 
 from ..model.collecting import uncollected
 from .interrupts import STOP_REQUESTS, exit_code_of
@@ -13,6 +14,19 @@ from .streams import finish_streams, prepare_streams
 
 CHECK_ALLOCATIONS = 500_000
 """New objects between two garbage collections. Most checks end sooner, and nearly all their objects stay in use."""
+STACK_WORDS = 1 << 17
+
+
+def _with_large_stack(command: Callable[[], object]) -> None:
+    """Run a command below a frame that is so large that CPython allocates room for thousands more with it.
+
+    CPython keeps frames in chunks of 16 KiB. Each call across the end of a chunk maps and unmaps memory, which slows
+    deep recursion down.
+    """
+    command()
+
+
+_with_large_stack.__code__ = _with_large_stack.__code__.replace(co_stacksize=STACK_WORDS)
 
 
 def main() -> None:
@@ -26,7 +40,7 @@ def main() -> None:
             gc.freeze()
         if sys.argv[1:2] == ["check"]:
             gc.set_threshold(CHECK_ALLOCATIONS)
-        command()
+        _with_large_stack(command)
     except KeyboardInterrupt as interrupt:
         sys.exit(exit_code_of(interrupt))
     except SystemExit as end:

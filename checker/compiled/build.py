@@ -6,7 +6,6 @@ before, another linker) is left out where it fails.
 
 from __future__ import annotations
 
-import hashlib
 import importlib.util
 import os
 import shlex
@@ -14,6 +13,7 @@ import shutil
 import signal
 import subprocess
 import sys
+from _blake2 import blake2b  # importing it through hashlib loads OpenSSL
 from collections.abc import Callable, Iterator, Sequence
 from contextlib import contextmanager, suppress
 from functools import cache
@@ -75,6 +75,7 @@ GNU = "Free Software Foundation"
 """What g++ says with its version."""
 LINKERS = ("mold", "lld", "gold")
 """Those that take a fifth of the time of the usual one of GNU, which is slow to read the standard library."""
+SPARED_LINKING = ("-fno-use-linker-plugin", "-Wl,--build-id=none")
 
 
 class CompilerMissing(Exception):
@@ -272,7 +273,7 @@ def _linker(compiler: Compiler) -> list[str]:
     """The choice of a linker, if the user has made none and there is another than the usual one."""
     chosen = any(flag.startswith("-fuse-ld") for flag in compiler.flags(SPECIFICATION_OPTIMISATION))
     found = [name for name in LINKERS if compiler.is_gnu and not chosen and shutil.which(f"ld.{name}")]
-    return [f"-fuse-ld={name}" for name in found[:1]]
+    return [f"-fuse-ld={found[0]}", *SPARED_LINKING] if found else []
 
 
 def runtime_objects(compiler: Compiler) -> list[Path]:
@@ -330,14 +331,18 @@ def _runtime_units(compiler: Compiler, obtain: Callable[[str, Make], Path]) -> l
 @cache
 def runtime_digest() -> str:
     """Of the sources of the runtime."""
-    return hashlib.blake2b(b"".join((RUNTIME / name).read_bytes() for name in sorted(os.listdir(RUNTIME)))).hexdigest()
+    digest = blake2b()
+    for path in sorted(entry.path for entry in os.scandir(RUNTIME)):
+        with open(path, "rb", buffering=0) as file:
+            digest.update(file.read())
+    return digest.hexdigest()
 
 
 def _digest(compiler: Compiler, optimisation: str, *texts: str) -> str:
     """Tells apart what differs in anything that a compiler makes a file of, or for."""
     tools = (_machine(), *compiler.command, compiler.version, *compiler.flags(optimisation))
     whole = "\0".join((*tools, runtime_digest(), *texts))
-    return hashlib.blake2b(whole.encode()).hexdigest()[:32]
+    return blake2b(whole.encode()).hexdigest()[:32]
 
 
 @cache

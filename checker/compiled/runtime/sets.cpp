@@ -209,7 +209,50 @@ struct MemberAnswer {
     bool is_member;
 };
 
+// A hash table of one interned set, which is asked about many different values in a row, such as the edges of a graph.
+struct SetIndex {
+    static constexpr u32 SLOTS = 256, ASKED_BEFORE = 8, SHAPES = 16;
+    const Object *set, *candidate;
+    u32 asked;               // about the candidate, in a row
+    u16 comparable[SHAPES];  // shapes that TLC compares with the elements
+    u8 positions[SLOTS];     // from 1
+
+    static u8 slot_of(V value) { return u8(u64(value) * SET_SALT >> 56); }
+
+    void note(const Object* other) {
+        asked = other == candidate ? asked + 1 : 0;
+        candidate = other;
+        if (asked != ASKED_BEFORE || !(other->flags & INTERNED) || other->size > SLOTS / 2) return;
+        set = other;
+        std::memset(comparable, 0, sizeof comparable);
+        std::memset(positions, 0, sizeof positions);
+        for (u32 i = 0; i < set->size; i++) {
+            u8 slot = slot_of(set->items()[i]);
+            while (positions[slot] != 0) slot++;
+            positions[slot] = u8(i + 1);
+        }
+    }
+
+    // `value` is interned.
+    bool has(V value) {
+        for (u8 slot = slot_of(value); positions[slot] != 0; slot++)
+            if (same(set->items()[positions[slot] - 1], value)) return true;
+        u16 shape = shape_of(value);
+        return shape != comparable[shape % SHAPES] && not_found_slow(value);
+    }
+
+    APART bool not_found_slow(V value) {
+        Object* whole = const_cast<Object*>(set);
+        if (!compares_with_first(value, whole)) return not_found(value, whole);
+        comparable[shape_of(value) % SHAPES] = shape_of(value);
+        return false;
+    }
+};
+
+static __thread SetIndex set_index;
+
 APART static bool answer_member(V value, Object* set, MemberAnswer& answer) {
+    if (set->kind == SET && set->size > SCANNED) set_index.note(set);
     bool is_member = member_slow(value, value_of(set));
     answer = MemberAnswer{value, set, lifetime_of(set), is_member};
     return is_member;
@@ -247,6 +290,7 @@ APART static bool uncached_member(V value, V set) {
 bool member(V value, V set) {
     if (!is_pointer(value) || !is_pointer(set) || !is_interned(value)) return uncached_member(value, set);
     Object* object = object_of(set);
+    if (object == set_index.set) return set_index.has(value);
     bool is_cached = object->kind == SET || ((object->flags & PERMANENT) && !SPECIFICATION.counts_all);
     return is_cached ? is_interned_member(value, object) : member_slow(value, set);
 }

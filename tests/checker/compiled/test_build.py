@@ -234,7 +234,7 @@ def test_what_only_saves_time_is_left_out_where_it_fails(gnu: build.Compiler, tm
 
 def test_a_linker_is_chosen_among_those_there_are(gnu: build.Compiler, monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr(build.shutil, "which", lambda name: name if name == "ld.gold" else None)
-    assert build._linker(gnu) == ["-fuse-ld=gold"]
+    assert build._linker(gnu) == ["-fuse-ld=gold", *build.SPARED_LINKING]
     assert build._linker(build.Compiler(gnu.command, gnu.version)) == []
     monkeypatch.setenv(build.FLAGS_VARIABLE, "-O1 -fuse-ld=bfd")
     assert build._linker(gnu) == []
