@@ -244,8 +244,6 @@ def _with_warnings(problem: Problem, result: CheckResult) -> CheckResult:
 
 
 def _report(result: CheckResult, name: str, wishes: Wishes) -> None:
-    from .report.json_report import report_object
-
     for warning in result.warnings:
         click.echo(f"warning: {warning}", err=True)
     if wishes.json != STANDARD_OUTPUT and (result.error is None or result.stats.generated):
@@ -256,6 +254,8 @@ def _report(result: CheckResult, name: str, wishes: Wishes) -> None:
         sys.stdout.flush()
         click.echo(str(result.error), err=True)
     if wishes.json is not None:
+        from .report.json_report import report_object
+
         write_json(wishes.json, report_object(result, name, all_violations=wishes.options.keep_going))
     if wishes.itf is not None:
         _write_itf(wishes.itf, result, name)

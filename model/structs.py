@@ -8,7 +8,9 @@ and a class gets its `__init__` when its first object is made.
 from __future__ import annotations
 
 from collections.abc import Callable
+from functools import cache
 from operator import attrgetter
+from types import CodeType, FunctionType
 from typing import Any, TypeVar, dataclass_transform
 
 T = TypeVar("T")
@@ -36,17 +38,25 @@ def _initialise(self: object, *values: object, **named: object) -> None:
     kind.__init__(self, *values, **named)
 
 
+@cache
+def _template(are_made: tuple[bool, ...]) -> CodeType:
+    """The `__init__` of fields called f0, f1, …, of which some have factories. Renaming is faster than compiling."""
+    names = [f"f{index}" for index in range(len(are_made))]
+    lines = [
+        f"self.{name} = {name}.make() if type({name}) is _Factory else {name}" if is_made else f"self.{name} = {name}"
+        for name, is_made in zip(names, are_made, strict=True)
+    ]
+    made: dict[str, Any] = {}
+    exec(f"def __init__({', '.join(['self', *names])}):\n " + "\n ".join(lines or ["pass"]), made)
+    return made["__init__"].__code__
+
+
 def _initialiser(kind: Any) -> Callable[..., None]:
-    parameters, lines = ["self"], ["pass"]
-    defaults: dict[str, Any] = kind._defaults
-    for name in kind.__match_args__:
-        parameters.append(f"{name}=defaults[{name!r}]" if name in defaults else name)
-        is_made = isinstance(defaults.get(name), _Factory)
-        value = f"{name}.make() if {name} is defaults[{name!r}] else {name}" if is_made else name
-        lines.append(f"self.{name} = {value}")
-    made: dict[str, Any] = {"defaults": defaults}
-    exec(f"def __init__({', '.join(parameters)}):\n " + "\n ".join(lines), made)
-    return made["__init__"]
+    names, defaults = kind.__match_args__, kind._defaults
+    code = _template(tuple([isinstance(defaults.get(name), _Factory) for name in names]))
+    renamed = dict(zip(code.co_varnames[1:], names, strict=True))
+    code = code.replace(co_varnames=("self", *names), co_names=tuple([renamed.get(one, one) for one in code.co_names]))
+    return FunctionType(code, globals(), None, tuple([defaults[name] for name in names[len(names) - len(defaults) :]]))
 
 
 def _is_equal(self: Any, other: Any) -> bool:

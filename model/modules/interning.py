@@ -34,16 +34,20 @@ WORDS: dict[str, str] = {
 
 _TOKEN = re.compile(
     r"""
+    \s*+ (?:
       (?P<comment> \\\*[^\n]* )
     | (?P<open> \(\* )
     | (?P<string> "(?:[^"\\\n]|\\.)*" )
     | (?P<fairness> (?:WF|SF)_ )
     | (?P<word> [A-Za-z0-9_]+ )
     | (?P<symbol> \\[A-Za-z]+ | [^\sA-Za-z0-9_"()\[\]{},;]+ | [()\[\]{},;] )
+    | (?P<other> . | \Z )
+    )
     """,
     re.VERBOSE,
 )
 _COMMENT_EDGE = re.compile(r"\(\*|\*\)")
+_ESCAPE = re.compile(r"\\.")
 _ESCAPES = {'\\"': '"', "\\\\": "\\", "\\t": "\t", "\\n": "\n", "\\f": "\f", "\\r": "\r"}
 
 
@@ -88,14 +92,18 @@ def _text_of(module: tree.Module) -> str:
 def tokens(text: str) -> Iterator[tuple[str, str]]:
     """The tokens of a text without comments: ("string", its value) or ("token", its spelling)."""
     position = 0
-    while match := _TOKEN.search(text, position):
-        position = match.end()
-        if match.lastgroup == "open":
-            position = _comment_end(text, position)
-        elif match.lastgroup == "string":
-            yield "string", re.sub(r"\\.", lambda m: _ESCAPES.get(m[0], m[0]), match[0][1:-1])
-        elif match.lastgroup != "comment":
-            yield "token", match[0]
+    while position < len(text):
+        for match in _TOKEN.finditer(text, position):
+            kind = match.lastgroup
+            if kind == "open":
+                position = _comment_end(text, match.end())
+                break
+            if kind == "string":
+                yield "string", _ESCAPE.sub(lambda m: _ESCAPES.get(m[0], m[0]), match[kind][1:-1])
+            elif kind in ("word", "symbol", "fairness"):
+                yield "token", match[kind]
+        else:
+            return
 
 
 def _comment_end(text: str, position: int) -> int:

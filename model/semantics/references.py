@@ -84,7 +84,7 @@ def reference(r: Resolver, name: tree.Name, args: tuple[tree.Argument, ...], sco
 
 def printed(name: tree.Name) -> str:
     """The name as written, without the arguments on its path."""
-    return "!".join([*(step.name for step in name.path), name.name])
+    return "!".join([*(step.name for step in name.path), name.name]) if name.path else name.name
 
 
 def check_arity(

@@ -20,8 +20,6 @@ from ..source import Source
 from . import tree
 
 PARSER = Path(__file__).parent
-SOURCE = "source"
-"""What stands for the text in a tree that is kept."""
 
 
 def module_of(source: Source, name: str) -> tree.Module:
@@ -52,8 +50,10 @@ def _version() -> str:
 
 
 class _Writer(pickle.Pickler):
-    def persistent_id(self, obj: object) -> str | None:
-        return SOURCE if isinstance(obj, Source) else None
+    """Leaves the text out. A persistent id would do that too, but costs a call for each span that is read."""
+
+    def reducer_override(self, obj: object) -> Any:
+        return (Source, ()) if isinstance(obj, Source) else NotImplemented
 
 
 class _Reader(pickle.Unpickler):
@@ -61,9 +61,9 @@ class _Reader(pickle.Unpickler):
         super().__init__(io.BytesIO(data))
         self._source = source
 
-    def persistent_load(self, pid: Any) -> Source:
-        assert pid == SOURCE
-        return self._source
+    def find_class(self, module_name: str, global_name: str, /) -> Any:
+        found = super().find_class(module_name, global_name)
+        return (lambda: self._source) if found is Source else found
 
 
 def _written(module: tree.Module) -> bytes:
