@@ -40,12 +40,19 @@ def emit_predicates(unit: Unit, name: str, predicates: Sequence[NamedExpr], *, i
     """The function of that name: the index of the first predicate that is FALSE and not to be skipped, or -1."""
     arguments = "s, t" if is_action else "s"
     calls: list[tuple[str, int]] = []
+    known: dict[ir.Expr, tuple[str, int]] = {}
     for index, predicate in enumerate(predicates):
         for part in conjuncts(unit.program, predicate.expr):
+            if part in known:  # it holds, unless the predicate that had it first is skipped
+                call, first = known[part]
+                calls.append((f"!skipped[{first}] || {call}", index))
+                continue
             call = _conjunct(unit, part, predicate.name, arguments)
             if call is None:
                 continue
             calls.append((call if is_action else _unless_unchanged(unit, part, call), index))
+            if not (unit.counts_all or unit.program.analysis.facts(part).impure):
+                known[part] = calls[-1]
     emitter = Emitter(unit)
     header = f"static int {name}({STEP if is_action else STATE}, const u8* skipped)"
     with emitter.writer.function(header, end="}"):

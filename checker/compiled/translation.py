@@ -9,7 +9,7 @@ from ...model.structs import Struct
 HEADERS = '#include "library.hpp"\n#include "search.hpp"\n'
 """What of the runtime a translation unit uses."""
 STATIC = "static "
-PART_CHARACTERS = 4_000
+PART_CHARACTERS = 1_500
 """Of functions: what makes a part of its own worth the while that a compiler takes to begin."""
 FUNCTION_COST, LOOP_COST, TAIL_COST = 12, 10, 50
 """Rough compile times, in units of one call or branch."""

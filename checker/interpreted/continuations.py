@@ -13,6 +13,8 @@ if TYPE_CHECKING:
 CURRENT_COMPONENT = re.compile(r"s\[\d+\]")
 SHARED_WEIGHT = 60
 """Nodes of a continuation times further arms from which it becomes a function of its own."""
+TINY_WEIGHT = 12
+"""Nodes of a continuation that is always written out, such as `pc' = …`. Arms that share none compile in parallel."""
 ASSIGNED = "N"
 """What the names of next values that an action gives begin with; others are components of the current state."""
 
@@ -29,7 +31,7 @@ class Continuation(NamedTuple):
 
 def share(walk: Walk, then: Continuation, arms: int, emit: Callable[[Continuation], None]) -> None:
     """Write several arms that continue with `then`, which becomes a function where writing it out is too long."""
-    if then.weight <= 1 or then.weight * (arms - 1) <= SHARED_WEIGHT:
+    if then.weight <= TINY_WEIGHT or then.weight * (arms - 1) <= SHARED_WEIGHT:
         emit(then)
         return
     names: dict[tuple[tuple[int, str], ...], str] = {}

@@ -31,7 +31,7 @@ from comitia.model.caching import CACHE_VARIABLE
 from .corpus import Model, candidates
 from .peer import Run, run_theirs
 
-REPEATED_SECONDS = 5
+REPEATED_SECONDS = 10
 """A longer run of ours varies little, and is not repeated."""
 
 

@@ -124,3 +124,13 @@ def test_it_is_shown_as_a_dataclass_is() -> None:
 
 def test_it_is_pickled() -> None:
     assert pickle.loads(pickle.dumps(Named(1, 3, "a", ["b"]))) == Named(1, 3, "a", ["b"])
+
+
+def test_fields_may_have_the_names_that_the_initialiser_uses():
+    class Odd(Struct):
+        f1: int
+        f0: int
+        type: str = "t"
+        make: list[int] = field(default_factory=list)
+
+    assert values_of(Odd(f0=1, f1=2)) == {"f1": 2, "f0": 1, "type": "t", "make": []}

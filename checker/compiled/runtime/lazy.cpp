@@ -78,13 +78,6 @@ static bool member_of_infinite(V value, u16 name) {
     ill_typed();
 }
 
-static bool all_members(V function, V set) {
-    Object* object = object_of(function);
-    for (u32 i = 0; i < object->size; i++)
-        if (!member(object->items()[i], set)) return false;
-    return true;
-}
-
 static bool each_member(V function, const V* sets) {
     Object* object = object_of(function);
     for (u32 i = 0; i < object->size; i++)

@@ -185,6 +185,15 @@ static int compare_models(V a, V b) {
     return tag_of(a) == MODEL ? -1 : 1;
 }
 
+// Of two objects of one size.
+INLINED static int compare_items(const Object* a, const Object* b) {
+    for (u32 i = 0; i < a->size; i++) {
+        if (same(a->items()[i], b->items()[i])) continue;
+        if (int order = compare(a->items()[i], b->items()[i])) return order;
+    }
+    return 0;
+}
+
 static int compare_functions(Object* a, Object* b) {
     if (a->size != b->size) return a->size < b->size ? -1 : 1;
     if (a->kind != b->kind || (a->kind == FUNCTION && a->domain != b->domain)) {
@@ -195,23 +204,23 @@ static int compare_functions(Object* a, Object* b) {
             if (order) return order;
         }
     }
-    for (u32 i = 0; i < a->size; i++) {
-        if (same(a->items()[i], b->items()[i])) continue;
-        int order = compare(a->items()[i], b->items()[i]);
-        if (order) return order;
-    }
-    return 0;
+    return compare_items(a, b);
 }
 
 static int compare_sets(Object* a, Object* b) {
     if ((a->flags | b->flags) & UNORDERED) met_incomparable = true;
     if (a->size != b->size) return a->size < b->size ? -1 : 1;
-    for (u32 i = 0; i < a->size; i++) {
-        if (same(a->items()[i], b->items()[i])) continue;
-        int order = compare(a->items()[i], b->items()[i]);
-        if (order) return order;
-    }
-    return 0;
+    return compare_items(a, b);
+}
+
+APART static int compare_objects(V a, V b) {
+    const Object *x = object_of(a), *y = object_of(b);
+    bool are_alike = x->kind == y->kind &&
+                     (x->kind == SEQUENCE ? x->size == y->size : x->kind == FUNCTION && x->domain == y->domain);
+    if (LIKELY(are_alike)) return compare_items(x, y);
+    if (is_function(a) != is_function(b)) return compare_kinds(a, b);
+    if (is_function(a)) return compare_functions(object_of(as_function(a)), object_of(as_function(b)));
+    return compare_sets(explicit_set(a), explicit_set(b));
 }
 
 int compare(V a, V b) {
@@ -221,9 +230,7 @@ int compare(V a, V b) {
         if (tag == INT) return i64(u64(a)) < i64(u64(b)) ? -1 : 1;
         if (tag == MODEL) return compare_models(a, b);
         if (tag != POINTER) return u64(a) < u64(b) ? -1 : 1;
-        if (is_function(a) != is_function(b)) return compare_kinds(a, b);
-        if (is_function(a)) return compare_functions(object_of(as_function(a)), object_of(as_function(b)));
-        return compare_sets(explicit_set(a), explicit_set(b));
+        return compare_objects(a, b);
     }
     if (tag == MODEL || tag_of(b) == MODEL) return compare_models(a, b);
     return compare_kinds(a, b);

@@ -295,6 +295,13 @@ bool member(V value, V set) {
     return is_cached ? is_interned_member(value, object) : member_slow(value, set);
 }
 
+FLATTENED bool all_members(V function, V set) {
+    const Object* object = object_of(function);
+    for (const V *item = object->items(), *end = item + object->size; item != end; item++)
+        if (!member(*item, set)) return false;
+    return true;
+}
+
 APART bool member_slow(V value, V set) {
     if (!is_set(set)) not_a_set();
     Object* object = object_of(set);

@@ -66,6 +66,7 @@ inline void require_comparable(const Object* set) {
 
 // `value \in set`.
 bool member(V value, V set);
+bool all_members(V function, V set);  // of the values of a function that is expanded
 
 // Membership in `low..high`, which is not made.
 inline bool member_of_interval(V value, i64 low, i64 high) {

@@ -212,3 +212,47 @@ def test_updated_items_and_loops_over_arguments_are_cached(tmp_path, flags, monk
     found, expected = (engine.check(posed) for engine in (CompiledEngine(2), InterpretedEngine()))
     assert found.verdict is expected.verdict is Verdict.PASS
     assert (found.stats.actions, found.warnings) == (expected.stats.actions, expected.warnings)
+
+
+EDGES = r"""---- MODULE Edges ----
+EXTENDS Integers, FiniteSets, TLC
+CONSTANT P
+VARIABLES edges, degree
+Swaps == Permutations(P)
+Node == 1..6
+Pairs == Node \X Node
+Init == edges \in {{e \in Pairs : (e[1] * k + e[2]) % 3 # 0} : k \in 1..3} /\ degree = 0
+Present(S) == Cardinality({e \in Pairs : e \in S})
+Next == \E e \in edges : e[1] = 1 /\ edges' = edges \ {e} /\ degree' = Present(edges)
+Counted == Present(edges) = Cardinality(edges)
+Odd == {<<1, 1, 1>>, <<7, 7>>}
+Absent == Counted /\ \A e \in Odd : e \notin edges
+Strings == {<<"a", "b">>}
+Incomparable == Absent /\ \A e \in Strings : e \notin edges
+====
+"""
+
+
+@pytest.mark.parametrize(("invariant", "verdict"), [("Absent", Verdict.PASS), ("Incomparable", Verdict.ERROR)])
+def test_an_indexed_set_has_the_same_members_and_errors(tmp_path, invariant, verdict):
+    """Under SYMMETRY, sets are arrays and not masks."""
+    posed = problem(tmp_path, f"{CONFIG}SYMMETRY Swaps INVARIANT {invariant}", EDGES)
+    found, expected = (engine.check(posed) for engine in (CompiledEngine(2), InterpretedEngine()))
+    assert found.verdict is expected.verdict is verdict
+    assert (found.stats.distinct, str(found.error)) == (expected.stats.distinct, str(expected.error))
+
+
+def test_a_conjunct_of_two_invariants_is_compiled_once_and_violates_both(tmp_path):
+    text = r"""---- MODULE Twice ----
+EXTENDS Integers
+VARIABLE x
+Init == x = 0
+Next == x' = (x + 1) % 6
+Small == x * x < 10
+Both == x >= 0 /\ Small
+====
+"""
+    posed = problem(tmp_path, "INIT Init NEXT Next INVARIANTS Small Both", text)
+    assert "!skipped[0] ||" in translation(posed, Options())
+    found = CompiledEngine(1).check(posed, options=Options(keep_going=True))
+    assert [(one.violated, len(one.counterexample.steps)) for one in found.violations] == [("Small", 5), ("Both", 5)]
