@@ -9,6 +9,7 @@ from collections.abc import Iterator
 from pathlib import Path
 
 import pytest
+from comitia.checker.compiled import translation
 from comitia.checker.compiled.build import FLAGS_VARIABLE, Compiler, CompilerMissing, find_compiler
 from comitia.checker.compiled.engine import CompiledEngine
 from comitia.checker.engine import Engine
@@ -92,6 +93,7 @@ def compiled_objects(tmp_path_factory: pytest.TempPathFactory) -> Iterator[None]
     with pytest.MonkeyPatch.context() as patch:
         patch.setenv(CACHE_VARIABLE, str(shared / "compiled"))
         patch.setenv(FLAGS_VARIABLE, os.environ.get(FLAGS_VARIABLE, "-O0"))
+        patch.setattr(translation, "PART_CHARACTERS", 20_000)  # other tests keep the other processors busy
         yield
 
 

@@ -21,8 +21,10 @@ FREQUENT_PROGRESS = "-Dtlc2.TLC.progressInterval=10"
 """Only for models without properties: TLC may check properties at each report, so more reports would slow it down."""
 WARM_SECONDS = 20
 """TLC is not stopped for its pace before this time, because Java is still compiling it."""
-PACE_MARGIN = 1.2
+PACE_MARGIN = 2
 """How much faster than its best pace so far TLC is assumed to become."""
+FEW_STATES = 1000
+"""On a model that generates fewer, TLC's pace says nothing: a few states may take nearly all the time."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -44,6 +46,8 @@ class Run:
 
 def is_hopeless(reports: Sequence[tuple[float, int]], generated: int, timeout: float) -> bool:
     """Whether TLC is too slow to generate so many states in time. A report holds seconds and generated states."""
+    if generated < FEW_STATES:
+        return False
     seconds, reached = reports[-1]
     paces = [(more - fewer) / (late - early) for (early, fewer), (late, more) in pairwise(reports) if late - early > 1]
     pace = PACE_MARGIN * max(paces, default=0)

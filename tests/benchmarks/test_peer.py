@@ -27,6 +27,10 @@ def test_tlc_is_stopped_only_if_its_best_pace_is_too_slow(reports, is_hopeless):
     assert peer.is_hopeless(reports, 3000, 300) == is_hopeless
 
 
+def test_tlc_is_not_stopped_for_its_pace_on_a_model_of_few_states():
+    assert not peer.is_hopeless([(3, 1), (149, 4)], 11, 300)
+
+
 def test_a_process_is_stopped_by_its_reports_or_by_the_timeout(tmp_path, monkeypatch):
     waiting = "import time; time.sleep(600)"
     assert peer.watched([sys.executable, "-c", waiting], tmp_path, 10, 0.1).verdict == "timeout"

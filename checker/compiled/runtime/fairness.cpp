@@ -182,18 +182,33 @@ public:
     // Whether the product has a fair cycle that an entry reaches.
     bool finds() { return finds_from(entries()); }
 
-    // Calls `take` with each node of a state that may lie on a fair cycle.
+    // From now on, follows only the edges that a fair cycle may take: those on a cycle of the graph that make no request
+    // without a possible response. For `[]<>P`, these are the edges on which P is false.
+    FairSearch& on_cycles() {
+        stays_on_cycles = true;
+        for (u32 i = 0; i < branch.pairs.size(); i++)
+            if (branch.pairs[i].response == nullptr) part.avoided.push_back(i);
+        return *this;
+    }
+
+    // Calls `take` with each node of a state that may lie on a fair cycle. After `on_cycles`.
     template <class Take>
     void for_candidates(u64 state, Take take) const {
         if (!edges.returned[state] && !may_recur(state)) return;
         for (u32 node = 0; node < branch.nodes.size(); node++)
-            if (holds(node, state)) take(node_of(node, state));
+            if (holds(node, state) && has_edge(node, state)) take(node_of(node, state));
     }
 
-    // Marks the fair components that these nodes reach within their components of the graph. Returns whether there are any.
-    bool marks_cycles(const std::vector<u64>& starts) {
-        stays_on_cycles = true;
-        return finds_from(starts);
+    // Marks the fair components that these nodes reach. Returns whether there are any.
+    bool finds_from(const std::vector<u64>& starts) {
+        for (u64 start : starts) search_from(start);
+        while (!parts.empty()) {
+            part = std::move(parts.back());
+            parts.pop_back();
+            visited = 0;
+            for (u64 member : part.members) search_from(member);
+        }
+        return last_fair != FAIR;
     }
 
     // Whether an entry at this state reaches a marked component through nodes that no worker has seen yet.
@@ -216,18 +231,6 @@ public:
     }
 
 private:
-    bool finds_from(const std::vector<u64>& starts) {
-        part = Part{WHOLE, {}, {}};
-        for (u64 start : starts) search_from(start);
-        while (!parts.empty()) {
-            part = std::move(parts.back());
-            parts.pop_back();
-            visited = 0;
-            for (u64 member : part.members) search_from(member);
-        }
-        return last_fair != FAIR;
-    }
-
     const FairBranch& branch;
     const Edges& edges;
     bool stays_on_cycles = false;
@@ -235,7 +238,7 @@ private:
     std::vector<Frame> frames;
     std::vector<u64> path;  // nodes that are left, but whose component is not complete
     std::vector<Part> parts;
-    Part part;
+    Part part{WHOLE, {}, {}};
     u32 visited = 0;
     u32 last_part = FIRST_PART, last_fair = FAIR;          // the next to be given
     std::unordered_map<u32, std::vector<u32>> avoided_in;  // pairs, by fair component that has any
@@ -271,6 +274,12 @@ private:
         for (u32 avoided : part.avoided)
             if (is_requested(branch.pairs[avoided], state, edge)) return false;
         return true;
+    }
+
+    bool has_edge(u32 node, u64 state) const {
+        for (u64 edge = edges.starts[state]; edge < edges.starts[state + 1]; edge++)
+            if (is_taken(branch.nodes[node], state, edge)) return true;
+        return false;
     }
 
     // The node of the product that an edge leads to with a node of the tableau, if there is one.
@@ -600,6 +609,7 @@ private:
 
     bool collects_too_many(u32 worker) {
         FairSearch search(product);
+        search.on_cycles();
         u64 count = 0;
         for (u64 state = first_state(worker), end = first_state(worker + 1); state < end; state++) {
             search.for_candidates(state, [&](u64 node) {
@@ -614,7 +624,7 @@ private:
     bool marks_cycles(u32 worker) {
         bool is_found = false;
         for (u32 collector = 0; collector < workers; collector++)
-            is_found |= FairSearch(product).marks_cycles(candidates[collector * workers + worker]);
+            is_found |= FairSearch(product).on_cycles().finds_from(candidates[collector * workers + worker]);
         return is_found;
     }
 
