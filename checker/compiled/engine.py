@@ -17,7 +17,6 @@ from ...model.problem import Problem
 from ...model.semantics import ir
 from ...model.structs import Struct, replace
 from ..engine import Limits, Observer, Options, Simulation
-from ..interpreted.deadline import DeadlineExceeded, deadline
 from ..interpreted.engine import Run, concluded
 from ..interpreted.failures import prepared_interpreter
 from ..interpreted.predicates import Predicates, compile_predicates
@@ -26,7 +25,6 @@ from ..interpreted.recording import state_graph
 from ..interpreted.reduction import Exact
 from ..interpreted.runtime import EVALUATION_FAILURES
 from ..interpreted.search import UNNAMED_ACTION, Search
-from ..interpreted.simulation import nothing_to_simulate
 from ..result import CheckResult, Fingerprints, StateGraph, Stats, Verdict, Violation
 from .dependence import Beyond, Dependence, foreign_places, furthest
 
@@ -150,6 +148,8 @@ class CompiledRun(Run):
     def violated_assumption(self) -> ir.Assumption | None:
         if not self._may_compile_assumptions():
             return super().violated_assumption()
+        from ..interpreted.deadline import DeadlineExceeded, deadline
+
         with suppress(DeadlineExceeded), deadline(self.patience_seconds):
             return super().violated_assumption()
         from .assumptions import are_confirmed
@@ -454,6 +454,7 @@ class CompiledRun(Run):
             return self._simulated(unit, executable, simulation)
 
     def _simulated(self, unit: Unit, executable: Path, simulation: Simulation) -> CheckResult:
+        from ..interpreted.simulation import nothing_to_simulate
         from . import process
 
         started = time.monotonic()

@@ -2,13 +2,11 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterable
+from collections.abc import Callable, Iterable
 
 from ...model.values import core, sets
 from ...model.values.core import Value, boolean, model_value, sequence
 from ...model.values.order import display_order, has_rank, rank_of
-from ..interpreted.library.sequences import ShortSequences
-from ..interpreted.library.sets import SubsetsOfSize
 
 INTEGER_LIMIT = 1 << 60
 """Integers below this, and from its negative on, fit into a word with its tag."""
@@ -103,6 +101,15 @@ def _lazy_set(value: sets.LazySet, known: int | None, texts: Texts) -> str:
             return f"X{len(value.sets)};{text(*value.sets)}"
         case sets.Sequences():
             return f"Q{text(value.base)}"
+        case _:
+            return _library_set(value, text)
+
+
+def _library_set(value: sets.LazySet, text: Callable[..., str]) -> str:
+    from ..interpreted.library.sequences import ShortSequences
+    from ..interpreted.library.sets import SubsetsOfSize
+
+    match value:
         case SubsetsOfSize():
             return f"K{text(value.base, value.k)}"
         case ShortSequences():
@@ -164,9 +171,13 @@ class Reader:
             case "N":
                 return INFINITE_SETS[self._number()]
             case "K":
+                from ..interpreted.library.sets import SubsetsOfSize
+
                 base = self.value()
                 return SubsetsOfSize(self.value(), base)
             case "H":
+                from ..interpreted.library.sequences import ShortSequences
+
                 return ShortSequences(self.value(), self.value())
             case _:
                 raise AssertionError(f"no value starts with {letter!r}")

@@ -18,7 +18,6 @@ from typing import Any
 
 from ...model.diagnostics import InputError, SpecError
 from ...model.structs import Struct
-from ..checkpoint import damaged
 from ..engine import FINGERPRINTS, Interruption, Limits, Simulation
 from .answer import Answer, answer_of
 from .build import ending
@@ -212,6 +211,8 @@ class SearchProcess:
     def _failure(self, status: int, last: dict[str, Any]) -> SpecError:
         _require_no_contradiction(last)
         if last.get("fault") == "checkpoint" and self.saving is not None and self.saving.resume is not None:
+            from ..checkpoint import damaged
+
             path, reason = self.saving.resume, last["what"]
             if reason == NUMBERED_DIFFERENTLY:
                 return Renumbered(reason)

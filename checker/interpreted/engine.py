@@ -26,9 +26,7 @@ from ...model.values.text import brief
 from ..engine import Interrupted, Limits, Observer, Options, Simulation
 from ..liveness.plan import Obligation, atoms, make_plan, soundness_warnings
 from ..result import ActionReport, CheckResult, Counterexample, Stats, Verdict, Violation
-from .alias import Alias
 from .arguments import with_arguments
-from .blocking import guards
 from .coverage import Coverage
 from .failures import (
     checked_program,
@@ -55,12 +53,12 @@ from .reduction import (
 )
 from .runtime import EVALUATION_FAILURES
 from .search import UNNAMED_ACTION, Checkpoints, Search
-from .simulation import RandomBehaviours
 from .temporal import BehavioursFor, Superseded, temporal_violations
 from .vacuity import Implication, implications, missing_arguments, vacuity_warnings
 
 if TYPE_CHECKING:
     from .behaviours import Behaviours
+    from .simulation import RandomBehaviours
 
 PROPERTY_EXIT_CODE = 76
 """TLC's code for an invariant or property whose evaluation fails (tlc2/output/EC.java)."""
@@ -207,6 +205,8 @@ class Run:
             self.checkpointing = replace(self.checkpointing, resume=None)
 
     def simulate(self, simulation: Simulation) -> CheckResult:
+        from .simulation import RandomBehaviours
+
         violated = self.before_simulation()
         if violated is not None:
             return violated
@@ -529,6 +529,8 @@ class Run:
         return result
 
     def action_report(self, name: str, search: Search) -> ActionReport:
+        from .blocking import guards
+
         generated, distinct = search.stats.actions[name]
         labels = [self.program.labels[index] for index in self.program.action_labels]
         span = next((label.span for label in labels if label.name == name), None)
@@ -541,6 +543,8 @@ class Run:
         result = with_arguments(self.program, result)
         if self.problem.alias is None or result.counterexample is None:
             return result
+        from .alias import Alias
+
         alias = Alias(self.program, self.problem.alias.expr)
         shown = {
             id(found): alias.shown(found) for found in (result.counterexample, *map(_behaviour, result.violations))

@@ -13,7 +13,7 @@ from collections import Counter
 from collections.abc import Callable, Iterator, Mapping, Sequence
 from contextlib import contextmanager
 from types import CodeType, TracebackType
-from typing import Any
+from typing import TYPE_CHECKING, Any
 
 from ...model.diagnostics import EvaluationError, SpecError, UnsupportedError
 from ...model.problem import Problem
@@ -26,7 +26,6 @@ from ...model.values.core import Value, boolean
 from ...model.values.enumeration import announce_enumeration
 from ...model.values.text import brief
 from . import builtins, library, nodes, runtime
-from .actions import PythonWalk, finish_state
 from .analysis import TOO_DEEP, Analysis, Facts
 from .bindings import LOCAL_FUNCTION, Atom, Context, Py
 from .branching import Branching
@@ -36,6 +35,9 @@ from .interning import InternTable
 from .nesting import compiled
 from .runtime import FAILURES
 from .writer import Place
+
+if TYPE_CHECKING:
+    from .actions import PythonWalk
 
 State = tuple[Value, ...]
 FUNCTION = "F"
@@ -437,6 +439,8 @@ class Program:
         is_step: bool = False,
         with_arguments: bool = False,
     ) -> Callable[..., Any]:
+        from .actions import PythonWalk, finish_state
+
         def finish(walk: PythonWalk) -> None:
             finish_state(walk, self._label_index(walk), with_arguments=with_arguments)
 

@@ -6,17 +6,16 @@ from collections.abc import Callable, Iterator, Sequence
 from typing import TYPE_CHECKING
 
 from ...model.diagnostics import SpecError
-from ..liveness.branches import Branch
-from ..liveness.check import violations
 from ..liveness.plan import Obligation
 from ..result import Verdict, Violation
 from .search import Search
 
 if TYPE_CHECKING:
+    from ..liveness.branches import Branch
     from ..liveness.lasso import Lasso
     from .behaviours import Behaviours
 
-BehavioursFor = Callable[[Branch], "Behaviours | None"]
+BehavioursFor = Callable[["Branch"], "Behaviours | None"]
 """Behaviours of which one satisfies a branch if any of the search does; None where none does."""
 
 
@@ -31,6 +30,8 @@ def temporal_violations(
 
     Raises SpecError where an expression has no value; the search is then left at the state where it has none.
     """
+    from ..liveness.check import violations
+
     behaviours: Behaviours | None = None
 
     def find(branch: Branch) -> Lasso | None:

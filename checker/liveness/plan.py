@@ -3,14 +3,17 @@
 from __future__ import annotations
 
 from collections.abc import Iterable, Iterator
+from typing import TYPE_CHECKING
 
 from ...model.problem import Possible, Problem
 from ...model.source import Span
 from ...model.structs import Struct
 from . import formula as f
-from .branches import Branch, branches
 from .formula import Atom
-from .translation import ConstantTruth, Elements, Translation
+
+if TYPE_CHECKING:
+    from .branches import Branch
+    from .translation import ConstantTruth, Elements
 
 
 class Obligation(Struct, eq=True):
@@ -27,6 +30,9 @@ def make_plan(problem: Problem, elements: Elements, constant_truth: ConstantTrut
     `elements(bounds, values)` gives the values of the bound variables of a quantifier over constant sets,
     `constant_truth(expr, values)` what a predicate is in every state, or None.
     """
+    from .branches import branches
+    from .translation import Translation
+
     translation = Translation(problem, elements, constant_truth)
     fairness = [translation.translate(item) for item in problem.fairness]
     obligations: list[Obligation] = []

@@ -5,8 +5,7 @@ from __future__ import annotations
 from ...model.diagnostics import SpecError
 from ...model.source import Span
 from ...model.structs import values_of
-from ..result import ActionReport, CheckResult, Count, Guard
-from .itf import to_itf
+from ..result import ActionReport, CheckResult, Count, Counterexample, Guard
 
 
 def report_object(result: CheckResult, source: str, *, all_violations: bool = False) -> dict[str, object]:
@@ -23,7 +22,7 @@ def report_object(result: CheckResult, source: str, *, all_violations: bool = Fa
         "depth": stats.depth,
         "seconds": round(stats.seconds, 3),
         "engine": result.engine,
-        "trace": None if result.counterexample is None else to_itf(result.counterexample, source),
+        "trace": None if result.counterexample is None else _trace(result.counterexample, source),
         "error": None if result.error is None else error_object(result.error),
         "warnings": list(result.warnings),
     }
@@ -33,7 +32,7 @@ def report_object(result: CheckResult, source: str, *, all_violations: bool = Fa
         report["possible"] = dict(result.possible)
     if all_violations:
         report["violations"] = [
-            {"verdict": str(one.verdict), "violated": one.violated, "trace": to_itf(one.counterexample, source)}
+            {"verdict": str(one.verdict), "violated": one.violated, "trace": _trace(one.counterexample, source)}
             for one in result.violations
         ]
     if stats.behaviours is not None:
@@ -85,6 +84,12 @@ def _why_object(report: ActionReport) -> dict[str, object]:
         "guards": [_guard_object(guard) for guard in report.guards],
         "blocking": None if blocking is None else report.guards.index(blocking),
     }
+
+
+def _trace(counterexample: Counterexample, source: str) -> object:
+    from .itf import to_itf
+
+    return to_itf(counterexample, source)
 
 
 def error_object(error: SpecError) -> dict[str, object]:

@@ -3,18 +3,54 @@
 from __future__ import annotations
 
 import inspect
+from collections.abc import Iterator, Mapping
 from functools import cache
+from importlib import import_module
 
 from ....model.semantics import ir
 from ....model.semantics.operators import Operator
-from . import bags, files, functions, graphs, numbers, pictures, registers, sequences, sets, tlc
 from .files import Files
 from .registers import Registers
 from .table import Effect, Key, Native, is_ours, key_of
 from .tlc import AssertionViolated, check_assert, fails
 
-_FAMILIES = (bags, files, functions, graphs, numbers, pictures, registers, sequences, sets, tlc)
-NATIVES: dict[Key, Native] = {key: native for family in _FAMILIES for key, native in family.NATIVES.items()}
+FAMILIES = {
+    "bags": ("Bags", "BagsExt"),
+    "files": ("Json", "CSV", "IOUtils"),
+    "functions": ("Functions",),
+    "graphs": ("TransitiveClosure", "Relation", "Graphs", "UndirectedGraphs", "GraphViz", "VectorClocks"),
+    "numbers": ("Bitwise", "Combinatorics", "DyadicRationals", "Statistics"),
+    "pictures": ("SVG",),
+    "registers": ("TLC", "TLCExt", "Randomization"),
+    "sequences": ("SequencesExt",),
+    "sets": ("FiniteSets", "Folds", "FiniteSetsExt"),
+    "tlc": ("TLC", "TLCExt"),
+}
+"""The TLA+ modules that each file implements. A file is imported when a specification uses one of them."""
+
+
+@cache
+def natives_in(module: str | None) -> dict[Key, Native]:
+    """The native operators of one TLA+ module."""
+    files = [import_module(f"{__name__}.{family}") for family, modules in FAMILIES.items() if module in modules]
+    return {key: native for file in files for key, native in file.NATIVES.items() if key[0] == module}
+
+
+class _Natives(Mapping[Key, Native]):
+    """The native operators of all modules."""
+
+    def __getitem__(self, key: Key) -> Native:
+        return natives_in(key[0])[key]
+
+    def __iter__(self) -> Iterator[Key]:
+        for module in dict.fromkeys(module for modules in FAMILIES.values() for module in modules):
+            yield from natives_in(module)
+
+    def __len__(self) -> int:
+        return sum(1 for _ in self)
+
+
+NATIVES: Mapping[Key, Native] = _Natives()
 
 _EFFECTS: dict[Key, Effect] = {
     ("TLC", "TLCGet"): Effect.FULL,
@@ -26,7 +62,7 @@ _EFFECTS: dict[Key, Effect] = {
 
 def native_of(definition: ir.Definition) -> Native | None:
     """The function that stands for a definition of a module (not of a LET), if there is one: see `table`."""
-    native = NATIVES.get(key_of(definition))
+    native = natives_in(definition.module).get(key_of(definition))
     if native is None or not (native.in_tlc or is_ours(definition)):
         return None
     return native if arity_of(native) == len(definition.params) else None
@@ -49,7 +85,7 @@ def effect_of(target: Operator | ir.Definition) -> Effect:
         native = native_of(target)
         return Effect.NONE if native is None else native.effect
     key = (target.module, target.name)
-    native = NATIVES.get(key)
+    native = natives_in(target.module).get(key)
     return _EFFECTS.get(key, Effect.NONE) if native is None else native.effect
 
 

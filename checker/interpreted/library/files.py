@@ -17,7 +17,7 @@ from ....model.files import decode
 from ....model.values.core import TRUE, Value, expanded, is_function, kind_of, record, sequence
 from ....model.values.text import brief, show
 from ..runtime import as_function, as_sequence, pairs_of
-from . import json_text, streams
+from . import json_text
 from .table import Effect, Key, Native
 
 EXEC_VARIABLE = "COMITIA_IOEXEC"
@@ -145,6 +145,8 @@ class Files:
     def io_serialize(self, value: Value, path: Value, compress: Value) -> Value:
         import gzip
 
+        from . import streams
+
         data = streams.written(value)
         name = _text("IOSerialize", path)
         try:
@@ -156,6 +158,8 @@ class Files:
 
     def io_deserialize(self, path: Value, compressed: Value) -> Value:
         import gzip
+
+        from . import streams
 
         name = _text("IODeserialize", path)
         try:

@@ -3,9 +3,11 @@
 from __future__ import annotations
 
 import inspect
+from importlib import import_module
+from pkgutil import iter_modules
 
 import pytest
-from comitia.checker.interpreted import builtins, runtime
+from comitia.checker.interpreted import builtins, library, runtime
 from comitia.checker.interpreted.library import NATIVES, arity_of
 from comitia.model.files import read_source
 from comitia.model.modules.library import STANDARD_FOLDER
@@ -36,6 +38,11 @@ def test_every_function_that_is_called_exists_and_takes_the_arguments_of_its_row
         homes = [module for module in (runtime, sets, set_operators) if hasattr(module, name)]
         assert homes, f"{name} of {key} does not exist"
         assert len(inspect.signature(getattr(homes[0], name)).parameters) == ROWS[key].arity, key
+
+
+def test_the_table_of_families_lists_every_native_operator():
+    files = [import_module(f"{library.__name__}.{found.name}") for found in iter_modules(library.__path__)]
+    assert dict(NATIVES) == {key: native for file in files for key, native in getattr(file, "NATIVES", {}).items()}
 
 
 @pytest.mark.parametrize("key", NATIVES, ids=lambda key: f"{key[0]}!{key[1]}")

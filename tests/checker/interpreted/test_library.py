@@ -10,7 +10,7 @@ from random import Random
 
 import pytest
 from comitia.checker.interpreted.failures import prepared_interpreter
-from comitia.checker.interpreted.library import NATIVES
+from comitia.checker.interpreted.library import NATIVES, natives_in
 from comitia.checker.interpreted.program import Program
 from comitia.model import values
 from comitia.model.diagnostics import EvaluationError
@@ -54,11 +54,12 @@ DIFFERENT_ON_PURPOSE = {
 @contextmanager
 def without_native(*keys: tuple[str, str]) -> Iterator[None]:
     """The engine as if it knew nothing of these operators."""
-    taken = {key: NATIVES.pop(key) for key in keys if key in NATIVES}
+    taken = {key: natives_in(key[0]).pop(key) for key in keys if key in NATIVES}
     try:
         yield
     finally:
-        NATIVES.update(taken)
+        for key, native in taken.items():
+            natives_in(key[0])[key] = native
 
 
 def expressions_of(module: str, texts: Sequence[str], library: Sequence[Path] = ()) -> tuple[Problem, list[ir.Expr]]:
