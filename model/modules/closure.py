@@ -22,6 +22,8 @@ from ..syntax import tree
 from ..syntax.kept import module_of
 from .library import STANDARD_FOLDER, SUFFIX, Library, standard_text
 
+MODULE_HEADER = re.compile(r"^-{4,}[ \t]*MODULE[ \t]+(\w+)", re.MULTILINE)
+
 
 class Closure(Struct, frozen=False):
     """The modules of one specification."""
@@ -111,8 +113,7 @@ def _embedded(root: tree.Module, name: str) -> Source | None:
     """The text of a module that follows the root module in its file, all before it blanked out, or None."""
     source = root.span.source
     start = sum(len(line) + 1 for line in source.lines[: root.span.end_line])
-    header = re.compile(rf"^-{{4,}}[ \t]*MODULE[ \t]+{re.escape(name)}\b", re.MULTILINE)
-    match = header.search(source.text, start)
+    match = next((header for header in MODULE_HEADER.finditer(source.text, start) if header[1] == name), None)
     if match is None:
         return None
     blank = re.sub(r"[^\n]", " ", source.text[: match.start()])

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import re
 
+from comitia.checker.compiled import unit  # noqa: F401  # it registers the emitters
 from comitia.checker.compiled.build import RUNTIME
 from comitia.checker.compiled.dependence import is_foreign
 from comitia.checker.compiled.emit_foreign import GET_AND_SET
