@@ -3,9 +3,9 @@
     python -m tests.benchmarks.corpus ../corpus --json survey.json
 
 The corpus has one folder for each repository. Every configuration in it gets a short trial with one worker. A model is
-a candidate for the benchmark if it passes within the trial and takes at least a second. Models with a
-violation are left out, because their state counts depend on the order of the search. A model with a deadlock is
-tried again without that check, which many authors turn off on the command line.
+a candidate for the benchmark if it passes within the trial. Models with a violation are left out, because their state
+counts depend on the order of the search. A model with a deadlock is tried again without that check, which many authors
+turn off on the command line.
 """
 
 from __future__ import annotations
@@ -29,7 +29,6 @@ from ..differential.examples import examples
 
 MANIFEST_SECONDS = range(5, 301)
 """The running times in the manifests of tlaplus/Examples that are worth a trial."""
-LEAST_SECONDS = 1.0
 START_SECONDS = 20
 """What a trial may take beyond its search."""
 COMMENTS = re.compile(r"\\\*[^\n]*|\(\*.*?\*\)", re.DOTALL)
@@ -110,7 +109,7 @@ def trial(model: Model, seconds: float) -> dict[str, Any]:
 
 
 def is_candidate(found: dict[str, Any]) -> bool:
-    return found["verdict"] == "pass" and found["wall_seconds"] >= LEAST_SECONDS
+    return found["verdict"] == "pass"
 
 
 def candidates(corpus: Path, survey: Path) -> Iterator[Model]:
