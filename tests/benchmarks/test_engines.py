@@ -47,7 +47,7 @@ def test_a_model_is_found_once_and_tried_without_its_deadlock(tmp_path):
     (model,) = models_in(tmp_path)
     assert (model.name, model.module.name) == ("first/models/Counter_small", "Counter.tla")
     survey = tmp_path / "survey.json"
-    survey.write_text(json.dumps({model.name: {**trial(model, 600), "wall_seconds": 2}}))
+    survey.write_text(json.dumps({model.name: trial(model, 600)}))
     assert [one.check_deadlock for one in candidates(tmp_path, survey)] == [False]
 
 
