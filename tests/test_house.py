@@ -11,6 +11,7 @@ from functools import cache
 from pathlib import Path
 
 import pytest
+from comitia.checker.interpreted.library import FAMILIES
 
 ROOT = Path(__file__).parent.parent
 TOWERS = ("model", "checker", "impl")
@@ -215,6 +216,7 @@ def test_a_file_says_what_it_is(path: Path) -> None:
 
 def test_every_module_is_used() -> None:
     used = {imported for path in SOURCES for imported in relative_imports(path)}
+    used |= {f"checker/interpreted/library/{family}" for family in FAMILIES}  # imported by name
     tests = "\n".join(path.read_text(encoding="utf-8") for path in python_files("tests"))
     for module, path in MODULES.items():
         if path.name == "__init__.py" or module in ENTRY_POINTS or module in used:
