@@ -139,8 +139,8 @@ def _test(unit: Unit, node: ir.Expr, title: str, *, is_action: bool, values: Val
     name = unit.fresh(f"holds_{title}")
     facts = unit.program.analysis.facts(node)
     # A part that depends on less than the whole is cached, unless all of it is arithmetic on codes.
-    emitter.recalls = not (unit.counts_all or is_action) and any(unit.layout(index) is None for index in facts.reads)
-    emitter.recalling = frozenset(f"s[{word}]" for word in unit.words(facts.reads))
+    emitter.recalls = not unit.counts_all and any(unit.layout(index) is None for index in facts.reads)
+    emitter.recalling = None if is_action else frozenset(f"s[{word}]" for word in unit.words(facts.reads))
     with emitter.writer.function(f"static bool {name}({STEP if is_action else STATE})", end="}"):
         emitter.guard(node, unit.context(values), "return false;")
         emitter.writer.write(HOLDS)

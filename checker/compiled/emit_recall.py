@@ -198,6 +198,8 @@ class Words:
         has_value = isinstance(state, str) or (state is not None and index in state)
         if not has_value or (primed and self.emitter.unit.layout(index) is not None):
             return None  # what is computed of the code of a next value costs less than looking it up
+        if primed and isinstance(state, str):
+            return None  # in a test of a step: only what the first state decides recurs for all its steps
         return self.emitter.component(index, primed=primed)
 
     def _name(self, name: object, within: Context) -> bool:
@@ -273,9 +275,12 @@ def words_of(emitter: Emitter, node: ir.Expr, context: Context) -> list[str] | N
 
 def _is_stateless_loop(emitter: Emitter, node: ir.Expr) -> bool:
     """Whether a loop builds a value from arguments alone, such as the neighbours of a cell. Few such values occur."""
-    if emitter.unit.counts_all or emitter.current is None or not isinstance(node, (ir.SetMap, ir.FunctionConstructor)):
-        return False
-    return not emitter.analysis.facts(node).reads
+    return isinstance(node, (ir.SetMap, ir.FunctionConstructor)) and _is_stateless(emitter, node)
+
+
+def _is_stateless(emitter: Emitter, node: ir.Expr) -> bool:
+    """Whether an expression reads no variable, though it is evaluated for each state."""
+    return not (emitter.unit.counts_all or emitter.current is None or emitter.analysis.facts(node).reads)
 
 
 def recalled(emitter: Emitter, node: ir.Expr, context: Context, emit: Callable[[], str]) -> str | None:
@@ -307,13 +312,27 @@ def recalled_item(
     return _looked_up(emitter, words.all(), emit) if len(words.all()) <= MAX_SITE_WORDS else None
 
 
-def _looked_up(emitter: Emitter, words: Sequence[str], emit: Callable[[], str]) -> str:
+def recalled_elements(emitter: Emitter, node: ir.Expr, context: Context) -> str | None:
+    """The text of the cached elements of a set such as `[1..n -> Values]`, where it depends on bound names alone.
+
+    A loop would build each element anew. Cached elements are interned, so they can also be keys of other caches.
+    """
+    if not _is_stateless(emitter, node) or not emitter.is_by_rule(node, context):
+        return None
+    words = words_of(emitter, node, context)
+    if words is None:
+        return None
+    emitter.share_long_values(node, context)
+    return f"elements_of({_looked_up(emitter, words, lambda: emitter.value(node, context).boxed, 'recall_elements')})"
+
+
+def _looked_up(emitter: Emitter, words: Sequence[str], emit: Callable[[], str], keep: str = "recall") -> str:
     site, key, value = emitter.unit.site(), emitter.fresh("k"), emitter.fresh("v")
     emitter.writer.write(f"const V {key}[] = {{{', '.join(words)}}};")
     emitter.writer.write(f"V {value} = recalled({site}, {key});")
     with emitter.writer.block(f"if (is_unset({value}))"), _recalling(emitter, frozenset(words)):
         text = emit()
-        emitter.writer.write(f"{value} = recall({site}, {key}, {text});")
+        emitter.writer.write(f"{value} = {keep}({site}, {key}, {text});")
     return value
 
 

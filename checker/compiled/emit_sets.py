@@ -14,6 +14,7 @@ from .cpp import Cpp, atom
 from .emit_bits import bit, is_empty, mask_constant, mask_type
 from .emit_masks import among, codes_of, membership
 from .emit_packed import Codes, fitted, known_value, layout_of, mask_of_listed, set_of_listed
+from .emit_recall import recalled_elements
 from .emitter import CONSTANT_NUMBER, Emitter, emits_test, emits_value
 from .field_sieves import FieldSifted, sifted_set
 from .layouts import Layout, Mask
@@ -32,15 +33,15 @@ def is_interval(node: ir.Node) -> TypeGuard[ir.Builtin]:
     return isinstance(node, ir.Builtin) and (node.operator.module, node.operator.name) == ("Naturals", "..")
 
 
-def loop_domain(emitter: Emitter, node: ir.Expr, context: Context) -> Domain:
-    """What a loop over the elements of `node` runs over, evaluated here."""
+def loop_domain(emitter: Emitter, node: ir.Expr, context: Context, *, as_set: bool = False) -> Domain:
+    """What a loop over the elements of `node` runs over, evaluated here. `as_set` rules out cached elements."""
     if is_interval(node) and emitter.unit.is_original(node):
         low, high = (emitter.number(arg, context) for arg in node.args)
         return tuple(emitter.keep(Cpp(end, "int", bool(CONSTANT_NUMBER.fullmatch(end)))).text for end in (low, high))
     if isinstance(node, NarrowedSubsets):
         return (_narrowed_domain(emitter, node, context),)
     if isinstance(node, FieldSifted):
-        whole = loop_domain(emitter, node.bound.set, context)
+        whole = loop_domain(emitter, node.bound.set, context, as_set=True)
         if isinstance(whole, Codes) or len(whole) != 1:
             return whole
         return (sifted_set(emitter, node, whole[0], context),)
@@ -59,7 +60,8 @@ def loop_domain(emitter: Emitter, node: ir.Expr, context: Context) -> Domain:
     constant = emitter.unit.constant(node)
     if constant is not None:
         return (constant.boxed,)
-    return (emitter.keep(emitter.value(node, context), "s").boxed,)
+    cached = None if as_set else recalled_elements(emitter, node, context)
+    return (cached or emitter.keep(emitter.value(node, context), "s").boxed,)
 
 
 def _narrowed_domain(emitter: Emitter, node: NarrowedSubsets, context: Context) -> str:

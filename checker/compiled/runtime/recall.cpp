@@ -38,7 +38,6 @@ static bool is_resting(Memo& memo) { return memo.resting != 0 && memo.resting-- 
 
 // `least_hits`: with fewer in a trial, the cache rests.
 static void count_miss(Memo& memo, u32 least_hits) {
-    memo.misses++;
     if (LIKELY(++memo.missed < TRIAL)) return;
     bool is_useful = memo.hits >= least_hits;
     if (!is_useful) memo.resting = REST << memo.trials;
@@ -67,6 +66,7 @@ FLATTENED V known_value(Memo& memo, const V* key, u32 size) {
 void keep_value(Memo& memo, const V* key, u32 size, V value) {
     if (memo.resting != 0) return;
     V* row = row_of(memo, 2, size, [key](u32 i) { return key[i]; });
+    memo.misses += u64(row[0]) == FOREVER || u64(row[0]) == epoch;  // a larger table does not keep a row from expiring
     row[0] = V{stays(value) && std::all_of(key, key + size, stays) ? FOREVER : epoch};
     row[1] = value;
     copy_values(row + 2, key, size);
@@ -82,6 +82,7 @@ INLINED static bool cached_test(Memo& memo, u32 size, Key key, Test test) {
         memo.hits++;
     } else {
         bool is_true = test(), are_words = true;
+        memo.misses++;
         count_miss(memo, TRIAL / 2);
         for (u32 i = 0; i < size; i++) are_words &= is_word_of_value(key(i));
         if (!are_words) return is_true;  // the address of a component that is not interned is soon used again
@@ -206,21 +207,58 @@ static V interned_or_unset(V value) {
     }
 }
 
-template <u32 N>
-V recall(Site& site, const V (&key)[N], V evaluated) {
+// Keeps the value that `make` gives, if that pays. Returns it interned, or UNSET if it is not kept.
+template <u32 N, class Make>
+INLINED static V kept(Site& site, const V (&key)[N], Make make) {
     if (site.resting > 0) {
         site.resting--;
-        return evaluated;
+        return UNSET;
     }
     for (u32 i = 0; i < N; i++)
-        if (is_unset(key[i]) || !stays(key[i])) return evaluated;
-    if (!is_kept(site, width_of(N))) return evaluated;
-    V value = interned_or_unset(evaluated);
-    if (is_unset(value) || site.rows == nullptr) return evaluated;
+        if (is_unset(key[i]) || !stays(key[i])) return UNSET;
+    if (!is_kept(site, width_of(N))) return UNSET;
+    V value = make();
+    if (is_unset(value) || site.rows == nullptr) return UNSET;
     V* row = row_of<N>(site, key);
     row[0] = value;
     for (u32 i = 0; i < N; i++) row[i + 1] = key[i];
     return value;
+}
+
+template <u32 N>
+V recall(Site& site, const V (&key)[N], V evaluated) {
+    V value = kept(site, key, [=] { return interned_or_unset(evaluated); });
+    return is_unset(value) ? evaluated : value;
+}
+
+// The elements of a small set of functions, records, tuples or subsets as an interned sequence; else UNSET. A fault is
+// left to the loop, which may end before it.
+static V listed(V set) {
+    constexpr i64 MOST_LISTED = 1 << 10;
+    if (!is_kind(set, FUNCTION_SET) && !is_kind(set, RECORD_SET) && !is_kind(set, PRODUCT) && !is_kind(set, SUBSET)) return UNSET;
+    try {
+        if (cardinality(set) > MOST_LISTED) return UNSET;
+        Collector elements;
+        for (Each each(set); each.next();) elements.add(each.value);
+        return interned_or_unset(make_sequence(elements.items, elements.size));
+    } catch (const Fault&) {
+        return UNSET;
+    }
+}
+
+template <u32 N>
+V recall_elements(Site& site, const V (&key)[N], V set) {
+    if (!is_set(set)) not_enumerable();
+    V elements = kept(site, key, [=] { return listed(set); });
+    return is_unset(elements) ? set : elements;
+}
+
+Each elements_of(V recalled) {
+    if (!is_kind(recalled, SEQUENCE)) return Each(recalled);
+    Each each(nullptr);
+    each.at = object_of(recalled)->items();
+    each.end = each.at + object_of(recalled)->size;
+    return each;
 }
 
 template V recalled(Site&, const V (&)[1]);
@@ -231,3 +269,7 @@ template V recall(Site&, const V (&)[1], V);
 template V recall(Site&, const V (&)[2], V);
 template V recall(Site&, const V (&)[3], V);
 template V recall(Site&, const V (&)[4], V);
+template V recall_elements(Site&, const V (&)[1], V);
+template V recall_elements(Site&, const V (&)[2], V);
+template V recall_elements(Site&, const V (&)[3], V);
+template V recall_elements(Site&, const V (&)[4], V);

@@ -5,6 +5,7 @@
 #pragma once
 
 #include "functions.hpp"
+#include "sets.hpp"
 
 // Whether it pays to look for what was is looked at after so many misses; where it does not, nothing is for a while.
 #ifndef TRIAL_MISSES
@@ -67,3 +68,8 @@ template <u32 N>
 V recalled(Site& site, const V (&key)[N]);  // UNSET where it is not known
 template <u32 N>
 V recall(Site& site, const V (&key)[N], V evaluated);  // keeps a value; gives it interned, where it can be
+
+// The same for a set that a loop runs over. It keeps the elements in the loop's order, which only `elements_of` may read.
+template <u32 N>
+V recall_elements(Site& site, const V (&key)[N], V set);
+Each elements_of(V recalled);

@@ -256,3 +256,42 @@ Both == x >= 0 /\ Small
     assert "!skipped[0] ||" in translation(posed, Options())
     found = CompiledEngine(1).check(posed, options=Options(keep_going=True))
     assert [(one.violated, len(one.counterexample.steps)) for one in found.violations] == [("Small", 5), ("Both", 5)]
+
+
+WORDS = r"""---- MODULE Words ----
+EXTENDS Integers, Sequences, TLC
+VARIABLES word, size
+Of(n) == [text : [1..n -> {"a", "b"}]]
+Init == word = <<>> /\ size = 0
+Write(w) == word' = SubSeq(word \o w.text, 2, Len(word) + 1) \o SubSeq(w.text, 1, 1 - Len(word) \div 2) /\ size' = size
+Pick(n) ==
+    \E S \in SUBSET (1..n), p \in (1..n) \X {0, 1} : p[1] \in S /\ size' = (size + p[1] + p[2]) % 4 /\ word' = word
+Next == \E n \in 1..3 : Pick(n) \/ \E w \in Of(n) : Write(w)
+vars == <<word, size>>
+Holds == [][\A n \in 1..3 : \A w \in Of(n) : Write(w) => Len(word') >= Len(word)]_vars
+Fails == [][\A n \in 1..3 : \A w \in Of(n) : Write(w) /\ size = 3 => word' # <<"b", "a">>]_vars
+Large == [][\A n \in {1, 11} : \E w \in Of(n) : w.text[1] = "a" \/ word' = word]_vars
+Infinite == [][\A n \in 1..2 : size' < 3 \/ \E f \in [1..n -> Nat] : f[1] = size]_vars
+Counts == [][TLCSet(1, TLCGet(1) + 1) /\ TLCGet(1) < 200]_size
+ASSUME TLCSet(1, 0)
+====
+"""
+
+
+@pytest.mark.parametrize(
+    ("name", "verdict"),
+    [
+        ("Holds Large", Verdict.PASS),
+        ("Fails", Verdict.ACTION),
+        ("Infinite", Verdict.ERROR),
+        ("Counts", Verdict.ACTION),
+    ],
+)
+def test_cached_elements_and_repeated_steps_change_nothing(tmp_path, name, verdict):
+    """Elements keep their order, and a property with side effects is evaluated on each repeated step."""
+    posed = problem(tmp_path, f"INIT Init NEXT Next PROPERTIES {name}", WORDS)
+    assert ("elements_of(" in translation(posed, Options())) is (name != "Counts")
+    found, expected = (engine.check(posed) for engine in (CompiledEngine(2), InterpretedEngine()))
+    assert found.verdict is expected.verdict is verdict
+    assert (str(found.error), behaviour(found)) == (str(expected.error), behaviour(expected))
+    assert (found.stats.generated, found.warnings) == (expected.stats.generated, expected.warnings)
