@@ -318,6 +318,7 @@ class CompiledRun(Run):
             limits,
             self.problem.check_deadlock,
             records_graph=self.records_graph,
+            keeps_all_steps=self.takes_over or unit.dependence is not Dependence.STATE,
             keeps_going=options.keep_going,
             is_exiting=self.program.registers.is_exiting,
             fingerprint=options.fingerprint,

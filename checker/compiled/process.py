@@ -89,6 +89,9 @@ def queue_bytes(megabytes: float | None) -> int:
 class SearchProcess:
     """A search while it runs; where it records the behaviour graph, it lives on to be asked about that.
 
+    Unless it `keeps_all_steps`, it may leave out a step with the same origin, target and label as an earlier one, and
+    all but the first step from a state to itself.
+
     Raises SearchFailed, here and in its methods.
     """
 
@@ -100,6 +103,7 @@ class SearchProcess:
         check_deadlock: bool,
         *,
         records_graph: bool = False,
+        keeps_all_steps: bool = False,
         keeps_going: bool = False,
         is_exiting: bool = False,
         fingerprint: str = FINGERPRINTS[0],
@@ -117,7 +121,7 @@ class SearchProcess:
         """Why checkpoints were not written, one by one; empty texts where they were."""
         self.has_spoken = False
         """Whether the program runs: it has said something."""
-        switches = map(int, (check_deadlock, records_graph, keeps_going, is_exiting))
+        switches = map(int, (check_deadlock, records_graph and 1 + keeps_all_steps, keeps_going, is_exiting))
         arguments = [workers, limits.max_states or 0, limits.max_depth or 0, *switches]
         arguments = [*arguments, pause_at, f"fingerprint={fingerprint}", queue_bytes(queue_megabytes)]
         if saving is not None:

@@ -468,7 +468,7 @@ class Unit:
         names = self.names = string_order()
         types = [core.model_value(name).type or "\0" for name in names]
         permutations = self._permutations()
-        predicates = (*problem.invariants, *problem.initial_properties, *problem.constraints)
+        predicates = problem.invariants + problem.initial_properties + problem.action_properties + problem.constraints
         is_pure = not any(self.program.analysis.facts(predicate.expr).impure for predicate in predicates)
         beyond = "" if self.dependence is Dependence.STATE else f", Dependence::{self.dependence.name}"
         return [

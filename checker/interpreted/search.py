@@ -96,7 +96,7 @@ class Search(Struct, frozen=False):
     """Whether to go on after a violated invariant or action property."""
     checkpoints: Checkpoints | None = None
     goes_on: Callable[[int], bool] = lambda _: True
-    """Asked at the end of each level, with the number of states found."""
+    """Asked whenever a level has been expanded, with the number of states found."""
     findings: list[Finding] = field(default_factory=list)
     """What is violated, each property once, by the shortest behaviour."""
     stats: Stats = field(default_factory=Stats)
@@ -178,7 +178,7 @@ class Search(Struct, frozen=False):
                     self.checkpoints.save(self, is_last=True)
                 return False
             if self.position == self.level_end:
-                if not self.goes_on(len(self.states)):
+                if self.position > 0 and not self.goes_on(len(self.states)):
                     return False
                 self.level_end = len(self.states)
                 self.level = self.stats.depth = self.stats.depth + 1

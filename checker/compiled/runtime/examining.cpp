@@ -5,6 +5,7 @@
 
 #include <algorithm>
 #include <cstdlib>
+#include <utility>
 #include <vector>
 
 #include "closures.hpp"
@@ -101,6 +102,7 @@ struct Candidate {
     bool is_known;  // found before, at an earlier place
     u64 fingerprint;
     const u64* words;  // further ones
+    u64 index;         // among `successors`
 };
 
 static bool has_any(PredicateKind kind) { return SPECIFICATION.predicate_counts[kind] != 0; }
@@ -211,6 +213,7 @@ struct Recent {
     static constexpr u64 SIZE = 1 << 13;  // fits into the nearest cache but one
     u64 round;
     u64 known[SIZE];
+    StateId ids[SIZE + 1];  // where the graph is recorded, as of the last batch; the last one belongs to no fingerprint
 
     void start(u64 of_search) {
         if (round == of_search) return;
@@ -224,7 +227,28 @@ struct Recent {
 static __thread Recent recent;
 static u64 round_of_search;  // places ascend in each
 
-void note_known(u64 fingerprint) { recent.add(fingerprint); }
+void note_known(u64 position, u64 fingerprint) {
+    recent.add(fingerprint);
+    if (is_recorded) recent.ids[fingerprint % Recent::SIZE] = id_at(position);
+}
+
+// States are looked up some at a time, so that the memory they lie in is fetched meanwhile.
+struct Pending {
+    V* befores;
+    u64 size;
+    Expanded states[BATCH];
+    u32 checked[128];  // by a hash: the index of a recent successor whose step was checked
+    u64 capacity;
+    // Each of these has room for all successors.
+    Candidate* candidates;
+    StateId* ids;
+    u32* recent_slots;  // where each was noted in `recent`, or Recent::SIZE
+};
+
+static __thread Pending pending;
+
+// In place of the id of a successor that `recent` has: the step that noted it there may still be in this batch.
+constexpr StateId AS_RECENT = ~StateId(0);
 
 static bool is_same_state(const V* a, const V* b) {
     for (u32 i = 0; i < SPECIFICATION.words; i++)
@@ -233,13 +257,16 @@ static bool is_same_state(const V* a, const V* b) {
 }
 
 // Fills in what identifies a state. A VIEW that depends on the level may tell a state from itself.
-INLINED static void fingerprint_candidate(Candidate& candidate, u64 index) {
+INLINED static void fingerprint_candidate(Candidate& candidate) {
     if (hashes_steps && candidate.before != nullptr) {
-        candidate.fingerprint = successors.fingerprints[index];
+        candidate.fingerprint = successors.fingerprints[candidate.index];
     } else {
         bool is_view_of_more = SPECIFICATION.view != nullptr && SPECIFICATION.dependence != Dependence::STATE;
         candidate.is_known = candidate.before != nullptr && !is_view_of_more && is_same_state(candidate.before, candidate.state);
-        if (candidate.is_known && !is_recorded) return;
+        if (candidate.is_known) {
+            if (is_recorded) pending.ids[candidate.index] = id_at(parent_of_place(candidate.place));
+            return;
+        }
         if (SPECIFICATION.view != nullptr) {
             Known known = known_by_view(candidate.state);
             candidate.fingerprint = known.fingerprint;
@@ -251,40 +278,53 @@ INLINED static void fingerprint_candidate(Candidate& candidate, u64 index) {
         }
     }
     if (LIKELY(identity == Identity::WORD)) {
-        candidate.is_known |= recent.has(candidate.fingerprint);
+        candidate.is_known = recent.has(candidate.fingerprint);
         recent.add(candidate.fingerprint);
+        pending.ids[candidate.index] = AS_RECENT;
+        pending.recent_slots[candidate.index] = candidate.fingerprint % Recent::SIZE;
     } else if (candidate.words == nullptr) {
         candidate.words = further_words_of(candidate.state);
     }
 }
 
-// States are looked up some at a time, so that the memory they lie in is fetched meanwhile.
-struct Pending {
-    V* befores;
-    u64 size;
-    Expanded states[BATCH];
-    Candidate* candidates;  // as many as there are successors
-    u64 capacity;
-};
-
-static __thread Pending pending;
-
 static void start_pending() {
     if (pending.befores == nullptr) pending.befores = static_cast<V*>(new_rows(nullptr, BATCH, SPECIFICATION.words * sizeof(V) + 1));
     if (pending.capacity >= successors.capacity) return;
     pending.candidates = static_cast<Candidate*>(new_rows(pending.candidates, successors.capacity, sizeof(Candidate)));
+    pending.ids = static_cast<StateId*>(new_rows(pending.ids, successors.capacity, sizeof(StateId)));
+    pending.recent_slots = static_cast<u32*>(new_rows(pending.recent_slots, successors.capacity, sizeof(u32)));
     pending.capacity = successors.capacity;
 }
 
-// Makes room for what is recorded of the steps from a state, where there are any.
-static bool starts_recording(const Expanded& from) {
-    if (!is_recorded || from.before == nullptr) return false;
-    record_steps(from.position, from.end - from.first, successors.states + from.first * SPECIFICATION.words);
-    return true;
+// Where the graph is recorded: what each successor of the batch has unless its examination says otherwise.
+static void expect_ids() {
+    const u64 count = successors.size;
+    const bool passes_recent = only_new_states_count && !is_ordered();  // in `filter_recent`
+    std::fill_n(pending.ids, count, passes_recent ? AS_RECENT : NO_ID);
+    if (passes_recent)
+        std::transform(successors.fingerprints, successors.fingerprints + count, pending.recent_slots,
+                       [](u64 fingerprint) { return u32(fingerprint % Recent::SIZE); });
+    else
+        std::fill_n(pending.recent_slots, count, Recent::SIZE);
+}
+
+// Repeats with ids what `recent` did with the fingerprints of the batch, and records the steps.
+static void record_pending() {
+    StateId *ids = pending.ids, *recent_ids = recent.ids;
+    const u32* slots = pending.recent_slots;
+    for (u64 i = 0, end = successors.size; i < end; i++) {
+        StateId id = ids[i], known = recent_ids[slots[i]];
+        recent_ids[slots[i]] = ids[i] = id & (known | -StateId(id != AS_RECENT));
+    }
+    for (u64 i = 0; i < pending.size; i++) {
+        const Expanded& from = pending.states[i];
+        const V* states = successors.states + from.first * SPECIFICATION.words;
+        record_steps(from.position, from.end - from.first, ids + from.first, successors.labels + from.first, states);
+    }
 }
 
 // Tests the constraints, unless only new states need that, and identifies the state. Returns false after a fault.
-INLINED static bool identify_one(const Expanded& from, u64 i, bool is_recording, Candidate& candidate) {
+INLINED static bool identify_one(const Expanded& from, u64 i, Candidate& candidate) {
     candidate = Candidate{from.before,
                           successors.states + i * SPECIFICATION.words,
                           place_of_state(from.position, from.ordinal + i - from.first),
@@ -292,20 +332,17 @@ INLINED static bool identify_one(const Expanded& from, u64 i, bool is_recording,
                           false,
                           false,
                           0,
-                          nullptr};
+                          nullptr,
+                          i};
     try {
         if (only_new_states_count || is_inside(candidate)) {
             if (spares_outsiders && !only_new_states_count) intern_waiting(candidate.state);
-            fingerprint_candidate(candidate, i);
+            fingerprint_candidate(candidate);
             candidate.is_inside = true;
         }
     } catch (const Fault& fault) {
         note_fault(candidate, 0, fault);
         return false;
-    }
-    if (is_recording) {
-        u64 fingerprint = candidate.is_inside ? candidate.fingerprint : OUTSIDE;
-        record_step(from.position, i - from.first, RecordedStep{fingerprint, candidate.label}, candidate.words);
     }
     return true;
 }
@@ -316,20 +353,19 @@ static Candidate* filter_recent(const Expanded& from, Candidate* end) {
     u64 place = place_of_state(from.position, from.ordinal), words = SPECIFICATION.words;
     for (u64 i = from.first; i < from.end; i++, place++) {
         u64 fingerprint = all.fingerprints[i];
-        *end = Candidate{from.before, all.states + i * words, place, all.labels[i], true, false, fingerprint, nullptr};
+        *end = Candidate{from.before, all.states + i * words, place, all.labels[i], true, false, fingerprint, nullptr, i};
         end += !recent.has(fingerprint);
         recent.add(fingerprint);
     }
-    if (is_recorded) record_plain_steps(from.position, from.end - from.first, all.fingerprints + from.first, all.labels + from.first);
     return end;
 }
 
 // Appends the successors that need further work, up to the first fault. Returns the new end.
 static Candidate* identify(const Expanded from, Candidate* end) {
     if (only_new_states_count && from.before != nullptr) return filter_recent(from, end);
-    bool is_recording = starts_recording(from), checks_steps = has_any(STEPS);
+    bool checks_steps = has_any(STEPS);
     expect_successors();
-    for (u64 i = from.first; i < from.end && identify_one(from, i, is_recording, *end); i++)
+    for (u64 i = from.first; i < from.end && identify_one(from, i, *end); i++)
         end += checks_steps | !end->is_known;
     return end;
 }
@@ -337,13 +373,15 @@ static Candidate* identify(const Expanded from, Candidate* end) {
 static bool may_be_new(const Candidate& candidate) { return candidate.is_inside && !candidate.is_known; }
 
 // Marks the candidates that a table has, and drops those that need no further work. Returns the new end.
-template <class Prefetch, class Has>
-INLINED static Candidate* look_up(Candidate* first, Candidate* end, Prefetch prefetch, Has has) {
+template <class Prefetch, class Find>
+INLINED static Candidate* look_up(Candidate* first, Candidate* end, Prefetch prefetch, Find find) {
     for (Candidate* candidate = first; candidate != end; candidate++)
         if (may_be_new(*candidate)) prefetch(candidate->fingerprint);
     Candidate* kept = first;
     for (Candidate* candidate = first; candidate != end; candidate++) {
-        if (may_be_new(*candidate) && has(Known{candidate->fingerprint, candidate->words}, candidate->place)) {
+        StateId id = may_be_new(*candidate) ? find(Known{candidate->fingerprint, candidate->words}, candidate->place) : NO_ID;
+        if (id != NO_ID) {
+            pending.ids[candidate->index] = id;
             if (!has_any(STEPS)) continue;
             candidate->is_known = true;
         }
@@ -360,13 +398,27 @@ static bool is_examined_once() {
 static Novelty novelty_of(const Candidate& candidate) {
     if (!candidate.is_inside) return Novelty::NEW;
     if (candidate.is_known) return Novelty::LATER;
-    if (is_recorded && candidate.before == nullptr) record_initial(candidate.place, candidate.words);
-    return add_state(Origin{candidate.place, candidate.fingerprint, candidate.label}, candidate.words, candidate.state);
+    Origin origin{candidate.place, candidate.label, NO_ID};
+    Novelty novelty = add_state(Known{candidate.fingerprint, candidate.words}, origin, candidate.state);
+    pending.ids[candidate.index] = origin.id;
+    return novelty;
+}
+
+// Many actions find the same successor for several of their choices. An action property that is pure says the same each time.
+static bool repeats_step(const Candidate& candidate) {
+    if (candidate.before == nullptr || !SPECIFICATION.has_pure_predicates || SPECIFICATION.counts_all) return false;
+    u64 hash = 0;
+    for (u32 i = 0; i < SPECIFICATION.words; i++) hash = (hash ^ u64(candidate.state[i])) * 0x9e3779b97f4a7c15u;
+    u32& noted = pending.checked[hash >> 57];
+    u64 distance = candidate.index - std::exchange(noted, u32(candidate.index));
+    bool is_of_same_state = distance - 1 < ordinal_of_place(candidate.place);
+    return is_of_same_state && is_same_state(candidate.state - distance * SPECIFICATION.words, candidate.state);
 }
 
 static void examine(Candidate& candidate) {
     if (only_new_states_count) {
         if (!spares_outsiders) intern_waiting(candidate.state);
+        if (!candidate.is_known) pending.ids[candidate.index] = NO_ID;
         candidate.is_inside = false;  // for the finding, if there is a fault
         if (!without_fault(candidate, 0, [&] { candidate.is_inside = holds_constraints(candidate); })) return;
         if (spares_outsiders && candidate.is_inside) intern_waiting(candidate.state);
@@ -376,15 +428,15 @@ static void examine(Candidate& candidate) {
     if (novelty == Novelty::NEW || (novelty == Novelty::EARLIER && !is_examined_once()))
         without_fault(candidate, 0, [&] { check_state(candidate); });
     bool is_over = is_ordered() && in_order.noted > 0;
-    if (has_any(STEPS) && !is_over) without_fault(candidate, 1, [&] { check_step(candidate); });
+    if (has_any(STEPS) && !is_over && !repeats_step(candidate)) without_fault(candidate, 1, [&] { check_step(candidate); });
 }
 
 // Each stage fetches the memory of all candidates before it reads any. Most duplicates are in the same level.
 FLATTENED static Candidate* drop_known(Candidate* first, Candidate* end) {
     end = look_up(first, end, [](u64 hash) { prefetch_in_level(hash); },
-                  [](const Known& known, u64 place) { return is_found_before(known, place); });
+                  [](const Known& known, u64 place) { return found_before(known, place); });
     return look_up(first, end, [](u64 hash) { prefetch_in_earlier_levels(hash); },
-                   [](const Known& known, u64) { return is_of_earlier_level(known); });
+                   [](const Known& known, u64) { return of_earlier_level(known); });
 }
 
 static void examine_all(Candidate* first, Candidate* end) {
@@ -404,14 +456,13 @@ u64 pending_count() { return pending.size; }
 
 // Each state is done with before the next is looked at.
 static void examine_in_order(const Expanded& from) {
-    bool is_recording = starts_recording(from);
     expect_successors();
     in_order.noted = 0;
     for (u64 i = from.first; i < from.end && in_order.noted == 0; i++) {
         in_order.generated++;
         in_order.state = successors.states + i * SPECIFICATION.words;
         in_order.label = successors.labels[i];
-        if (identify_one(from, i, is_recording, pending.candidates[0])) examine_all(pending.candidates, pending.candidates + 1);
+        if (identify_one(from, i, pending.candidates[0])) examine_all(pending.candidates, pending.candidates + 1);
         in_order.state = nullptr;
         in_order.held = 0;
     }
@@ -419,7 +470,9 @@ static void examine_in_order(const Expanded& from) {
 
 void examine_pending() {
     start_pending();
-    if (hashes_steps && pending.size != 0 && pending.states[0].before != nullptr) finish_fingerprints();
+    bool are_steps = pending.size != 0 && pending.states[0].before != nullptr;
+    if (hashes_steps && are_steps) finish_fingerprints();
+    if (is_recorded && are_steps) expect_ids();
     is_examining = true;
     if (is_ordered()) {
         for (u64 i = 0; i < pending.size; i++) examine_in_order(pending.states[i]);
@@ -429,6 +482,7 @@ void examine_pending() {
         examine_all(pending.candidates, end);
     }
     is_examining = false;
+    if (is_recorded && are_steps) record_pending();
     pending.size = successors.size = 0;
     stop_waiting();
     judge_outsiders();
@@ -458,7 +512,7 @@ static bool is_before(const Finding& a, const Finding& b) {
 // Whether a predicate fails that was not violated before: which are is known now.
 static bool fails_again(const Finding& finding, bool is_initial) {
     const V* before = is_initial ? nullptr : state_at(parent_of_place(finding.place));
-    Candidate candidate{before, finding.state, finding.place, finding.label, false, false, 0, nullptr};
+    Candidate candidate{before, finding.state, finding.place, finding.label, false, false, 0, nullptr, 0};
     is_examining = true;
     try {
         if (finding.phase == 1) {

@@ -48,7 +48,7 @@ struct Expanded {
 
 constexpr u64 BATCH = 64;  // so many may be pending
 
-void note_known(u64 fingerprint);  // of a state of an earlier level
+void note_known(u64 position, u64 fingerprint);  // of the state that is about to be expanded
 V* room_for_pending();  // for a state that is about to be expanded
 void add_pending(const Expanded& expanded);
 u64 pending_count();

@@ -11,6 +11,9 @@
 #include <algorithm>
 #include <unordered_map>
 
+#include "queries.hpp"
+#include "run.hpp"
+
 // --- a branch --------------------------------------------------------------------------------------------------------
 
 // Infinitely many edges with `request` need infinitely many with `response`; without one they may only be finitely many.
@@ -121,22 +124,27 @@ constexpr u32 tableau_node_of(u64 node) { return u32(node >> 32); }
 constexpr u32 state_of(u64 node) { return u32(node); }
 
 // A number for each node of a product, 0 to begin with; what is never touched takes no memory.
-class NodeNumbers {
+template <class Number>
+class ByNode {
 public:
-    explicit NodeNumbers(u64 tableau_nodes) : bytes(tableau_nodes * state_count * sizeof(u32) + 1) {
+    explicit ByNode(u64 tableau_nodes) : bytes(tableau_nodes * state_count * sizeof(Number) + 1) {
         void* memory = mmap(nullptr, bytes, PROT_READ | PROT_WRITE, MAP_PRIVATE | MAP_ANONYMOUS | MAP_NORESERVE, -1, 0);
         if (memory == MAP_FAILED) throw Fault{FaultKind::MEMORY, "out of memory"};
-        numbers = static_cast<u32*>(memory);
+        numbers = static_cast<Number*>(memory);
     }
-    ~NodeNumbers() { munmap(numbers, bytes); }
-    NodeNumbers(const NodeNumbers&) = delete;
-    NodeNumbers& operator=(const NodeNumbers&) = delete;
-    u32& operator[](u64 node) { return numbers[tableau_node_of(node) * state_count + state_of(node)]; }
+    ~ByNode() { munmap(numbers, bytes); }
+    ByNode(const ByNode&) = delete;
+    ByNode& operator=(const ByNode&) = delete;
+    Number& operator[](u64 node) { return numbers[tableau_node_of(node) * state_count + state_of(node)]; }
 
 private:
-    u32* numbers;
+    Number* numbers;
     u64 bytes;
 };
+
+using NodeNumbers = ByNode<u32>;
+
+enum class Mark : u8 { NONE, REACHED, FAIR };
 
 // --- the product -----------------------------------------------------------------------------------------------------
 
@@ -167,17 +175,23 @@ constexpr const char* TOO_LARGE = "a formula whose product with the states is to
 // The product of the graph with a branch's tableau. Searches of different nodes may share it.
 struct FairProduct {
     const FairBranch& branch;
-    const Edges& edges;
+    const EdgeFacts& facts;
     NodeNumbers index;    // of a node while it is visited: the least that it is known to lead to
     NodeNumbers part_of;  // by node
+    ByNode<Mark> marks;
 
     explicit FairProduct(const FairBranch& branch)
-        : branch(branch), edges(behaviour_edges()), index(branch.nodes.size()), part_of(branch.nodes.size()) {}
+        : branch(branch),
+          facts(edge_facts()),
+          index(branch.nodes.size()),
+          part_of(branch.nodes.size()),
+          marks(branch.nodes.size()) {}
 };
 
 class FairSearch {
 public:
-    explicit FairSearch(FairProduct& of) : branch(of.branch), edges(of.edges), index(of.index), part_of(of.part_of) {}
+    explicit FairSearch(FairProduct& of)
+        : branch(of.branch), facts(of.facts), index(of.index), part_of(of.part_of), marks(of.marks) {}
 
     // Whether the product has a fair cycle that an entry reaches.
     bool finds() { return finds_from(entries()); }
@@ -194,7 +208,7 @@ public:
     // Calls `take` with each node of a state that may lie on a fair cycle. After `on_cycles`.
     template <class Take>
     void for_candidates(u64 state, Take take) const {
-        if (!edges.returned[state] && !may_recur(state)) return;
+        if (!facts.returned[state] && !may_recur(state)) return;
         for (u32 node = 0; node < branch.nodes.size(); node++)
             if (holds(node, state) && has_edge(node, state)) take(node_of(node, state));
     }
@@ -211,30 +225,39 @@ public:
         return last_fair != FAIR;
     }
 
-    // Whether an entry at this state reaches a marked component through nodes that no worker has seen yet.
-    bool reaches_marked(u64 state, BitArray& seen) {
+    // Whether the entries at these states reach a marked component through nodes that no worker has reached yet.
+    // Two workers may take the same node at the same moment, which only costs time.
+    bool reaches_marked(u64 first, u64 end) {
+        bool is_found = false;
         auto visit = [&](u32 node, u64 at) {
-            if (holds(node, at) && seen.claim(node * state_count + at)) path.push_back(node_of(node, at));
+            u8* mark = reinterpret_cast<u8*>(&marks[node_of(node, at)]);
+            Mark was = Mark(__atomic_load_n(mark, __ATOMIC_RELAXED));
+            is_found |= was == Mark::FAIR;
+            if (was != Mark::NONE) return;
+            __atomic_store_n(mark, u8(Mark::REACHED), __ATOMIC_RELAXED);
+            if (holds(node, at)) path.push_back(node_of(node, at));
         };
-        if (is_entry(state))
+        for (u64 state = first; state < end; state++)
             for (u32 node : branch.initial) visit(node, state);
-        while (!path.empty()) {
-            u64 node = path.back(), at = state_of(node);
-            path.pop_back();
-            if (part_of[node] > DONE) return true;
-            const TableauNode& from = branch.nodes[tableau_node_of(node)];
-            for (u64 edge = edges.starts[at]; edge < edges.starts[at + 1]; edge++)
-                if (leaves(from, at, edge))
-                    for (u32 following : from.successors) visit(following, edges.targets[edge]);
+        // States are numbered breadth first, so this order reads memory mostly in sequence.
+        for (std::vector<u64> level; !path.empty() && !is_found; level.clear()) {
+            level.swap(path);
+            for (u64 node : level) {
+                const TableauNode& from = branch.nodes[tableau_node_of(node)];
+                for (u64 at = state_of(node), edge = edges.starts[at], last = edges.stuttering(at); edge <= last; edge++)
+                    if (leaves(from, at, edge))
+                        for (u32 following : from.successors) visit(following, edges.targets[edge]);
+            }
         }
-        return false;
+        return is_found;
     }
 
 private:
     const FairBranch& branch;
-    const Edges& edges;
+    const EdgeFacts& facts;
     bool stays_on_cycles = false;
     NodeNumbers &index, &part_of;
+    ByNode<Mark>& marks;
     std::vector<Frame> frames;
     std::vector<u64> path;  // nodes that are left, but whose component is not complete
     std::vector<Part> parts;
@@ -250,7 +273,7 @@ private:
         return truths == nullptr || truths->hold(state, 0);
     }
 
-    bool is_entry(u64 state) const { return branch.is_anywhere || parents[state] == NO_STATE; }
+    bool is_entry(u64 state) const { return branch.is_anywhere || state < initial; }
 
     std::vector<u64> entries() const {
         std::vector<u64> found;
@@ -270,14 +293,15 @@ private:
 
     // Whether an edge of the graph is one of this part of the product, where it begins at that node of the tableau.
     bool is_taken(const TableauNode& from, u64 state, u64 edge) const {
-        if ((stays_on_cycles && !edges.cyclic[edge]) || !leaves(from, state, edge)) return false;
+        if ((stays_on_cycles && !facts.cyclic[edge]) || !leaves(from, state, edge)) return false;
         for (u32 avoided : part.avoided)
             if (is_requested(branch.pairs[avoided], state, edge)) return false;
         return true;
     }
 
     bool has_edge(u32 node, u64 state) const {
-        for (u64 edge = edges.starts[state]; edge < edges.starts[state + 1]; edge++)
+        u64 first = facts.returned[state] ? edges.starts[state] : edges.first_loop(state);
+        for (u64 edge = first; edge < edges.starts[state + 1]; edge++)
             if (is_taken(branch.nodes[node], state, edge)) return true;
         return false;
     }
@@ -361,7 +385,7 @@ private:
     // Whether the edges from a state to itself meet every recurrent condition.
     bool may_recur(u64 state) const {
         for (const Truths* condition : branch.recurrent) {
-            u64 edge = edges.starts[state], end = edges.starts[state + 1];
+            u64 edge = edges.first_loop(state), end = edges.starts[state + 1];
             while (edge < end && (edges.targets[edge] != state || !condition->hold(state, edge))) edge++;
             if (edge == end) return false;
         }
@@ -431,7 +455,10 @@ private:
 
     void keep(u64 first) {
         if (last_part == last_fair) throw Fault{FaultKind::MEMORY, TOO_LARGE};
-        for (u64 i = first; i < path.size(); i++) part_of[path[i]] = last_fair;
+        for (u64 i = first; i < path.size(); i++) {
+            part_of[path[i]] = last_fair;
+            marks[path[i]] = Mark::FAIR;
+        }
         if (!part.avoided.empty()) avoided_in[last_fair] = part.avoided;
         last_fair--;
     }
@@ -579,7 +606,6 @@ public:
     bool is_surely_empty() {
         if (any_worker(&EmptinessTest::collects_too_many)) return false;
         if (!any_worker(&EmptinessTest::marks_cycles)) return true;
-        seen.assign(product.branch.nodes.size() * state_count);
         return !any_worker(&EmptinessTest::reaches_cycle);
     }
 
@@ -590,7 +616,6 @@ private:
     FairProduct product;
     const u32 workers;
     std::vector<Nodes> candidates;  // by the worker that collects them, then by the one that searches from them
-    BitArray seen;
     Phase phase;
     bool outcome;
 
@@ -613,7 +638,7 @@ private:
         u64 count = 0;
         for (u64 state = first_state(worker), end = first_state(worker + 1); state < end; state++) {
             search.for_candidates(state, [&](u64 node) {
-                candidates[worker * workers + product.edges.components[state] % workers].push_back(node);
+                candidates[worker * workers + product.facts.components[state] % workers].push_back(node);
                 count++;
             });
             if (count > state_count / std::max(workers, 2u) + FEW_NODES) return true;
@@ -629,10 +654,8 @@ private:
     }
 
     bool reaches_cycle(u32 worker) {
-        FairSearch search(product);
-        for (u64 state = first_state(worker), end = first_state(worker + 1); state < end; state++)
-            if (search.reaches_marked(state, seen)) return true;
-        return false;
+        u64 entries = product.branch.is_anywhere ? state_count : initial;
+        return FairSearch(product).reaches_marked(entries * worker / workers, entries * (worker + 1) / workers);
     }
 };
 

@@ -59,7 +59,7 @@ static u64 row_bytes() { return SPECIFICATION.words * sizeof(V); }
 
 void limit_queue(u64 bytes) { most_bytes = bytes; }
 
-// An origin as it is kept, in words: the place, the label and, where it is asked for, the fingerprint.
+// An origin as it is kept, in words: the place, the label and, where it is asked for, the id.
 static u32 origin_words;
 
 static u64 bytes_of_origins(u64 count) { return count * origin_words * sizeof(u32); }
@@ -67,18 +67,17 @@ static u64 bytes_of_origins(u64 count) { return count * origin_words * sizeof(u3
 static void put_origin(u32* to, const Origin& origin) {
     std::memcpy(to, &origin.place, sizeof(u64));
     to[2] = origin.label;
-    if (origin_words > 3) std::memcpy(to + 3, &origin.fingerprint, sizeof(u64));
+    if (origin_words > 3) to[3] = origin.id;
 }
 
 static Origin origin_in(const u32* from) {
-    Origin origin{0, 0, from[2]};
+    Origin origin{0, from[2], origin_words > 3 ? from[3] : 0};
     std::memcpy(&origin.place, from, sizeof(u64));
-    if (origin_words > 3) std::memcpy(&origin.fingerprint, from + 3, sizeof(u64));
     return origin;
 }
 
-void start_frontier(u32 workers, bool keeps_fingerprints) {
-    origin_words = keeps_fingerprints ? 5 : 3;
+void start_frontier(u32 workers, bool keeps_ids) {
+    origin_words = keeps_ids ? 4 : 3;
     std::signal(SIGXFSZ, SIG_IGN);  // a file that may not grow is an error like a full disk
     for (u32 i = 0; i < workers; i++) {
         filling_logs.push_back(new Log);
@@ -341,8 +340,6 @@ static void add_stretches(u32 number, u64 last_place) {
     }
 }
 
-static u64 place_behind(u64 last_place) { return last_place == ~u64(0) ? last_place : last_place + 1; }
-
 // Leaves out what lies behind a place.
 static void shorten(Stretch& stretch, u64 last_place) {
     OriginReader reader;
@@ -436,13 +433,8 @@ static void check_runs() {
     if (position != logged_count) not_in_order();
 }
 
-void end_level(void (*each)(u64 position, const Origin& origin)) {
+void end_level() {
     check_runs();
-    if (each != nullptr) {
-        OriginReader reader;
-        for (const Run& run : runs)
-            for (u64 i = 0; i < run.count; i++) each(run.position + i, reader.at(run.log, run.start + i));
-    }
     for (Log* log : level_logs)
         for (Block& block : log->blocks) free_origins(block);
 }

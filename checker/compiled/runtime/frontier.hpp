@@ -17,15 +17,18 @@ constexpr u64 ORDINALS = u64(1) << ORDINAL_BITS;
 inline u64 place_of_state(u64 parent, u64 ordinal) { return (parent << ORDINAL_BITS) + ordinal; }
 inline u64 parent_of_place(u64 place) { return place >> ORDINAL_BITS; }
 inline u64 ordinal_of_place(u64 place) { return place & (ORDINALS - 1); }
+inline u64 place_behind(u64 last_place) { return last_place == ~u64(0) ? last_place : last_place + 1; }
+
+using StateId = u32;  // see states.hpp
 
 // Where a state of the level being filled came from.
 struct Origin {
     u64 place;
-    u64 fingerprint;
     u32 label;
+    StateId id;
 };
 
-void start_frontier(u32 workers, bool keeps_fingerprints);  // of origins; or they are 0 when they are told
+void start_frontier(u32 workers, bool keeps_ids);  // else the ids of origins are 0
 void limit_queue(u64 bytes);  // of states in memory
 void begin_stretch();  // what this worker logs from now on comes from other states than what it has logged
 void log_state(const Origin& origin, const V* state);  // of the level being filled
@@ -34,10 +37,10 @@ void end_logging();                                    // of this worker, for th
 
 // What has been logged up to a place is the level to expand from now on: `begin_level` returns how many states there are,
 // and the level being filled is empty then. Each of some workers then calls `take_stretches`, and tells `each` of states:
-// all are told of every one. After `end_level`, which may tell of them once more, in order, there is `state_at`.
+// all are told of every one. After `end_level` there is `state_at`.
 u64 begin_level(u64 last_place);
 void take_stretches(void (*each)(u64 position, const Origin& origin));
-void end_level(void (*each)(u64 position, const Origin& origin));  // or null
+void end_level();
 
 // A state of the level to expand; it may give way when the same worker asks for another.
 const V* state_at(u64 position);

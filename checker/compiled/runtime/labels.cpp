@@ -2,7 +2,6 @@
 #include "labels.hpp"
 
 #include <algorithm>
-#include <numeric>
 
 #include "answer.hpp"
 
@@ -46,13 +45,11 @@ static void add_successors(const V* state, std::vector<u32>& steps) {
 static const FoundAgain& found_again_in(u64 block) {
     FoundAgain& found = blocks_found_again[block];
     if (!found.starts.empty()) return found;
-    std::vector<u32> words(SPECIFICATION.words);
-    std::iota(words.begin(), words.end(), 0);
     std::vector<V> state(SPECIFICATION.words + 1);
     found.starts.push_back(0);
     for (u64 number = block * LABEL_BLOCK; number < std::min((block + 1) * LABEL_BLOCK, state_count); number++) {
-        if (lost_labels[number] != 0) {
-            load_words(number, words, state.data());
+        if (lost_labels(number) != 0) {
+            recorded_states.load(number, state.data());
             add_successors(state.data(), found.steps);
         }
         found.starts.push_back(found.steps.size());
@@ -71,25 +68,23 @@ static bool finds_changing_step(u64 state, const LabelSet& wanted, const std::ve
     return false;
 }
 
-static u64 end_of_step(u64 step) { return keeps_images ? state_count + step : targets[step]; }
-
 static bool is_same_end(u64 one, u64 other) {
     if (one == other || !keeps_images) return one == other;
     for (u32 word = 0; word < SPECIFICATION.words; word++)
-        if (number_at(word, one) != number_at(word, other)) return false;
+        if (!same(word_at(one, word), word_at(other, word))) return false;
     return true;
 }
 
-bool has_step_to(const Edges& edges, u64 state, u64 end, const LabelSet& wanted) {
-    for (u64 step = edges.first_steps[state]; step < edges.first_steps[state + 1]; step++)
-        if (wanted.has[step_labels[step]] && is_same_end(end_of_step(step), end)) return true;
+bool has_step_to(u64 state, u64 end, const LabelSet& wanted) {
+    for (u64 edge = edges.starts[state], last = edges.stuttering(state); edge < last; edge++)
+        if (wanted.has[edges.labels[edge]] && is_same_end(edges.end_of(state, edge), end)) return true;
     return false;
 }
 
-bool has_changing_step(const Edges& edges, u64 state, const LabelSet& wanted, const std::vector<u32>& words) {
-    for (u64 step = edges.first_steps[state]; step < edges.first_steps[state + 1]; step++)
-        if (wanted.has[step_labels[step]] && differs_at(state, end_of_step(step), words)) return true;
-    u64 lost = lost_labels[state] & wanted.bits;
+bool has_changing_step(u64 state, const LabelSet& wanted, const std::vector<u32>& words) {
+    for (u64 edge = edges.starts[state], last = edges.stuttering(state); edge < last; edge++)
+        if (wanted.has[edges.labels[edge]] && differs_at(state, edges.end_of(state, edge), words)) return true;
+    u64 lost = lost_labels(state) & wanted.bits;
     if (lost == 0) return false;
     // Only an action constraint can leave out a step that changes nothing.
     bool changes_any = words.size() == SPECIFICATION.words && SPECIFICATION.predicate_counts[STEP_CONSTRAINTS] == 0;

@@ -14,5 +14,5 @@ constexpr u64 LABEL_BLOCK = 4096;
 void expect_label_questions();  // before workers ask
 void forget_found_again();      // the graph is about to grow
 
-bool has_step_to(const Edges& edges, u64 state, u64 end, const LabelSet& wanted);  // `end` as in `Edges::end_of`
-bool has_changing_step(const Edges& edges, u64 state, const LabelSet& wanted, const std::vector<u32>& words);
+bool has_step_to(u64 state, u64 end, const LabelSet& wanted);  // `end` as in `Edges::end_of`
+bool has_changing_step(u64 state, const LabelSet& wanted, const std::vector<u32>& words);

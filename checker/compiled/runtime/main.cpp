@@ -18,6 +18,7 @@
 #include "graph.hpp"
 #include "initial.hpp"
 #include "locks.hpp"
+#include "queries.hpp"
 #include "run.hpp"
 #include "simulation.hpp"
 #include "states.hpp"
@@ -256,9 +257,9 @@ static bool set_identity(const char* name) {
 }
 
 // Arguments: workers, greatest number of states, greatest depth (0: no bound), whether deadlock is checked, whether the
-// behaviour graph is recorded, whether the search goes on after a violation, whether the run is to end once the initial
-// states are found, at how many states it asks whether to go on (0: never), fingerprint=…, how many bytes of states may
-// wait in memory. Then, where checkpoints are written:
+// behaviour graph is recorded (2: with all steps), whether the search goes on after a violation, whether the run is to end
+// once the initial states are found, at how many states it asks whether to go on (0: never), fingerprint=…, how many bytes
+// of states may wait in memory. Then, where checkpoints are written:
 // their folder, after how many milliseconds, the file to go on from or "", and how long the line is with which they
 // begin, which is the first on standard input.
 int main(int count, char** arguments) {
@@ -273,8 +274,8 @@ int main(int count, char** arguments) {
     options = Options{u32(std::atoi(arguments[1])), std::strtoull(arguments[2], nullptr, 10),
                       std::strtoull(arguments[3], nullptr, 10), std::atoi(arguments[4]) != 0,
                       std::strtoull(arguments[8], nullptr, 10)};
-    if (std::atoi(arguments[5]) != 0) start_graph(SPECIFICATION.permutation_count > 1 || SPECIFICATION.view != nullptr);
     if (std::atoi(arguments[6]) != 0) start_violations();
+    if (int recording = std::atoi(arguments[5])) start_graph(recording > 1);
     start_names(SPECIFICATION.names, SPECIFICATION.name_count, SPECIFICATION.types);
     start_asking(Asking{figures_of_search, write_behaviour_of_search}, std::atoi(arguments[7]) != 0);
     generated_by.assign(SPECIFICATION.labels, 0);

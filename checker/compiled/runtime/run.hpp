@@ -57,7 +57,7 @@ struct Result {
     u64 queue;
 };
 
-// At the end of a level: whether who waits for the result, and may ask about what was found, wants the search to go on.
+// Whenever a level has been expanded: whether the search is to go on. The caller may ask about the graph meanwhile.
 bool goes_on();
 
 void restore_search(Loader& loader);

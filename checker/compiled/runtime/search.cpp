@@ -107,7 +107,7 @@ static u32 expand(u64 position) {
     Fault met{FaultKind::EVALUATION, nullptr};
     interns_later = only_new_states_count || spares_outsiders;
     is_hashing = hashes_steps;
-    if (is_hashing) note_known(fingerprint(state));
+    if (is_hashing) note_known(position, fingerprint(state));
     try {
         enumerate_more(state);
     } catch (const Fault& fault) {
@@ -436,6 +436,7 @@ static void take_state(u64 position, const Origin& origin) {
         link = Link{u32(level_base + parent_of_place(origin.place)), ordinal};
         found_labels[origin.label]++;
     }
+    if (is_recorded) record_state(position, origin);
 }
 
 // What each worker does at the end of a level.
@@ -449,10 +450,11 @@ static void take_states(u32) {
     see_level();
 }
 
-static void keep_state(u64 position, const Origin& origin) {
-    const V* state = state_at(position);
-    if (is_recorded) record_state(origin, state, level_number == 0);
-    if (is_ordered()) kept_states.insert(kept_states.end(), state, state + SPECIFICATION.words);
+static void keep_states(u64 count) {
+    for (u64 position = 0; position < count; position++) {
+        const V* state = state_at(position);
+        kept_states.insert(kept_states.end(), state, state + SPECIFICATION.words);
+    }
 }
 
 // The states of the level that has been filled, up to a place, are those to expand next.
@@ -462,10 +464,11 @@ static void advance(u64 last_place) {
     first_taken = links.size();
     links.resize(first_taken + taken);
     begin_seeing(last_place);
-    run_on(workers_for(size), take_states);
     if (is_recorded) expect_states(taken);
-    end_level(is_recorded || is_ordered() ? keep_state : nullptr);
-    if (is_recorded) record_level(taken, last_place, level_number == 0, workers_for(std::max(size, level_count)));
+    run_on(workers_for(size), take_states);
+    end_level();
+    if (is_ordered()) keep_states(taken);
+    if (is_recorded) record_level(last_place, workers_for(std::max(size, level_count)));
     if (level_number == 0) initial += taken;
     level_base += level_count;
     distinct += taken;
@@ -552,7 +555,7 @@ static bool is_level_seen() {
         const V* state = state_at(position);
         Known known = SPECIFICATION.view != nullptr ? known_by_view(state)
                                                     : Known{fingerprint(state), further_words_of(state)};
-        if (!is_of_earlier_level(known)) return false;
+        if (of_earlier_level(known) == NO_ID) return false;
     }
     return true;
 }
@@ -588,11 +591,11 @@ void restore_search(Loader& loader) {
     }
     begin_level(~u64(0));
     take_stretches([](u64, const Origin&) {});
-    end_level(nullptr);
+    end_level();
     restore_seen(loader);
     require_states_seen();
     restore_violations(loader);
-    if (is_recorded) restore_graph(loader, level_count);
+    if (is_recorded) restore_graph(loader);
 }
 
 static void take_boundary() {
@@ -661,7 +664,7 @@ Result search() {
             save_last();
             return stopped("incomplete", generated_before, level_base);
         }
-        if (!goes_on()) return stopped("incomplete", generated_before, level_base);
+        if (level_number > 0 && !goes_on()) return stopped("incomplete", generated_before, level_base);
         level_number++;
         show_level();
         finding = explore_level();

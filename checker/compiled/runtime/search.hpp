@@ -46,7 +46,7 @@ struct Specification {
     bool counts_all;  // whether each evaluation is counted, so that none may be spared or repeated
     bool (*const* state_tests)(const V* state, u32 number);  // what is asked about the behaviour graph: see graph.hpp
     bool (*const* step_tests)(const V* state, const V* following, u32 number);
-    bool has_pure_predicates;  // whether invariants and constraints depend on the state alone, and print nothing
+    bool has_pure_predicates;  // whether invariants, action properties and constraints read only states, and print nothing
     Dependence dependence;
 };
 

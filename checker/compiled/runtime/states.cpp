@@ -20,6 +20,31 @@ constexpr u64 FIRST_SLOTS = 64, SOME_SLOTS = 1 << 14;
 
 // What is known of a state in the tables: its fingerprint, then what `write_further_words` gives.
 static u32 further;
+static u32 kept;  // words behind the fingerprint: those, and the id if states have one
+
+static StateId id_in(const u64* slot) { return kept == further ? RESERVED_ID : StateId(slot[kept]); }
+
+// Each worker takes a range of ids at a time.
+struct IdRange {
+    u64 next, end;
+};
+
+static u64 ids_taken = RESERVED_ID + 1;
+static __thread IdRange own_ids;
+
+u64 id_limit() { return ids_taken; }
+
+// The id for this worker's next new state.
+static StateId spare_id() {
+    constexpr u64 TOGETHER = 256;
+    if (kept == further) return RESERVED_ID;
+    if (UNLIKELY(own_ids.next == own_ids.end)) {
+        u64 first = __atomic_fetch_add(&ids_taken, TOGETHER, __ATOMIC_RELAXED);
+        if (first + TOGETHER >= ~StateId(0)) throw Fault{FaultKind::MEMORY, "more states than a behaviour graph can hold"};
+        own_ids = IdRange{first, first + TOGETHER};
+    }
+    return StateId(own_ids.next);
+}
 
 static bool is_equal(const u64* a, const u64* b, u32 words) {
     for (u32 i = 0; i < words; i++)
@@ -77,22 +102,40 @@ struct Seen {
 
 static Seen seen[MOST_PARTS];
 
-static u64 seen_width() { return 1 + further; }
+static u64 seen_width() { return 1 + kept; }
 
-static bool is_seen(u64 fingerprint, const u64* words) {
-    const Seen& part = seen[part_of(fingerprint)];
-    bool is_known = false;
-    if (part.capacity != 0) find_slot(part.slots, part.capacity, seen_width(), fingerprint, words, is_known);
-    return is_known;
+INLINED static u64* find_seen(const Known& known) {
+    const Seen& part = seen[part_of(known.fingerprint)];
+    if (part.capacity == 0) return nullptr;
+    bool is_known;
+    u64* slot = find_slot(part.slots, part.capacity, seen_width(), known.fingerprint, known.words, is_known);
+    return is_known ? slot : nullptr;
 }
 
-bool is_of_earlier_level(const Known& known) { return is_seen(known.fingerprint, known.words); }
+StateId of_earlier_level(const Known& known) {
+    const u64* slot = find_seen(known);
+    return slot == nullptr ? NO_ID : id_in(slot);
+}
+
+StateId give_id(const Known& known) {
+    u64* slot = find_seen(known);
+    if (slot == nullptr) throw Fault{FaultKind::CONTRADICTION, "a state of the graph is not known"};
+    slot[kept] = spare_id();
+    own_ids.next++;
+    return id_in(slot);
+}
+
+// Most often there is no word to copy, or one.
+INLINED static void copy_kept(u64* to, const u64* from) {
+    to[0] = from[0];
+    to[kept] = from[kept];
+    if (kept > 1) std::memcpy(to + 1, from + 1, (kept - 1) * sizeof(u64));
+}
 
 static void see(Seen& part, const u64* known) {
     bool is_known;
     u64* slot = find_slot(part.slots, part.capacity, seen_width(), known[0], known + 1, is_known);
-    slot[0] = known[0];  // most often that is all
-    if (further != 0) std::memcpy(slot + 1, known + 1, further * sizeof(u64));
+    copy_kept(slot, known);
 }
 
 static void prefetch_seen(const Seen& part, u64 fingerprint) {
@@ -133,6 +176,10 @@ static void for_seen(F body) {
             if (*slot != 0) body(slot);
 }
 
+void for_earlier_states(const std::function<void(const u64* known, StateId id)>& take) {
+    for_seen([&](const u64* known) { take(known, id_in(known)); });
+}
+
 // Another process may have more parts, or fewer: how many states there are is saved as of the greatest number of parts.
 void save_seen(Saver& saver) {
     if (saver.numbers_values && !are_further_words_values()) return;
@@ -144,7 +191,7 @@ void save_seen(Saver& saver) {
 
 // There is room for all from the first one on: into a table that is small, states in order go to one end of it.
 void restore_seen(Loader& loader) {
-    std::vector<u64> counts, known(seen_width());
+    std::vector<u64> counts, known(seen_width(), RESERVED_ID);  // until `give_id`
     loader.get_items(counts);
     u64 total = 0;
     for (u64 i = 0; i < MOST_PARTS; i++) seen[i >> (MOST_PART_BITS - part_bits)].size += counts[i];
@@ -259,15 +306,16 @@ static __thread Allowance allowances[MOST_PARTS];
 static u64 serials;
 static u32 adders;
 
-void start_states(u32 workers, bool keeps_fingerprints) {
+void start_states(u32 workers, bool gives_ids) {
     further = further_words();
+    kept = further + gives_ids;
     adders = workers;
     while (part_count() < u64(workers) * 8 && part_bits < MOST_PART_BITS) part_bits++;
-    start_frontier(workers, keeps_fingerprints);
+    start_frontier(workers, gives_ids);
 }
 
-static u64 place_width() { return 2 + further; }
-static u64* place_in(u64* slot) { return slot + 1 + further; }
+static u64 place_width() { return 2 + kept; }
+static u64* place_in(u64* slot) { return slot + 1 + kept; }
 static u64 place_of(u64* slot) { return (__atomic_load_n(place_in(slot), __ATOMIC_RELAXED) & ~MOVED) - 1; }
 
 static Places* new_places(u64 capacity) {
@@ -288,8 +336,7 @@ static bool move_slot(u64* slot, Places* larger) {
     for (Patience patience; __atomic_load_n(slot, __ATOMIC_ACQUIRE) == 0;) patience.wait();
     bool is_known;
     u64* moved = find_place(larger, slot[0], slot + 1, is_known);
-    moved[0] = slot[0];
-    if (further != 0) std::memcpy(moved + 1, slot + 1, further * sizeof(u64));
+    copy_kept(moved, slot);
     *place_in(moved) = place;
     return true;
 }
@@ -348,12 +395,12 @@ void prefetch_in_level(u64 fingerprint) {
     if (table != nullptr) prefetch_run(table->slots + slot_in(table->capacity, fingerprint) * place_width());
 }
 
-bool is_found_before(const Known& known, u64 place) {
+StateId found_before(const Known& known, u64 place) {
     Places* table = __atomic_load_n(&places[part_of(known.fingerprint)], __ATOMIC_ACQUIRE);
-    if (table == nullptr) return false;
+    if (table == nullptr) return NO_ID;
     bool is_known;
     u64* slot = find_place(table, known.fingerprint, known.words, is_known);
-    return is_known && place_of(slot) <= place;
+    return is_known && place_of(slot) <= place ? id_in(slot) : NO_ID;
 }
 
 // Whether there is a slot in the table that no other worker takes.
@@ -383,36 +430,41 @@ static Novelty lower_place(u64* slot, u64 place, bool& is_moved) {
 #endif
 
 // Whether an empty slot is this worker's now.
-static bool claim_slot(u64* slot, u64 fingerprint, const u64* words, u64 place) {
-    u64 none = 0;
+static bool claim_slot(u64* slot, const Known& known, Origin& origin) {
+    u64 none = 0, place = origin.place;
+    origin.id = spare_id();
     GIVE_WAY;
     if (!__atomic_compare_exchange_n(place_in(slot), &none, place + 1, false, __ATOMIC_RELAXED, __ATOMIC_RELAXED)) return false;
     GIVE_WAY;
-    for (u32 i = 0; i < further; i++) slot[i + 1] = words[i];
-    __atomic_store_n(slot, fingerprint, __ATOMIC_RELEASE);
+    for (u32 i = 0; i < further; i++) slot[i + 1] = known.words[i];
+    if (kept != further) slot[kept] = own_ids.next++;
+    __atomic_store_n(slot, known.fingerprint, __ATOMIC_RELEASE);
     return true;
 }
 
 // `is_moved`: nothing was put there, for the slot is in a larger table.
-static Novelty put_in(Places* table, u64 fingerprint, const u64* words, u64 place, bool& is_moved) {
+static Novelty put_in(Places* table, const Known& known, Origin& origin, bool& is_moved) {
     is_moved = false;
     for (;;) {
         bool is_known;
-        u64* slot = find_place(table, fingerprint, words, is_known);
-        if (is_known) return lower_place(slot, place, is_moved);
-        if (claim_slot(slot, fingerprint, words, place)) return Novelty::NEW;
+        u64* slot = find_place(table, known.fingerprint, known.words, is_known);
+        if (is_known) {
+            origin.id = id_in(slot);
+            return lower_place(slot, origin.place, is_moved);
+        }
+        if (claim_slot(slot, known, origin)) return Novelty::NEW;
         is_moved = __atomic_load_n(place_in(slot), __ATOMIC_RELAXED) == MOVED;
         if (is_moved) return Novelty::LATER;
         for (Patience patience; __atomic_load_n(slot, __ATOMIC_ACQUIRE) == 0;) patience.wait();
     }
 }
 
-static Novelty put_place(u64 part, u64 fingerprint, const u64* words, u64 place) {
+static Novelty put_place(u64 part, const Known& known, Origin& origin) {
     for (;;) {
         Places* table = __atomic_load_n(&places[part], __ATOMIC_ACQUIRE);
         if (table != nullptr && has_allowance(table, part)) {
             bool is_moved;
-            Novelty novelty = put_in(table, fingerprint, words, place, is_moved);
+            Novelty novelty = put_in(table, known, origin, is_moved);
             if (novelty == Novelty::NEW) {
                 allowances[part].left--;
                 __atomic_store_n(&added[own_number].states, added[own_number].states + 1, __ATOMIC_RELAXED);
@@ -423,8 +475,8 @@ static Novelty put_place(u64 part, u64 fingerprint, const u64* words, u64 place)
     }
 }
 
-Novelty add_state(const Origin& origin, const u64* words, const V* state) {
-    Novelty novelty = put_place(part_of(origin.fingerprint), origin.fingerprint, words, origin.place);
+Novelty add_state(const Known& known, Origin& origin, const V* state) {
+    Novelty novelty = put_place(part_of(known.fingerprint), known, origin);
     if (novelty != Novelty::LATER) log_state(origin, state);
     return novelty;
 }

@@ -10,6 +10,7 @@
 #include "closures.hpp"
 #include "labels.hpp"
 #include "locks.hpp"
+#include "queries.hpp"
 
 // --- predicates ------------------------------------------------------------------------------------------------------
 
@@ -112,15 +113,15 @@ bool Reading::predicate(Predicate& read, bool of_edges) {
     }
 }
 
-// What a test was for the numbers of the components it reads. An entry gives way to another; where it has been of little
+// What a test was for the words that it reads. An entry gives way to another; where it has been of little
 // use, the next ones are not looked for.
 class TestMemo {
 public:
-    u32* find(const u32* key, u32 width) {
+    u64* find(const u64* key, u32 width) {
         if (UNLIKELY(misses >= rows)) grow(width);
         u64 hash = 0;
-        for (u32 i = 0; i < width; i++) hash = (hash ^ key[i]) * 0x9e3779b97f4a7c15u;
-        u32* row = table.data() + (hash >> 32 & (rows - 1)) * (width + 1);
+        for (u32 i = 0; i < width; i++) hash = (hash ^ hash >> 32 ^ key[i]) * 0x9e3779b97f4a7c15u;
+        u64* row = table.data() + ((hash ^ hash >> 16) >> 32 & (rows - 1)) * (width + 1);
         bool is_known = row[0] != UNKNOWN;
         for (u32 i = 0; i < width; i++) is_known = is_known && row[i + 1] == key[i];
         if (is_known) {
@@ -141,7 +142,7 @@ public:
     }
 
 private:
-    std::vector<u32> table;  // an outcome, then a key
+    std::vector<u64> table;  // an outcome, then a key
     u64 rows = 0, misses = 0;
     u32 hits = 0, missed = 0, resting = 0;
 
@@ -160,7 +161,7 @@ private:
 
 struct Evaluation {  // of a predicate, by all workers
     const Predicate& predicate;
-    const Edges& edges;
+    const EdgeFacts& facts;
     Truths& truths;
     u64 size;  // how many states or edges there are
     u32 tests;
@@ -174,7 +175,7 @@ class Evaluator {  // one worker's part
 public:
     explicit Evaluator(const Evaluation& of)
         : is_of_edges(of.truths.of_edges),
-          edges(of.edges),
+          facts(of.facts),
           memos(of.tests),
           before(SPECIFICATION.words + 1, UNSET),
           after(SPECIFICATION.words + 1, UNSET),
@@ -204,15 +205,17 @@ public:
                 if (truths.of_edges == is_of_edges) return wanted & truths.bits.words[first / 64];
                 return wanted & edges_from(truths.bits);
             }
-            case PredicateForm::CYCLIC: return wanted & edges.cyclic.words[first / 64];
+            case PredicateForm::CYCLIC: return wanted & facts.cyclic.words[first / 64];
             case PredicateForm::CHANGES:
+                if (!keeps_all_steps) wanted &= ~facts.lasts.words[first / 64];
+                if (!keeps_all_steps && predicate.words.size() == SPECIFICATION.words) return wanted;
                 return each(wanted, [&] { return differs_at(state, edges.end_of(state, edge), predicate.words); });
             case PredicateForm::TEST: return each(wanted, [&] { return test(predicate); });
             case PredicateForm::TAKEN:
-                return each(wanted, [&] { return has_step_to(edges, state, edges.end_of(state, edge), predicate.labels); });
+                return each(wanted, [&] { return has_step_to(state, edges.end_of(state, edge), predicate.labels); });
             case PredicateForm::ENABLED:
-                return each(wanted, [&] { return has_changing_step(edges, state, predicate.labels, predicate.words); });
-            default: return each(wanted, [&] { return edges.is_step(state, edge); });
+                return each(wanted, [&] { return has_changing_step(state, predicate.labels, predicate.words); });
+            default: return each(wanted, [&] { return edges.is_step(edge); });
         }
     }
 
@@ -220,7 +223,7 @@ public:
 
 private:
     const bool is_of_edges;
-    const Edges& edges;
+    const EdgeFacts& facts;
     u64 state, edge;  // the item being evaluated
     u64 first;        // item of the word
     u32 sources[64];  // of the edges of the word
@@ -229,18 +232,18 @@ private:
     std::vector<V> before, after;
     u64 loaded = NO_STATE;  // the state in `before`, as far as `loaded_for` reads it
     const Predicate* loaded_for = nullptr;
-    std::vector<u32> key;
+    std::vector<u64> key;
 
     void find_sources() {
-        u64 lasts = edges.lasts.words[first / 64];
-        for (u32 i = 0, source = edges.sources[first / 64]; i < 64; i++, source += lasts & 1, lasts >>= 1) sources[i] = source;
+        u64 lasts = facts.lasts.words[first / 64];
+        for (u32 i = 0, source = facts.sources[first / 64]; i < 64; i++, source += lasts & 1, lasts >>= 1) sources[i] = source;
         knows_sources = true;
     }
 
     // The edges of the word that begin at one of these states.
     u64 edges_from(const BitArray& states) const {
-        u64 lasts = edges.lasts.words[first / 64], found = 0, done = 0;
-        for (u64 source = edges.sources[first / 64]; done != ~u64(0) && source < state_count; source++) {
+        u64 lasts = facts.lasts.words[first / 64], found = 0, done = 0;
+        for (u64 source = facts.sources[first / 64]; done != ~u64(0) && source < state_count; source++) {
             u64 until_last = lasts ^ (lasts - 1);
             found |= (until_last ^ done) & -u64(states[source]);
             done = until_last;
@@ -264,26 +267,31 @@ private:
 
     bool test(const Predicate& predicate) {
         TestMemo& memo = memos[predicate.memo];
+        load(predicate);
         if (memo.is_resting()) return evaluate(predicate);
         u32 width = 0;
-        for (u32 word : predicate.words) key[width++] = columns[word][state];
-        if (predicate.reads_following) {
-            u64 end = edges.end_of(state, edge);
-            for (u32 word : predicate.words) key[width++] = number_at(word, end);
-        }
-        u32* row = memo.find(key.data(), width);
+        for (u32 word : predicate.words) key[width++] = u64(before[word]);
+        if (predicate.reads_following)
+            for (u32 word : predicate.words) key[width++] = u64(after[word]);
+        u64* row = memo.find(key.data(), width);
         if (row[0] == UNKNOWN) row[0] = evaluate(predicate) ? HOLDS : FAILS;
         return row[0] == HOLDS;
+    }
+
+    void load(const Predicate& predicate) {
+        if (loaded != state || loaded_for != &predicate)
+            for (u32 word : predicate.words) before[word] = recorded_states.at(state, word);
+        loaded = state;
+        loaded_for = &predicate;
+        if (!is_of_edges) return;
+        u64 end = predicate.reads_following ? edges.end_of(state, edge) : state;
+        for (u32 word : predicate.words) after[word] = end == state ? before[word] : word_at(end, word);
     }
 
     bool evaluate(const Predicate& predicate) {
         reset(arena);
         depth = 0;
-        if (loaded != state || loaded_for != &predicate) load_words(state, predicate.words, before.data());
-        loaded = state;
-        loaded_for = &predicate;
         if (!is_of_edges) return SPECIFICATION.state_tests[predicate.number](before.data(), predicate.number);
-        load_words(edges.end_of(state, edge), predicate.words, after.data());
         return SPECIFICATION.step_tests[predicate.number](before.data(), after.data(), predicate.number);
     }
 };
@@ -339,12 +347,30 @@ const Truths& truths_of(u32 number) { return all_truths[number]; }
 void forget_truths() {
     all_truths.clear();
     forget_found_again();
-    forget_edges();
+    forget_edge_facts();
+}
+
+// The bits of edges in the order of `interpreted.behaviours.behaviour_graph`: by origin, then one for each target.
+static BitArray by_target(const BitArray& bits) {
+    BitArray sorted;
+    sorted.assign(edges.size());
+    std::vector<std::pair<u32, bool>> row;
+    for (u64 state = 0, count = 0; state < state_count; state++, row.clear()) {
+        for (u64 edge = edges.starts[state]; edge < edges.starts[state + 1]; edge++)
+            row.push_back({edges.targets[edge], bits[edge]});
+        std::sort(row.begin(), row.end());
+        for (u64 i = 0; i < row.size(); i++) {
+            if (row[i].second) sorted.set(count);
+            count += i + 1 == row.size() || row[i + 1].first != row[i].first;
+        }
+    }
+    return sorted;
 }
 
 bool serve_bits(u32 number) {
     if (!are_known(number)) return false;
-    const std::vector<u64>& words = all_truths[number].bits.words;
+    const Truths& truths = all_truths[number];
+    const std::vector<u64> words = (truths.of_edges && !keeps_images ? by_target(truths.bits) : truths.bits).words;
     return answer_bytes(words.data(), words.size() * sizeof(u64));
 }
 
@@ -354,11 +380,11 @@ bool serve_truths(u32 workers, u64 number, const std::vector<u32>& asked) {
     u32 of_edges;
     if (number != all_truths.size() || !reading.next(of_edges)) return false;
     if (!reading.predicate(predicate, of_edges != 0) || !reading.is_over()) return false;
-    const Edges& edges = behaviour_edges();
+    const EdgeFacts& facts = edge_facts();
     Truths truths{of_edges != 0, {}};
     u64 size = truths.of_edges ? edges.size() : state_count;
     truths.bits.assign(size);
-    Evaluation evaluation{predicate, edges, truths, size, reading.tests, 0, size, Fault{FaultKind::EVALUATION, ""}, {}};
+    Evaluation evaluation{predicate, facts, truths, size, reading.tests, 0, size, Fault{FaultKind::EVALUATION, ""}, {}};
     evaluate(evaluation, workers);
     if (evaluation.failed < size) {
         u64 state = truths.of_edges ? edges.state_of(evaluation.failed) : evaluation.failed;

@@ -13,7 +13,7 @@ struct Truths {
 constexpr u32 NO_TRUTHS = ~u32(0);  // in place of the number of a predicate that always holds
 bool are_known(u32 number);         // whether there is a predicate of that number
 const Truths& truths_of(u32 number);
-void forget_truths();  // and edges: the graph is about to grow
+void forget_truths();  // and the facts about edges: the graph is about to grow
 
 // `truths NUMBER COUNT`, then so many numbers that are the predicate; see `compiled/fairness.py`.
 bool serve_truths(u32 workers, u64 number, const std::vector<u32>& asked);

@@ -2,6 +2,7 @@
 #include "checkpoint.cpp"
 #include "violations.cpp"
 #include "graph.cpp"
+#include "queries.cpp"
 #include "edges.cpp"
 #include "labels.cpp"
 #include "truths.cpp"

@@ -75,7 +75,7 @@ int main() {
     while (!__atomic_load_n(&is_taken[0], __ATOMIC_SEQ_CST)) std::this_thread::yield();
     take_stretches(take);
     first.join();
-    end_level(nullptr);
+    end_level();
     for (u64 position = 0; position < count; position++) std::printf("%d ", int(u64(*state_at(position))));
 }
 """
@@ -96,7 +96,7 @@ int main() {
     begin_level(~u64(0));
     try {
         take_stretches([](u64, const Origin&) {});
-        end_level(nullptr);
+        end_level();
         std::puts("well");
     } catch (const Fault& fault) {
         std::puts(fault.what);

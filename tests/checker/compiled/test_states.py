@@ -52,8 +52,11 @@ void Loader::get_values(V*, u64) {}
 
 static u64 fingerprint_of(u64 state) { return mix(state + 1); }
 
+static __thread Origin origin;
+
 static Novelty add(u64 state, u64 place) {
-    return add_state(Origin{place, fingerprint_of(state), 0}, nullptr, nullptr);
+    origin = Origin{place, 0, NO_ID};
+    return add_state(Known{fingerprint_of(state), nullptr}, origin, nullptr);
 }
 """
 )
@@ -61,8 +64,10 @@ static Novelty add(u64 state, u64 place) {
 # Each worker adds all states, in an order of its own, each at a place of its own; tables grow meanwhile. Prints how
 # many states there are, and how many things are other than they should be: a state that is new to two workers, or that
 # has not the least of its places at the end, or whose place was made less without one that was forgotten.
+# Also an id that two states share, or on which two workers disagree.
 ADDED_AT_ONCE = """
 constexpr u64 STATES = 1000003;  // a prime
+static StateId ids[WORKERS][STATES];
 
 static u64 place_by(u64 worker, u64 state) { return mix(state * WORKERS + worker) >> 2; }
 
@@ -72,6 +77,7 @@ static void add_all(u64 worker) {
         u64 state = (i * (worker + 1)) % STATES;
         Novelty novelty = add(state, place_by(worker, state));
         __atomic_fetch_add(&counts[int(novelty)], 1, __ATOMIC_RELAXED);
+        ids[worker][state] = origin.id;
     }
 }
 
@@ -84,7 +90,7 @@ static bool is_at_least_place(u64 state) {
 }
 
 int main() {
-    start_states(WORKERS, false);
+    start_states(WORKERS, true);
     std::thread workers[WORKERS];
     for (u64 i = 0; i < WORKERS; i++) workers[i] = std::thread(add_all, i);
     for (std::thread& worker : workers) worker.join();
@@ -94,6 +100,9 @@ int main() {
     std::vector<u64> found;
     collect_places(found);
     wrong += found.size() != STATES;
+    for (const auto& of_worker : ids) wrong += !std::equal(of_worker, of_worker + STATES, ids[0]);
+    std::sort(ids[0], ids[0] + STATES);
+    wrong += ids[0][0] <= RESERVED_ID || std::adjacent_find(ids[0], ids[0] + STATES) != ids[0] + STATES;
     for (Places* table = places[0]; table->smaller != nullptr; table = table->smaller) larger++;
     std::printf("%d %d %d", int(level_size()), int(wrong), larger > 3);
 }

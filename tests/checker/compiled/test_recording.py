@@ -1,0 +1,145 @@
+"""The behaviour graph that the compiled search records is the interpreter's, however it is stored."""
+
+from __future__ import annotations
+
+from array import array
+
+import pytest
+from comitia.checker.compiled.engine import CompiledEngine
+from comitia.checker.compiled.process import SearchProcess
+from comitia.checker.engine import Limits, Options
+from comitia.checker.interpreted.engine import InterpretedEngine, Run
+from comitia.checker.result import Verdict
+
+from ..interpreted.models import behaviour, problem
+from .pieces import output_of
+
+pytestmark = pytest.mark.usefixtures("compiler")
+
+# Word n of a state varies in 8 * n bits, at a place that depends on the block. Some batches end inside a block.
+COMPRESSED = """
+#include "compressed.hpp"
+
+#include <cstdio>
+
+constexpr u32 WORDS = 9;
+const Specification SPECIFICATION = [] {
+    Specification made{};
+    made.words = WORDS;
+    return made;
+}();
+
+static V word_of_state(u64 number, u32 word) {
+    u64 varying = word == 0 ? 0 : mix(number * WORDS + word) >> (64 - 8 * word);
+    return V{(varying << number / 512 % 8) + (number / 512 % 3 == 0 ? ~u64(0) - 300 : 5)};
+}
+
+int main() {
+    CompressedStates states;
+    u64 compared = 0, wrong = 0;
+    for (u64 more : {0, 1, 510, 1, 0, 512, 3, 20000, 7}) {
+        u64 first = states.size();
+        V state[WORDS];
+        states.grow(more);
+        states.fill([&](u64 index) {
+            for (u32 word = 0; word < WORDS; word++) state[word] = word_of_state(first + index, word);
+            return state;
+        });
+        for (u64 number = 0; number < states.size(); number++, compared++)
+            for (u32 word = 0; word < WORDS; word++)
+                wrong += !same(states.at(number, word), word_of_state(number, word));
+    }
+    std::printf("%d %d", int(compared), int(wrong));
+}
+"""
+
+
+def test_compressed_states_are_read_as_they_were_written(tmp_path):
+    assert output_of(COMPRESSED, tmp_path) == ["45648", "0"]
+
+
+# Levels are large enough for several workers. Steps repeat, stay in place, and lead to earlier and later levels.
+TANGLE = r"""---- MODULE Tangle ----
+EXTENDS Integers
+VARIABLES x, y
+Init == x \in 0..4499 /\ y = 0
+Mix == \E k \in 0..3 : x' = (7 * x + (k % 2)) % 4500 /\ y' = y
+Same == x' = (7 * x) % 4500 /\ y' = y
+Stay == x % 3 = 0 /\ UNCHANGED <<x, y>>
+Climb == \E k \in 0..1 : y < 2 /\ y' = y + 1 /\ x' = x \div 2 + k
+Fall == y' = 0 /\ x' = (x + 11) % 4500
+Next == Mix \/ Stay \/ Same \/ Climb \/ Fall \/ Stay
+Spec == Init /\ [][Next]_<<x, y>> /\ WF_<<x, y>>(Climb)
+Low == y = 0 \/ x % 5 # 1
+Known == <>(y \in 0..2)
+====
+"""
+
+
+def steps_asked_for(monkeypatch):
+    """Collects the steps that each search has in its graph when it ends."""
+    found, leave = [], SearchProcess.__exit__
+
+    def noted(process, *arguments):
+        found.append(
+            list(zip(*(array("I", process.ask(what)) for what in ("origins", "targets", "labels")), strict=True))
+        )
+        leave(process, *arguments)
+
+    monkeypatch.setattr(SearchProcess, "__exit__", noted)
+    return found
+
+
+@pytest.mark.parametrize("constraint", ["", "CONSTRAINT Low", "ACTION_CONSTRAINT Low"])
+def test_only_steps_that_add_nothing_are_left_out(constraint, tmp_path, monkeypatch):
+    posed = problem(tmp_path, f"SPECIFICATION Spec PROPERTY Known {constraint}", TANGLE)
+    expected = InterpretedEngine().check(posed, options=Options(record_graph=True)).graph
+    recorded = steps_asked_for(monkeypatch)
+    graph = CompiledEngine(3).check(posed, options=Options(record_graph=True)).graph
+    assert (list(graph.origins), list(graph.targets)) == (list(expected.origins), list(expected.targets))
+    assert [graph.actions[label] for label in graph.labels] == [expected.actions[label] for label in expected.labels]
+    assert CompiledEngine(3).check(posed).verdict is Verdict.PASS
+    everything, needed = recorded
+
+    def essence(steps):
+        moves = [step for step in dict.fromkeys(steps) if step[0] != step[1]]
+        first_loops = {origin: label for origin, target, label in reversed(steps) if origin == target}
+        return moves, first_loops
+
+    assert essence(needed) == essence(everything)
+    assert len(needed) < 0.8 * len(everything)
+
+
+def test_more_labels_than_fit_into_a_byte(tmp_path):
+    actions = "\n".join(f"A{n} == x = {n} /\\ x' = {(n + 1) % 260}" for n in range(260))
+    choice = " \\/ ".join(f"A{n}" for n in range(260))
+    text = f"""---- MODULE Many ----
+EXTENDS Integers
+VARIABLE x
+{actions}
+Next == {choice}
+Spec == x = 0 /\\ [][Next]_x /\\ WF_x(Next)
+Rests == <>[](x # 259)
+====
+"""
+    posed = problem(tmp_path, "SPECIFICATION Spec PROPERTY Rests", text)
+    found, expected = (engine.check(posed) for engine in (CompiledEngine(2), InterpretedEngine()))
+    assert found.verdict is Verdict.PROPERTY
+    assert behaviour(found) == behaviour(expected)
+
+
+def test_the_first_early_check_waits_for_steps(tmp_path, monkeypatch):
+    """Initial states alone would show this violation too, since nothing is fair."""
+    text = r"""---- MODULE Up ----
+EXTENDS Integers
+VARIABLE x
+Init == x \in 0..9
+Next == x' = x + 10
+Far == <>(x < 0)
+====
+"""
+    monkeypatch.setattr(Run, "first_early_check", 5)
+    posed = problem(tmp_path, "INIT Init NEXT Next PROPERTY Far", text)
+    for engine in (CompiledEngine(2), InterpretedEngine()):
+        result = engine.check(posed, Limits(max_states=1000))
+        assert (result.verdict, result.stats.distinct) == (Verdict.PROPERTY, 20)
