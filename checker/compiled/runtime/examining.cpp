@@ -14,7 +14,8 @@
 #include "violations.hpp"
 
 __thread u64 unchanged_words;
-bool only_new_states_count, hashes_steps;
+static bool only_new_states_count;  // no constraint is tested on a state that is not new
+bool interns_new_states_only, hashes_steps;
 u64 stop_position;
 InOrder in_order;
 
@@ -178,7 +179,6 @@ static void check_state(const Candidate& candidate) {
 }
 
 static void check_step(const Candidate& candidate) {
-    if (candidate.before == nullptr) return;
     in_step = true;
     int broken = broken_predicate(STEPS, candidate, [&](const u8* skipped) {
         return SPECIFICATION.steps(candidate.before, candidate.state, skipped);
@@ -323,17 +323,15 @@ static void record_pending() {
     }
 }
 
+INLINED static Candidate candidate_at(const Expanded& from, u64 i) {
+    u64 place = place_of_state(from.position, from.ordinal + i - from.first);
+    const V* state = successors.states + i * SPECIFICATION.words;
+    return Candidate{from.before, state, place, successors.labels[i], false, false, 0, nullptr, i};
+}
+
 // Tests the constraints, unless only new states need that, and identifies the state. Returns false after a fault.
 INLINED static bool identify_one(const Expanded& from, u64 i, Candidate& candidate) {
-    candidate = Candidate{from.before,
-                          successors.states + i * SPECIFICATION.words,
-                          place_of_state(from.position, from.ordinal + i - from.first),
-                          successors.labels[i],
-                          false,
-                          false,
-                          0,
-                          nullptr,
-                          i};
+    candidate = candidate_at(from, i);
     try {
         if (only_new_states_count || is_inside(candidate)) {
             if (spares_outsiders && !only_new_states_count) intern_waiting(candidate.state);
@@ -360,32 +358,47 @@ static Candidate* filter_recent(const Expanded& from, Candidate* end) {
     return end;
 }
 
-// Appends the successors that need further work, up to the first fault. Returns the new end.
+// Many actions find the same successor for several of their choices. A pure action property says the same each time.
+static bool repeats_step(const Candidate& candidate) {
+    if (!SPECIFICATION.has_pure_predicates || SPECIFICATION.counts_all) return false;
+    u64 hash = 0;
+    for (u32 i = 0; i < SPECIFICATION.words; i++) hash = (hash ^ u64(candidate.state[i])) * 0x9e3779b97f4a7c15u;
+    u32& noted = pending.checked[hash >> 57];
+    u64 distance = candidate.index - std::exchange(noted, u32(candidate.index));
+    bool is_of_same_state = distance - 1 < ordinal_of_place(candidate.place);
+    return is_of_same_state && is_same_state(candidate.state - distance * SPECIFICATION.words, candidate.state);
+}
+
+INLINED static void examine_step(const Candidate& candidate) {
+    if (has_any(STEPS) && candidate.before != nullptr && !repeats_step(candidate))
+        without_fault(candidate, 1, [&] { check_step(candidate); });
+}
+
+// Checks the steps, and appends the successors that need further work, up to the first fault. Returns the new end.
 static Candidate* identify(const Expanded from, Candidate* end) {
-    if (only_new_states_count && from.before != nullptr) return filter_recent(from, end);
-    bool checks_steps = has_any(STEPS);
+    if (only_new_states_count && from.before != nullptr) {
+        if (has_any(STEPS))
+            for (u64 i = from.first; i < from.end; i++) examine_step(candidate_at(from, i));
+        return filter_recent(from, end);
+    }
     expect_successors();
-    for (u64 i = from.first; i < from.end && identify_one(from, i, *end); i++)
-        end += checks_steps | !end->is_known;
+    for (u64 i = from.first; i < from.end && identify_one(from, i, *end); i++) {
+        examine_step(*end);
+        end += !end->is_known;
+    }
     return end;
 }
 
-static bool may_be_new(const Candidate& candidate) { return candidate.is_inside && !candidate.is_known; }
-
-// Marks the candidates that a table has, and drops those that need no further work. Returns the new end.
+// Drops the candidates that a table has. Returns the new end.
 template <class Prefetch, class Find>
 INLINED static Candidate* look_up(Candidate* first, Candidate* end, Prefetch prefetch, Find find) {
     for (Candidate* candidate = first; candidate != end; candidate++)
-        if (may_be_new(*candidate)) prefetch(candidate->fingerprint);
+        if (candidate->is_inside) prefetch(candidate->fingerprint);
     Candidate* kept = first;
     for (Candidate* candidate = first; candidate != end; candidate++) {
-        StateId id = may_be_new(*candidate) ? find(Known{candidate->fingerprint, candidate->words}, candidate->place) : NO_ID;
-        if (id != NO_ID) {
-            pending.ids[candidate->index] = id;
-            if (!has_any(STEPS)) continue;
-            candidate->is_known = true;
-        }
-        *kept++ = *candidate;
+        StateId id = candidate->is_inside ? find(Known{candidate->fingerprint, candidate->words}, candidate->place) : NO_ID;
+        pending.ids[candidate->index] = id;
+        if (id == NO_ID) *kept++ = *candidate;
     }
     return kept;
 }
@@ -397,28 +410,15 @@ static bool is_examined_once() {
 
 static Novelty novelty_of(const Candidate& candidate) {
     if (!candidate.is_inside) return Novelty::NEW;
-    if (candidate.is_known) return Novelty::LATER;
     Origin origin{candidate.place, candidate.label, NO_ID};
     Novelty novelty = add_state(Known{candidate.fingerprint, candidate.words}, origin, candidate.state);
     pending.ids[candidate.index] = origin.id;
     return novelty;
 }
 
-// Many actions find the same successor for several of their choices. An action property that is pure says the same each time.
-static bool repeats_step(const Candidate& candidate) {
-    if (candidate.before == nullptr || !SPECIFICATION.has_pure_predicates || SPECIFICATION.counts_all) return false;
-    u64 hash = 0;
-    for (u32 i = 0; i < SPECIFICATION.words; i++) hash = (hash ^ u64(candidate.state[i])) * 0x9e3779b97f4a7c15u;
-    u32& noted = pending.checked[hash >> 57];
-    u64 distance = candidate.index - std::exchange(noted, u32(candidate.index));
-    bool is_of_same_state = distance - 1 < ordinal_of_place(candidate.place);
-    return is_of_same_state && is_same_state(candidate.state - distance * SPECIFICATION.words, candidate.state);
-}
-
 static void examine(Candidate& candidate) {
     if (only_new_states_count) {
         if (!spares_outsiders) intern_waiting(candidate.state);
-        if (!candidate.is_known) pending.ids[candidate.index] = NO_ID;
         candidate.is_inside = false;  // for the finding, if there is a fault
         if (!without_fault(candidate, 0, [&] { candidate.is_inside = holds_constraints(candidate); })) return;
         if (spares_outsiders && candidate.is_inside) intern_waiting(candidate.state);
@@ -427,8 +427,6 @@ static void examine(Candidate& candidate) {
     if (is_ordered()) in_order.held = novelty == Novelty::NEW && candidate.is_inside && candidate.before != nullptr;
     if (novelty == Novelty::NEW || (novelty == Novelty::EARLIER && !is_examined_once()))
         without_fault(candidate, 0, [&] { check_state(candidate); });
-    bool is_over = is_ordered() && in_order.noted > 0;
-    if (has_any(STEPS) && !is_over && !repeats_step(candidate)) without_fault(candidate, 1, [&] { check_step(candidate); });
 }
 
 // Each stage fetches the memory of all candidates before it reads any. Most duplicates are in the same level.
@@ -441,7 +439,7 @@ FLATTENED static Candidate* drop_known(Candidate* first, Candidate* end) {
 
 static void examine_all(Candidate* first, Candidate* end) {
     end = drop_known(first, end);
-    if (only_new_states_count && !spares_outsiders)
+    if (interns_new_states_only && !spares_outsiders)
         for (Candidate* candidate = first; candidate != end; candidate++) for_waiting(candidate->state, prefetch_interned);
     for (Candidate* candidate = first; candidate != end; candidate++) examine(*candidate);
 }
@@ -462,7 +460,11 @@ static void examine_in_order(const Expanded& from) {
         in_order.generated++;
         in_order.state = successors.states + i * SPECIFICATION.words;
         in_order.label = successors.labels[i];
-        if (identify_one(from, i, pending.candidates[0])) examine_all(pending.candidates, pending.candidates + 1);
+        Candidate* candidate = pending.candidates;
+        if (identify_one(from, i, *candidate)) {
+            if (!candidate->is_known) examine_all(candidate, candidate + 1);
+            if (in_order.noted == 0) examine_step(*candidate);
+        }
         in_order.state = nullptr;
         in_order.held = 0;
     }
@@ -492,10 +494,11 @@ void examine_pending() {
 
 void start_examining() {
     hashes_steps = SPECIFICATION.view == nullptr && SPECIFICATION.permutation_count <= 1;
-    bool tests_each_step = has_any(STEPS) || has_any(STEP_CONSTRAINTS) || SPECIFICATION.counts_all ||
+    bool tests_each_step = has_any(STEP_CONSTRAINTS) || SPECIFICATION.counts_all ||
                            (has_any(CONSTRAINTS) && (keeps_going || !SPECIFICATION.has_pure_predicates));
     only_new_states_count = hashes_steps && identity == Identity::WORD && !tests_each_step;
-    may_spare_outsiders = !tests_each_step && !keeps_images && (only_new_states_count || !hashes_steps);
+    interns_new_states_only = only_new_states_count && !has_any(STEPS);
+    may_spare_outsiders = !tests_each_step && !has_any(STEPS) && !keeps_images && (only_new_states_count || !hashes_steps);
 }
 
 void start_round() {

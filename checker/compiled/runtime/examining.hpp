@@ -21,7 +21,7 @@ struct Finding {
 
 constexpr Finding NOTHING_FOUND{Found::NONE, ~u64(0), 0, 0, 0, false, 0, nullptr, Fault{}};
 
-extern bool only_new_states_count;  // nothing is asked of a state that is not new: its components need not be interned
+extern bool interns_new_states_only;  // nothing is asked of any other state, so its components need not be interned
 extern __thread bool spares_outsiders;  // whether this worker interns only the states that satisfy the constraints
 extern bool hashes_steps;           // without VIEW and SYMMETRY, a successor is hashed by the words that its action sets
 extern u64 stop_position;           // positions behind it need not be expanded

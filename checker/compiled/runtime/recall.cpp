@@ -66,7 +66,9 @@ FLATTENED V known_value(Memo& memo, const V* key, u32 size) {
 void keep_value(Memo& memo, const V* key, u32 size, V value) {
     if (memo.resting != 0) return;
     V* row = row_of(memo, 2, size, [key](u32 i) { return key[i]; });
-    memo.misses += u64(row[0]) == FOREVER || u64(row[0]) == epoch;  // a larger table does not keep a row from expiring
+    // A larger table does not keep rows from expiring. So it grows only if a quarter of the rows that it replaces are valid.
+    bool is_valid = u64(row[0]) == FOREVER || u64(row[0]) == epoch;
+    memo.misses += is_valid ? 3 : -u32(memo.misses != 0);
     row[0] = V{stays(value) && std::all_of(key, key + size, stays) ? FOREVER : epoch};
     row[1] = value;
     copy_values(row + 2, key, size);

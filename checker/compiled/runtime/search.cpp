@@ -105,7 +105,7 @@ static u32 expand(u64 position) {
     copy_values(state, state_at(position), SPECIFICATION.words);
     u64 first = successors.size;
     Fault met{FaultKind::EVALUATION, nullptr};
-    interns_later = only_new_states_count || spares_outsiders;
+    interns_later = interns_new_states_only || spares_outsiders;
     is_hashing = hashes_steps;
     if (is_hashing) note_known(position, fingerprint(state));
     try {
