@@ -599,7 +599,7 @@ public:
 class EmptinessTest {
 public:
     EmptinessTest(const FairBranch& branch, u32 workers)
-        : product(branch), workers(workers), candidates(u64(workers) * workers) {}
+        : product(branch), workers(workers), candidates(u64(workers) * GROUPS) {}
 
     // True only if there is no fair behaviour. False also if so many nodes lie on cycles that a search from the entries,
     // which skips the unreachable ones, costs less.
@@ -611,11 +611,13 @@ public:
 
 private:
     struct alignas(64) Nodes : std::vector<u64> {};
+    static constexpr u32 GROUPS = 251;  // of components, which workers take in turn
     using Phase = bool (EmptinessTest::*)(u32 worker);
 
     FairProduct product;
     const u32 workers;
-    std::vector<Nodes> candidates;  // by the worker that collects them, then by the one that searches from them
+    std::vector<Nodes> candidates;  // by the worker that collects them, then by the group of their component
+    u32 next_group = 0;
     Phase phase;
     bool outcome;
 
@@ -638,7 +640,7 @@ private:
         u64 count = 0;
         for (u64 state = first_state(worker), end = first_state(worker + 1); state < end; state++) {
             search.for_candidates(state, [&](u64 node) {
-                candidates[worker * workers + product.facts.components[state] % workers].push_back(node);
+                candidates[worker * GROUPS + product.facts.components[state] % GROUPS].push_back(node);
                 count++;
             });
             if (count > state_count / std::max(workers, 2u) + FEW_NODES) return true;
@@ -646,10 +648,12 @@ private:
         return false;
     }
 
-    bool marks_cycles(u32 worker) {
+    bool marks_cycles(u32) {
         bool is_found = false;
-        for (u32 collector = 0; collector < workers; collector++)
-            is_found |= FairSearch(product).on_cycles().finds_from(candidates[collector * workers + worker]);
+        for (u32 group; (group = __atomic_fetch_add(&next_group, 1, __ATOMIC_RELAXED)) < GROUPS;)
+            for (u32 collector = 0; collector < workers; collector++)
+                if (const Nodes& starts = candidates[collector * GROUPS + group]; !starts.empty())
+                    is_found |= FairSearch(product).on_cycles().finds_from(starts);
         return is_found;
     }
 

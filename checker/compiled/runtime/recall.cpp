@@ -100,7 +100,8 @@ FLATTENED bool holds(Memo& memo, const u32* reads, bool (*test)(const V*), const
 }
 
 bool holds(Memo& memo, const u32* reads, bool (*test)(const V*, const V*), const V* state, const V* following) {
-    auto key = [=](u32 i) { return (i % 2 == 0 ? state : following)[reads[i / 2 + 1]]; };
+    const V* const both[] = {state, following};
+    auto key = [&](u32 i) { return both[i % 2][reads[i / 2 + 1]]; };
     return cached_test(memo, 2 * reads[0], key, [=] { return test(state, following); });
 }
 
