@@ -113,22 +113,24 @@ def run_ours(model: Model, workers: int) -> Run:
 
 
 def measure(model: Model, theirs: Run, workers: int, repeats: int, cache: Path) -> Row:
-    """Our side of a row. Each run compiles the specification again."""
+    """Our side of a row. Each run compiles the specification again.
+
+    Runs with and without properties alternate, so that a change in the machine's speed affects both.
+    """
 
     def uncached(model: Model) -> Run:
         for compiled in cache.glob("*.check"):
             compiled.unlink()
         return run_ours(model, workers)
 
-    def median(model: Model) -> Run:
-        runs = [uncached(model)]
-        while len(runs) < repeats and runs[0].seconds < REPEATED_SECONDS:
-            runs.append(uncached(model))
-        return sorted(runs, key=lambda run: run.seconds)[len(runs) // 2]
-
-    ours, safety = median(model), without_properties(model, cache)
+    safety = without_properties(model, cache)
+    variants = [model] if safety is None else [model, safety]
+    rounds = [list(map(uncached, variants))]
+    while len(rounds) < repeats and rounds[0][0].seconds < REPEATED_SECONDS:
+        rounds.append(list(map(uncached, variants)))
+    medians = [sorted(runs, key=lambda run: run.seconds)[len(runs) // 2] for runs in zip(*rounds, strict=True)]
     _, translation_seconds = _timed(model.command("--emit-cpp", "-"))
-    return Row(model.name, theirs, ours, translation_seconds, None if safety is None else median(safety).seconds)
+    return Row(model.name, theirs, medians[0], translation_seconds, None if safety is None else medians[1].seconds)
 
 
 def compile_bytecode() -> None:
@@ -155,6 +157,11 @@ def report(rows: list[Row], least_seconds: float) -> Iterator[str]:
             yield from (f"| {' | '.join(columns)} |", "|---" * len(columns) + "|", *map(str, chosen), "")
     if long:
         yield f"All {summary(long)}."
+    costs = {row.name: row.ours.seconds / row.safety_seconds for row in rows if row.safety_seconds is not None}
+    if costs:
+        most = ", ".join(f"{name} {costs[name]:.2f}" for name in sorted(costs, key=costs.__getitem__)[:-4:-1])
+        mean = statistics.geometric_mean(costs.values())
+        yield f"Properties multiply the time of {len(costs)} models by {mean:.2f}; most: {most}."
     timeouts = sum(row.tlc.verdict == "timeout" for row in rows)
     yield f"{len(agreed)} of {len(rows)} models have equal figures; TLC did not finish {timeouts}."
     yield from (str(row) for row in rows if row.differs)
@@ -199,7 +206,8 @@ def main(
         for model in sorted(models, key=lambda model: surveyed[model.name]["wall_seconds"]):
             theirs = known.get(model.name) or run_theirs(model, workers, surveyed[model.name]["generated"], timeout)
             has_row = theirs.verdict != "timeout" and theirs.seconds >= least_seconds
-            row = measure(model, theirs, workers, repeats if has_row else 1, Path(cache))
+            is_timed = has_row or model.safety_config() is not None
+            row = measure(model, theirs, workers, repeats if is_timed else 1, Path(cache))
             rows.append(recounted(row, model, timeout))
             click.echo(rows[-1], err=True)
             if out is not None:

@@ -31,8 +31,9 @@ def test_the_mean_is_over_equal_models_that_take_long():
     rows = [row(40, 1), row(40, 4, safety=3), row(1, 1), row(300, 1, verdict="timeout"), row(90, 1, distinct=49)]
     lines = list(report(rows, 10))
     assert "| M | 50 | 40 | 4.0 | 10 | search 50% | 3.0 |" in lines
-    assert lines[-3:] == [
+    assert lines[-4:] == [
         "All 2 models: geometric mean 20.0, least 10.0.",
+        "Properties multiply the time of 1 models by 1.33; most: M 1.33.",
         "3 of 5 models have equal figures; TLC did not finish 1.",
         "M DIFFERS: TLC pass 100 50 ; ours pass 100 49 ",
     ]
