@@ -304,12 +304,12 @@ static GrowthLock growing[MOST_PARTS];
 static Added added[MOST_WORKERS];
 static __thread Allowance allowances[MOST_PARTS];
 static u64 serials;
-static u32 adders;
+static u32 adders;  // the progress thread may ask for `level_size` before this is set
 
 void start_states(u32 workers, bool gives_ids) {
     further = further_words();
     kept = further + gives_ids;
-    adders = workers;
+    __atomic_store_n(&adders, workers, __ATOMIC_RELAXED);
     while (part_count() < u64(workers) * 8 && part_bits < MOST_PART_BITS) part_bits++;
     start_frontier(workers, gives_ids);
 }
@@ -499,7 +499,8 @@ u64 place_found(u64 fingerprint, const u64* words) {
 
 u64 level_size() {
     u64 size = 0;
-    for (u32 worker = 0; worker < adders; worker++) size += __atomic_load_n(&added[worker].states, __ATOMIC_RELAXED);
+    for (u32 worker = 0, end = __atomic_load_n(&adders, __ATOMIC_RELAXED); worker < end; worker++)
+        size += __atomic_load_n(&added[worker].states, __ATOMIC_RELAXED);
     return size;
 }
 
