@@ -16,7 +16,7 @@ from typing import TYPE_CHECKING
 
 import click
 
-from ..model.diagnostics import InputError, MemoryExhausted, SpecError
+from ..model.diagnostics import InputError, InternalError, MemoryExhausted, SpecError
 from ..model.structs import replace
 from .catalog import Settings, Target, catalog, find_target
 from .check_options import ENGINES, Wishes, check_options
@@ -57,7 +57,7 @@ MOUNTED = {
 class Commands(click.Group):
     """The commands of this file and the mounted ones; a SpecError of any becomes a message and its exit code.
 
-    So do an interrupt at a moment when there is nothing to report, and what the system refuses.
+    So do an interrupt at a moment when there is nothing to report, what the system refuses, and a bug of ours.
     """
 
     def list_commands(self, ctx: click.Context) -> list[str]:
@@ -90,9 +90,14 @@ class Commands(click.Group):
         except click.FileError as error:
             told = InputError(f"cannot open {error.ui_filename}: {error.message}")
         except OSError as error:
-            if error.filename is None or isinstance(error, BrokenPipeError):
+            if isinstance(error, BrokenPipeError):
                 raise
-            told = InputError(f"{os.fsdecode(error.filename)}: {error.strerror}")
+            name = "" if error.filename is None else f"{os.fsdecode(error.filename)}: "
+            told = InputError(f"{name}{error.strerror or error}")
+        except (click.ClickException, click.exceptions.Exit, click.Abort):
+            raise
+        except Exception as error:
+            told = InternalError(error)
         click.echo(str(told), err=True)
         ctx.exit(told.exit_code)
 
@@ -162,6 +167,10 @@ def _checked(name: str, find: Callable[[], Target], wishes: Wishes) -> tuple[Che
         result = replace(interrupt.result, seed=wishes.simulation.seed if wishes.simulation else None)
     except KeyboardInterrupt:
         result = CheckResult(Verdict.INCOMPLETE, Stats(), wishes.engine)
+    except (MemoryError, OSError, click.ClickException):
+        raise  # `Commands` reports these
+    except Exception as error:
+        result = CheckResult(Verdict.ERROR, Stats(), wishes.engine, error=InternalError(error))
     finally:
         progress.clear()
     return result, name

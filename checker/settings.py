@@ -91,12 +91,13 @@ def _defined(
     source = Source(option, text)
     tree = parse_expression(source)
     definition = define(problem, text, Expression(tree, tree.span), config)
-    if definition.level > most:
+    level = problem.levels.definition_level(definition)
+    if level > most:
         raise ConfigError(
             f"`{text}` cannot be an invariant",
             tree.span,
             expected=LEVELS_UP_TO[most],
-            got=LEVEL_NAMES[definition.level],
+            got=LEVEL_NAMES[level],
             hint="use --property" if most is Level.STATE else None,
         )
     problem.sources.append(source)

@@ -17,14 +17,16 @@ from .properties import add_property, add_specification
 from .semantics import ir
 from .semantics.ir import Level
 from .semantics.levels import LEVEL_NAMES, LEVELS_UP_TO, Levels
-from .semantics.operators import BUILT_IN_MODULES, LANGUAGE_OPERATORS, Operator
+from .semantics.operators import BUILT_IN_MODULES, LANGUAGE_OPERATORS
 from .semantics.references import count
+from .semantics.stand_ins import as_definition
 from .source import Span
 from .structs import replace
 from .tables import tabulated
 from .values import model_value
 from .values.core import BOOLEANS, FALSE, TRUE
 from .values.sets import STRING
+from .verifier import Verifier, is_verifying
 
 
 def build_problem(module: ir.ResolvedModule, config: ModelConfig) -> Problem:
@@ -34,6 +36,8 @@ def build_problem(module: ir.ResolvedModule, config: ModelConfig) -> Problem:
         ConfigError: a constant has no value, a name is unknown or does not fit its use, or Init or Next is missing.
         SemanticError: a definition that is named turns out to have no meaning.
     """
+    if replaced_rows := _replaced_rows(module, config):
+        module = module.with_stand_ins(replaced_rows)
     strings = [*config.identifiers, *config.expression_names, *module.strings, *config.expression_strings]
     problem = Problem(module, strings=strings, warnings=[*module.warnings, *config.warnings])
     tables: dict[tuple[str, str | None], list[Assignment]] = {}
@@ -56,7 +60,8 @@ def build_problem(module: ir.ResolvedModule, config: ModelConfig) -> Problem:
                 expected=f"`{constant.name} = …` or `{constant.name} <- …` under CONSTANT in the configuration",
                 notes=_almost(problem, config, constant.name),
             )
-    problem.levels = Levels(replacements(problem))
+    problem.levels = Levels({**problem.constants, **problem.overrides})
+    _check_constants(problem, config)
     _behaviour(problem, config)
     for name in config.invariants:
         problem.invariants.append(_named(problem, name, "INVARIANT", Level.STATE))
@@ -66,13 +71,33 @@ def build_problem(module: ir.ResolvedModule, config: ModelConfig) -> Problem:
     _restrictions(problem, config)
     _check_complete(problem, config)
     problem.warnings += doubts(problem, config)
+    if is_verifying():
+        Verifier(problem).verify_problem()
     return problem
 
 
-def replacements(problem: Problem) -> dict[ir.Constant | ir.Definition, ir.Definition]:
-    """What the configuration replaces by a definition."""
-    pairs = [*problem.constants.items(), *problem.overrides.items()]
-    return {key: d for key, d in pairs if isinstance(d, ir.Definition) and not isinstance(key, tuple)}
+def _replaced_rows(module: ir.ResolvedModule, config: ModelConfig) -> list[tuple[str, str]]:
+    """List the keys of the built-in operators to which the configuration gives another meaning."""
+    lines = [*config.assignments, *config.replacements]
+    return [key for line in lines if (key := _row_key(module, line.name, line.module)) is not None]
+
+
+def _row_key(module: ir.ResolvedModule, name: str, home: str | None) -> tuple[str, str] | None:
+    """Return the key of the built-in operator that a name stands for, in module `home` alone if there is one."""
+    if home is None:
+        row = module.operators.get(name)
+        return None if row is None or row.module is None else (row.module, row.name)
+    if home in BUILT_IN_MODULES:
+        rows = BUILT_IN_MODULES[home]
+    else:
+        rows = [row for rows in BUILT_IN_MODULES.values() for row in rows]
+    return (home, name) if any(row.name == name for row in rows) and not _defined_in(module, name, home) else None
+
+
+def _defined_in(module: ir.ResolvedModule, name: str, home: str) -> list[ir.Definition]:
+    """List the definitions of that name in module `home`, one for each instance of it."""
+    candidates = [module.definitions[key] for key in module.definitions if key.rpartition("!")[2] == name]
+    return [definition for definition in candidates if definition.module == home]
 
 
 def _almost(problem: Problem, config: ModelConfig, name: str) -> list[tuple[str, Span | None]]:
@@ -105,13 +130,14 @@ def _definition(problem: Problem, name: ConfigName, use: str, most: Level) -> ir
             got=count(len(definition.params), "parameter"),
             notes=[("it is defined here", definition.span)],
         )
-    if definition.level > most:
+    level = problem.levels.definition_level(definition)
+    if level > most:
         raise ConfigError(
             f"`{name.name}` cannot be used as {use}",
             name.span,
             expected=LEVELS_UP_TO[most],
-            got=LEVEL_NAMES[definition.level],
-            hint=NO_PRIMES if (use, definition.level) == ("INIT", Level.ACTION) else None,
+            got=LEVEL_NAMES[level],
+            hint=NO_PRIMES if (use, level) == ("INIT", Level.ACTION) else None,
             notes=[("it is defined here", definition.span)],
         )
     return definition
@@ -139,7 +165,7 @@ def _lookup(problem: Problem, name: str, span: Span, use: str, *, is_value: bool
     if name not in module.definitions:
         row = module.operators.get(name)
         if row is not None and is_value:
-            return _row_definition(row, span)
+            return as_definition(row, span)
         got = _kind(module, name)
         near = did_you_mean(name, module.definitions)
         is_untranslated_root = got is None and module.sources and is_untranslated(module.sources[0])
@@ -158,14 +184,6 @@ def _lookup(problem: Problem, name: str, span: Span, use: str, *, is_value: bool
     return replacement
 
 
-def _row_definition(row: Operator, span: Span) -> ir.Definition:
-    """A built-in operator as a definition, so that it can stand for a constant."""
-    arities = dict(row.operator_params)
-    params = tuple(ir.Local(f"a{i + 1}", arities.get(i, 0), span) for i in range(row.arity))
-    args = tuple(ir.OperatorRef(span, p) if p.arity else ir.LocalRef(span, p) for p in params)
-    return ir.Definition(row.name, params, span, row.module or "", ir.Builtin(span, row, args))
-
-
 def _named(problem: Problem, name: ConfigName, use: str, most: Level) -> NamedExpr:
     definition = _definition(problem, name, use, most)
     return NamedExpr(name.name, ir.Call(definition.span or name.span, definition), name.span)
@@ -176,8 +194,8 @@ def _named(problem: Problem, name: ConfigName, use: str, most: Level) -> NamedEx
 
 BUILT_IN_VALUES = {"TRUE": TRUE, "FALSE": FALSE, "BOOLEAN": BOOLEANS, "STRING": STRING}
 
-Key = ir.Constant | ir.Definition | tuple[str, str]
-"""What a configuration gives a value: a constant, or a definition or row of an operator that it overrides."""
+Key = ir.Constant | ir.Definition
+"""What a configuration gives a value: a constant, or a definition that it overrides."""
 
 
 def _assign(problem: Problem, assignment: Assignment, config: ModelConfig) -> None:
@@ -229,8 +247,8 @@ def _assigned(problem: Problem, assignment: Assignment) -> Iterator[Key]:
     )
 
 
-def _keys(problem: Problem, name: str, home: str | None, span: Span) -> Sequence[ir.Definition | tuple[str, str]]:
-    """The definitions or rows that a name stands for, in module `home` alone if there is one."""
+def _keys(problem: Problem, name: str, home: str | None, span: Span) -> Sequence[ir.Definition]:
+    """The definitions that a name stands for, in module `home` alone if there is one."""
     return [_overridden(problem, name, span)] if home is None else _of_module(problem, name, home, span)
 
 
@@ -243,10 +261,8 @@ def _is_everywhere(key: Key, home: str | None) -> TypeGuard[ir.Definition]:
 
 
 def _arity(key: Key) -> int:
-    """The number of arguments that a constant, definition or row takes itself, without those of instances around it."""
-    if isinstance(key, ir.Constant):
-        return key.arity
-    return len(key.params) - key.leading if isinstance(key, ir.Definition) else _row(key).arity
+    """The number of arguments that a constant or definition takes itself, without those of instances around it."""
+    return key.arity if isinstance(key, ir.Constant) else len(key.params) - key.leading
 
 
 def _whatever_the_arguments(value: object, key: Key) -> object:
@@ -330,7 +346,7 @@ def _check_acyclic(problem: Problem, config: ModelConfig) -> None:
         if not cycle.is_plain:
             value.is_recursive = True
             continue
-        name = key[1] if isinstance(key, tuple) else key.name
+        name = key.name
         names = " → ".join([name, *([] if value.name == name else [value.name]), *path])
         raise ConfigError(f"the value of `{name}` depends on itself: {names}", spans.get(name))
 
@@ -361,9 +377,6 @@ class _Cycle:
         return None
 
     def _step(self, node: ir.Node) -> list[str] | None:
-        if isinstance(node, ir.Builtin):
-            row = node.operator
-            return [row.name] if (row.module, row.name) == self.goal else None
         target = node.target if isinstance(node, ir.Call | ir.OperatorRef) else None
         if target is self.goal:
             return [target.name] if isinstance(target, ir.Constant | ir.Definition) else None
@@ -391,7 +404,7 @@ def _replace(problem: Problem, replacement: Replacement, replaced: dict[str, Rep
             for each in (key, *(copy for copy, _ in copies)):
                 _put(problem, each, _whatever_the_arguments(value, each))
             continue
-        definition = _replacing(problem, replacement, _arity(key), is_constant=key is constant)
+        definition = _replacing(problem, replacement, _arity(key))
         if definition is key:
             raise ConfigError(f"`{name}` would replace itself", span, hint="leave it out, and it has its own value")
         _put(problem, key, _fitted(definition, key))
@@ -411,7 +424,7 @@ def _given(problem: Problem, name: str) -> object | None:
     return None if isinstance(value, ir.Definition) else value
 
 
-def _replacing(problem: Problem, replacement: Replacement, arity: int, is_constant: bool) -> ir.Definition:
+def _replacing(problem: Problem, replacement: Replacement, arity: int) -> ir.Definition:
     span = replacement.span
     right = replacement.definition_span or span
     definition = _lookup(problem, replacement.definition, right, f"the value of `{replacement.name}`", is_value=True)
@@ -423,50 +436,47 @@ def _replacing(problem: Problem, replacement: Replacement, arity: int, is_consta
             got=count(len(definition.params), "parameter"),
             notes=[("it is defined here", definition.span)],
         )
-    if is_constant and not arity and definition.level > Level.CONSTANT:
-        raise ConfigError(
-            f"`{replacement.definition}` cannot be the value of the constant `{replacement.name}`",
-            right,
-            expected=LEVEL_NAMES[Level.CONSTANT],
-            got=LEVEL_NAMES[definition.level],
-            notes=[("it is defined here", definition.span)],
-        )
     return definition
 
 
-def _row(key: tuple[str, str]) -> Operator:
-    """The row behind a key; its module may be that of the row, or the one in which alone it is replaced."""
-    homes = [key[0]] if key[0] in BUILT_IN_MODULES else list(BUILT_IN_MODULES)
-    return next(row for home in homes for row in BUILT_IN_MODULES[home] if row.name == key[1])
+def _check_constants(problem: Problem, config: ModelConfig) -> None:
+    """Refuse a constant whose value depends on a variable, perhaps only through other replacements."""
+    for line in (*config.assignments, *config.replacements):
+        constant = problem.module.constants.get(line.name) if line.module is None else None
+        value = None if constant is None or constant.arity else problem.constants[constant]
+        if isinstance(value, ir.Definition) and (level := problem.levels.definition_level(value)) > Level.CONSTANT:
+            raise ConfigError(
+                f"`{value.name}` cannot be the value of the constant `{line.name}`",
+                (line.definition_span if isinstance(line, Replacement) else None) or line.span,
+                expected=LEVEL_NAMES[Level.CONSTANT],
+                got=LEVEL_NAMES[level],
+                notes=[("it is defined here", value.span)],
+            )
 
 
-def _overridden(problem: Problem, name: str, span: Span) -> ir.Definition | tuple[str, str]:
+def _overridden(problem: Problem, name: str, span: Span) -> ir.Definition:
     """The key of what a configuration replaces in the root module."""
     module = problem.module
     if name in module.definitions:
         return module.definitions[name]
-    row = module.operators.get(name)
-    if row is not None and row.module is not None:
-        return (row.module, row.name)
+    if (key := _row_key(module, name, None)) is not None:
+        return module.stand_ins[key]
     known = [*module.constants, *module.definitions, *module.operators]
     raise ConfigError(
         f"module {module.name} has no constant or definition `{name}`", span, hint=did_you_mean(name, known)
     )
 
 
-def _of_module(problem: Problem, name: str, home: str, span: Span) -> list[ir.Definition | tuple[str, str]]:
+def _of_module(problem: Problem, name: str, home: str, span: Span) -> list[ir.Definition]:
     """The keys of what a configuration replaces in module `home` alone."""
     module = problem.module
     if home not in module.module_names:
         raise ConfigError(
             f"module {home} is not part of {module.name}", span, hint=did_you_mean(home, module.module_names)
         )
-    if any(row.name == name for row in BUILT_IN_MODULES.get(home, ())):
-        return [(home, name)]
-    candidates = [module.definitions[key] for key in module.definitions if key.rpartition("!")[2] == name]
-    found: list[ir.Definition | tuple[str, str]] = [d for d in candidates if d.module == home]
-    if not found and any(row.name == name for rows in BUILT_IN_MODULES.values() for row in rows):
-        return [(home, name)]
+    if (key := _row_key(module, name, home)) is not None:
+        return [module.stand_ins[key]]
+    found = _defined_in(module, name, home)
     if not found:
         raise ConfigError(f"module {home} has no definition `{name}`", span)
     return found

@@ -1,11 +1,12 @@
 """What is told a user whose input is wrong: located, expected, got, hint; never a traceback.
 
-A `SpecError` is the user's error. A bug of ours is an AssertionError (or any other exception) with its traceback; the
-two are never mixed. Each class carries the exit code of `comitia`, which is TLC's (tlc2/output/EC.java, ExitStatus).
+A `SpecError` is the user's error. A bug of ours is any other exception, which only the command turns into an
+`InternalError`. Each class carries the exit code of `comitia`, which is TLC's (tlc2/output/EC.java, ExitStatus).
 """
 
 from __future__ import annotations
 
+import os
 from collections.abc import Iterable
 
 from .source import Span
@@ -102,6 +103,32 @@ class MemoryExhausted(SpecError):
         super().__init__(
             "the memory is exhausted",
             hint="`--engine compiled` takes far less for each state; `--max-states` and `--max-depth` bound a search",
+        )
+
+
+TRACEBACK_VARIABLE = "COMITIA_TRACEBACK"
+
+
+class InternalError(SpecError):
+    """A bug in Comitia, as the command reports it."""
+
+    kind = "internal"
+    exit_code = 255
+
+    def __init__(self, cause: BaseException) -> None:
+        import traceback  # slow to import
+
+        summary = f"{type(cause).__name__}: {cause}".splitlines()[0].removesuffix(": ")
+        frames = traceback.extract_tb(cause.__traceback__)
+        place = f" ({os.path.basename(frames[-1].filename)}:{frames[-1].lineno})" if frames else ""
+        is_detailed = bool(os.environ.get(TRACEBACK_VARIABLE))
+        super().__init__(
+            f"{summary[:MAX_EXCERPT_COLUMNS]}{place}",
+            hint=(
+                "this is a bug in Comitia, and there is no result. Please report it in the project's issue tracker, "
+                f"with the input files, `comitia --version` and the output with {TRACEBACK_VARIABLE}=1"
+            ),
+            notes=[("".join(traceback.format_exception(cause)).rstrip(), None)] if is_detailed else (),
         )
 
 

@@ -37,7 +37,7 @@ def _weak_properties(problem: Problem, config: ModelConfig) -> Iterator[str]:
             for part in kind
             if part.span is name.span
         ]
-        if definition.level == Level.STATE:
+        if problem.levels.definition_level(definition) == Level.STATE:
             yield (
                 f"{name.span.place}: the property {name.name} is checked in initial states only; "
                 f"write `INVARIANT {name.name}` to check it in all states"

@@ -2,7 +2,9 @@
 
 from __future__ import annotations
 
-from .semantics.ir import Builtin, Constant, Definition, Expr, ResolvedModule
+from collections.abc import Iterator
+
+from .semantics.ir import Builtin, Constant, Definition, Expr, Level, ResolvedModule
 from .semantics.levels import Levels
 from .source import Source, Span
 from .structs import Struct, field
@@ -34,14 +36,13 @@ class Problem(Struct, frozen=False):
 
     `constants` maps each declared constant to a TLA+ value (`model.values`), or to the definition that replaces it
     (`C <- Def`). `overrides` maps definitions replaced by the configuration (`Op <- Other`) to their replacement; an
-    engine that meets a call of a key evaluates the replacement instead. An `Operator` row may be replaced too
-    (`Nat <- MyNat`): its key is then the row's (module, name); where it is replaced for one module alone
-    (`Nat <- [M]MyNat`), the key is (M, name), and holds for uses in definitions whose module is M.
+    engine that meets a call of a key evaluates the replacement instead. For a built-in operator (`Nat <- MyNat`) the
+    key is its stand-in (`ResolvedModule.stand_ins`).
     """
 
     module: ResolvedModule
     constants: dict[Constant, object | Definition] = field(default_factory=dict)
-    overrides: dict[Definition | tuple[str, str], Definition | object] = field(default_factory=dict)
+    overrides: dict[Definition, Definition | object] = field(default_factory=dict)
     init: Expr | None = None
     next: Expr | None = None
     constant_conjuncts: list[NamedExpr] = field(default_factory=list)
@@ -49,7 +50,8 @@ class Problem(Struct, frozen=False):
     invariants: list[NamedExpr] = field(default_factory=list)
     """State predicates: INVARIANT, and `[]P` of PROPERTY."""
     action_properties: list[NamedExpr] = field(default_factory=list)
-    """`[][A]_v` of PROPERTY; each expr is the ActionSubscript `[A]_v`, to hold of every transition."""
+    """`[][A]_v` of PROPERTY. Each expr is `[A]_v`, to hold of every transition; if v depends on quantifiers or LETs
+    around it, the expr includes them."""
     initial_properties: list[NamedExpr] = field(default_factory=list)
     """State predicates of PROPERTY: to hold of every initial state."""
     temporal_properties: list[NamedExpr] = field(default_factory=list)
@@ -71,3 +73,25 @@ class Problem(Struct, frozen=False):
     warnings: list[str] = field(default_factory=list)
     sources: list[Source] = field(default_factory=list)
     """The texts that pose the problem: those of the modules, the root first, and the configuration."""
+
+    def resolve(self, target: object) -> object:
+        """Return what a definition or constant stands for under the configuration: a definition, or a value."""
+        while True:
+            if isinstance(target, Constant) and target in self.constants:
+                target = self.constants[target]
+            elif isinstance(target, Definition) and target in self.overrides:
+                target = self.overrides[target]
+            else:
+                return target
+
+    def formulas(self) -> Iterator[tuple[Expr, Level]]:
+        """Yield everything that a check evaluates, each with the greatest level that its role allows."""
+        named = {
+            Level.CONSTANT: [*self.constant_conjuncts, self.symmetry, *self.postconditions],
+            Level.STATE: [*self.invariants, *self.initial_properties, *self.constraints, self.view],
+            Level.ACTION: [*self.action_properties, *self.action_constraints, self.alias],
+            Level.TEMPORAL: self.temporal_properties,
+        }
+        yield from ((one.expr, level) for level, items in named.items() for one in items if one is not None)
+        yield from ((expr, level) for expr, level in ((self.init, Level.STATE), (self.next, Level.ACTION)) if expr)
+        yield from ((expr, Level.TEMPORAL) for expr in self.fairness)

@@ -13,8 +13,9 @@ from .diagnostics import ConfigError, UnsupportedModelError
 from .problem import NamedExpr, Problem
 from .semantics import ir
 from .semantics.ir import Level
+from .semantics.names import free_names
 from .semantics.substitute import unfold
-from .structs import Struct
+from .structs import Struct, replace
 
 Wrap = Callable[[ir.Expr], ir.Expr]
 
@@ -25,13 +26,7 @@ def _bare(expr: ir.Expr) -> ir.Expr:
 
 def called_definition(problem: Problem, call: ir.Call) -> ir.Definition | None:
     """The definition that a call leads to, replacements of the configuration included; None where it is a value."""
-    target = call.target
-    if isinstance(target, ir.Constant):
-        value = problem.constants.get(target)
-        return value if isinstance(value, ir.Definition) else None
-    if isinstance(target, ir.Local):
-        return None
-    value = problem.overrides.get(target, target)
+    value = problem.resolve(call.target)
     return value if isinstance(value, ir.Definition) else None
 
 
@@ -66,7 +61,8 @@ class _Specification(Struct, frozen=False):
 
     def add(self, expr: ir.Expr, wrap: Wrap) -> None:
         """Sorts one conjunct, taking it apart further where that is possible."""
-        if self.problem.levels.level_of(expr) == Level.CONSTANT:
+        level = self.problem.levels.level_of(expr)
+        if level == Level.CONSTANT:
             name = " ".join(expr.span.text.split())
             self.problem.constant_conjuncts.append(NamedExpr(name, wrap(expr), expr.span))
             self.inits.append(wrap(expr))
@@ -75,7 +71,7 @@ class _Specification(Struct, frozen=False):
             case ir.Call():
                 definition = called_definition(self.problem, expr)
                 if definition is not None and not definition.is_recursive:
-                    if not definition.params and definition.level == Level.STATE:
+                    if not definition.params and level == Level.STATE:
                         self.inits.append(wrap(expr))
                     else:
                         self.add(unfold(expr, definition), wrap)
@@ -96,10 +92,9 @@ class _Specification(Struct, frozen=False):
                 )
             case _:
                 pass
-        self._leaf(expr, wrap)
+        self._leaf(expr, level, wrap)
 
-    def _leaf(self, expr: ir.Expr, wrap: Wrap) -> None:
-        level = self.problem.levels.level_of(expr)
+    def _leaf(self, expr: ir.Expr, level: Level, wrap: Wrap) -> None:
         if level <= Level.STATE:
             self.inits.append(wrap(expr))
         elif level == Level.TEMPORAL:
@@ -159,7 +154,7 @@ def _variables(problem: Problem, expr: ir.Expr, out: set[ir.Variable]) -> None:
 
 def add_property(problem: Problem, formula: ir.Expr, name: ConfigName) -> None:
     """Adds the parts of a PROPERTY to the lists of `problem`."""
-    _Property(problem, name).add(formula, _Part(name.name), _bare, ())
+    _Property(problem, name).add(formula, _Part(name.name), _bare)
 
 
 class _Part(Struct):
@@ -177,27 +172,27 @@ class _Property(Struct, frozen=False):
     problem: Problem
     config_name: ConfigName
 
-    def add(self, expr: ir.Expr, part: _Part, wrap: Wrap, bounds: tuple[ir.Bound, ...]) -> None:
+    def add(self, expr: ir.Expr, part: _Part, wrap: Wrap) -> None:
         """Sorts one part, taking it apart further where that is possible."""
         match expr:
             case ir.Call():
                 definition = called_definition(self.problem, expr)
                 if definition is not None and not definition.is_recursive:
-                    self.add(unfold(expr, definition), part.named(definition), wrap, bounds)
+                    self.add(unfold(expr, definition), part.named(definition), wrap)
                     return
             case ir.Junction(is_and=True):
                 conjunct = _Part(part.name, part.is_conjunct or len(expr.items) > 1)
                 for item in expr.items:
-                    self.add(item, conjunct, wrap, bounds)
+                    self.add(item, conjunct, wrap)
                 return
             case ir.Let():
-                self.add(expr.body, part, _in_let(expr, wrap), bounds)
+                self.add(expr.body, part, _in_let(expr, wrap))
                 return
             case ir.Quantifier(is_forall=True) if self._is_constant(expr.bounds):
-                self.add(expr.body, part, _quantified(expr, wrap), (*bounds, *expr.bounds))
+                self.add(expr.body, part, _quantified(expr, wrap))
                 return
             case ir.Box():
-                self._always(expr, part, wrap, bounds)
+                self._always(expr, part, wrap)
                 return
             case _:
                 pass
@@ -210,14 +205,12 @@ class _Property(Struct, frozen=False):
     def _named(self, expr: ir.Expr, name: str) -> NamedExpr:
         return NamedExpr(name, expr, self.config_name.span)
 
-    def _always(self, box: ir.Box, part: _Part, wrap: Wrap, bounds: tuple[ir.Bound, ...]) -> None:
+    def _always(self, box: ir.Box, part: _Part, wrap: Wrap) -> None:
         """`[]P`."""
         problem = self.problem
         inner = box.expr
-        if isinstance(inner, ir.ActionSubscript) and not inner.is_angle and not _mentions(inner.subscript, bounds):
-            # \A x : [A]_v equals [\A x : A]_v, as v does not depend on x; a LET around it may be moved likewise.
-            action = ir.ActionSubscript(inner.span, False, wrap(inner.action), inner.subscript)
-            problem.action_properties.append(self._named(action, part.name))
+        if isinstance(inner, ir.ActionSubscript) and not inner.is_angle:
+            problem.action_properties.append(self._named(_wrapped_step(inner, wrap), part.name))
         elif problem.levels.level_of(inner) <= Level.STATE:
             name = part.name
             if isinstance(inner, ir.Call) and not inner.args:
@@ -249,15 +242,11 @@ def _quantified(node: ir.Quantifier, wrap: Wrap) -> Wrap:
     return lambda expr: wrap(ir.Quantifier(node.span, True, node.bounds, expr))
 
 
-def _mentions(expr: ir.Expr, bounds: tuple[ir.Bound, ...]) -> bool:
-    """Whether an expression depends on bound variables, directly or through an argument."""
-    locals_ = {local for bound in bounds for local in bound.locals}
-    if not locals_:
-        return False
-    pending: list[ir.Node] = [expr]
-    while pending:
-        node = pending.pop()
-        if isinstance(node, ir.LocalRef) and node.local in locals_:
-            return True
-        pending.extend(ir.children(node))
-    return False
+def _wrapped_step(square: ir.ActionSubscript, wrap: Wrap) -> ir.Expr:
+    """Put `[A]_v` within its quantifiers and LETs.
+
+    If v depends on none of their names, they move inside: `\\A x : [A]_v` is `[\\A x : A]_v`, which engines cache.
+    """
+    if set(free_names(square.subscript)) <= set(free_names(wrap(square.subscript))):
+        return replace(square, action=wrap(square.action))
+    return wrap(square)

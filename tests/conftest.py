@@ -15,6 +15,9 @@ from comitia.checker.compiled.engine import CompiledEngine
 from comitia.checker.engine import Engine
 from comitia.checker.interpreted.engine import InterpretedEngine
 from comitia.model.caching import CACHE_VARIABLE
+from comitia.model.verifier import VERIFY_VARIABLE
+
+os.environ.setdefault(VERIFY_VARIABLE, "1")  # also for the commands that tests start
 
 JAVA_OPTIONS = "JDK_JAVA_OPTIONS"
 """Java takes further options from this variable of the environment."""

@@ -32,7 +32,7 @@ FLOORS = (
     ("model/config_constants",),
     ("model/config",),
     ("model/problem",),
-    ("model/properties", "model/tables", "model/doubts"),
+    ("model/properties", "model/tables", "model/doubts", "model/verifier"),
     ("model/actions", "model/build"),
     ("checker/result", "checker/output", "checker/target_options", "checker/tlc_flags", "checker/workers"),
     ("checker/engine", "checker/difference"),

@@ -266,7 +266,7 @@ class _Handover(Checkpoints):
         def compile_text() -> None:
             try:
                 self._executable = build.build(translation, compiler)
-            except (build.CompilationFailed, OSError) as failure:
+            except Exception as failure:  # `_is_built` handles it in the main thread
                 self._failure = failure
 
         self._builder = Thread(target=compile_text, daemon=True)
@@ -284,6 +284,8 @@ class _Handover(Checkpoints):
             return False
         self._builder = None
         if self._failure is not None:
+            if not isinstance(self._failure, build.CompilationFailed | OSError):
+                raise self._failure
             told = build.told_in_a_line(self._failure)
             cause = "" if isinstance(self._failure, OSError) else "the C++ compiler failed: "
             self.run.warnings.append(f"interpreted, since {cause}{told}")

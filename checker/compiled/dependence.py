@@ -102,11 +102,8 @@ def foreign_places(program: Program, roots: Iterable[ir.Node], *, in_constants: 
         if isinstance(node, (ir.Call, ir.OperatorRef)):
             target = node.target
         args = node.args if isinstance(node, (ir.Builtin, ir.Call)) else ()
-        if isinstance(target, Operator):
-            replacement = program.replacement(target, node.span)
-            if replacement is None and is_foreign(target):
-                yield Beyond(dependence_of(target, args), target.name, node.span)
-            target = replacement
+        if isinstance(target, Operator) and is_foreign(target):
+            yield Beyond(dependence_of(target, args), target.name, node.span)
         if isinstance(target, (ir.Definition, ir.Constant)):
             target = program.resolve(target)
         if isinstance(target, ir.Definition) and target not in seen:

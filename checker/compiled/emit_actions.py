@@ -8,15 +8,13 @@ from __future__ import annotations
 import re
 from collections.abc import Callable, Iterator, Sequence
 from contextlib import contextmanager
-from typing import NoReturn
 
 from ...model.semantics import ir
-from ...model.values.core import Value
 from ..interpreted.bindings import Binding, Context
-from ..interpreted.continuations import ASSIGNED, Continuation
+from ..interpreted.continuations import ASSIGNED
 from ..interpreted.coverage import Coverage
 from ..interpreted.reentry import Entry
-from ..interpreted.walk import Walk
+from ..interpreted.walk import Instances, Walk
 from .cpp import Cpp, atom, equality
 from .emit_bits import words_of
 from .emit_coded import coded, is_direct
@@ -212,15 +210,6 @@ class CppWalk(Walk):
             self.emitter.writer.write(f"InitialLoop {loop};")
             self.emitter.writer.write(f"if ({loop}.passes_over({self.emitter.innermost})) continue;")
 
-    def embedded(self, value: Value) -> Binding:
-        return atom(self.emitter.unit.embed(value))
-
-    def unordered(self, domain: Value) -> None:
-        self.statement("incomparable()")
-
-    def beyond(self, node: ir.Quantifier) -> NoReturn:
-        self.emitter.unit.decline("`\\A` that determines next values over a set that is not constant", node.span)
-
     def require_member(self, argument: str, domain: Cpp) -> None:
         self.emitter.writer.write(f"if (!member({argument}, {domain.boxed})) outside_domain();")
 
@@ -266,9 +255,9 @@ class CppWalk(Walk):
     def count_composed(self) -> None:
         self.statement("composed++")
 
-    def every_dynamic(self, node: ir.Quantifier, context: Context, then: Continuation) -> None:
+    def instances(self, node: ir.Quantifier, context: Context) -> Instances:
         emitter, writer = self.emitter, self.emitter.writer
-        step, this, index, rows, row = (emitter.fresh(hint) for hint in ("f", "self", "i", "l", "row"))
+        rows = emitter.fresh("l")
         names = [local for bound in node.bounds for local in bound.locals]
         writer.write(f"Collector {rows};")
         kinds: list[Layout | None] = []
@@ -279,20 +268,27 @@ class CppWalk(Walk):
                 word = element.boxed if kinds[-1] is None else f"packed({element.text})"
                 writer.write(f"{rows}.add({word});")
         width = len(names)
-        with self._lambda(step, [f"auto& {this}", f"u64 {index}"]):
-            with writer.block(f"if ({index} * {width} == {rows}.size)"), self.path():
-                then.emit()
-                self.leave()
+        count = f"{rows}.size / {width}"
+
+        def bind(index: str) -> dict[object, Binding]:
+            row = emitter.fresh("row")
             # TLC takes the first instance first, and the others from the last backwards.
-            place = f"({index} == 0 ? 0 : {rows}.size / {width} - {index})"
-            writer.write(f"const V* {row} = {rows}.items + {place} * {width};")
-            env: dict[object, Binding] = {
+            writer.write(f"const V* {row} = {rows}.items + ({index} == 0 ? 0 : {count} - {index}) * {width};")
+            return {
                 local: atom(_row_item(f"{row}[{place}]", kind))
                 for place, (local, kind) in enumerate(zip(names, kinds, strict=True))
             }
-            again = Continuation(lambda: self.call(f"{this}({this}, {index} + 1)"), 1)
-            self.walk(node.body, context.bind(env), again)
-        self.call(f"{step}({step}, 0)")
+
+        return Instances(count, bind)
+
+    @contextmanager
+    def instance_function(self, name: str, index: str) -> Iterator[str]:
+        this = self.emitter.fresh("self")
+        with self._lambda(name, [f"[[maybe_unused]] auto& {this}", f"u64 {index}"]):
+            yield f"{this}({this}, {index} + 1)"
+
+    def call_instance(self, name: str, index: str) -> None:
+        self.call(f"{name}({name}, {index})")
 
 
 def _row_item(text: str, kind: Layout | None) -> Cpp:

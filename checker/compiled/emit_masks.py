@@ -390,7 +390,7 @@ def field_domains(emitter: Emitter, node: ir.Expr, layout: Layout, context: Cont
     if isinstance(node, ir.RecordSet) and {name for name, _ in node.fields} == layout.domain.as_set:
         of_fields = dict(node.fields)
         sets = [of_fields[name] for name in layout.domain.keys_in_order]
-    elif isinstance(node, ir.Builtin) and node.operator.name == "FunctionSet" and emitter.unit.is_original(node):
+    elif isinstance(node, ir.Builtin) and node.operator.name == "FunctionSet":
         domain = known_value(emitter, node.args[0], context)
         if domain is None or not layout.is_over(domain):
             return None
@@ -423,7 +423,7 @@ def field_loops(emitter: Emitter, layout: Array, domains: Sequence[Domain]) -> I
 def is_set_operation(emitter: Emitter, node: ir.Builtin, layout: Mask, context: Context) -> bool:
     """Whether a union, intersection or difference that is to have a layout is done on masks."""
     name = node.operator.name
-    if not layout.compares or name not in SET_OPERATORS or not emitter.unit.is_original(node):
+    if not layout.compares or name not in SET_OPERATORS:
         return False
     left, right = node.args
     return is_mask(emitter, left, layout, context, is_whole=True) and is_mask(

@@ -24,7 +24,7 @@ Args = Sequence[ir.Argument]
 
 @emits_value(ir.Builtin)
 def builtin(emitter: Emitter, node: ir.Builtin, context: Context) -> Cpp:
-    if node.operator.module is None and node.operator.name in SET_OPERATORS and emitter.unit.is_original(node):
+    if node.operator.module is None and node.operator.name in SET_OPERATORS:
         of_masks = set_operation(emitter, node, context)
         if of_masks is not None:
             return of_masks
@@ -34,7 +34,7 @@ def builtin(emitter: Emitter, node: ir.Builtin, context: Context) -> Cpp:
 @emits_test(ir.Builtin)
 def builtin_test(emitter: Emitter, node: ir.Builtin, context: Context) -> str:
     key = (node.operator.module, node.operator.name)
-    if key in TESTS and emitter.program.replacement(node.operator, emitter.span) is None:
+    if key in TESTS:
         return TESTS[key](emitter, node.args, context)
     return emitter.truth(operator_value(emitter, node.operator, node.args, context))
 
@@ -42,12 +42,6 @@ def builtin_test(emitter: Emitter, node: ir.Builtin, context: Context) -> str:
 def operator_value(emitter: Emitter, operator: Operator, args: Args, context: Context) -> Cpp:
     """The value of an operator of the table."""
     key = (operator.module, operator.name)
-    replacement = emitter.program.replacement(operator, emitter.span)
-    if replacement is not None:
-        if isinstance(replacement, ir.Definition):
-            assert emitter.span is not None
-            return emitter.value(ir.Call(emitter.span, replacement, tuple(args)), context)
-        return emitter.unit.embed(replacement)
     if key in TESTS:
         return Cpp(TESTS[key](emitter, args, context), "bool")
     if key in VALUES:

@@ -130,7 +130,7 @@ def layout_of(emitter: Emitter, node: ir.Argument, context: Context) -> Layout |
                 return layout
             inlined = emitter.inlined(node, context)
             return None if inlined is None else layout_of(emitter, *inlined)
-        case ir.Builtin() if emitter.unit.is_original(node) and node.operator.name in SET_OPERATORS:
+        case ir.Builtin() if node.operator.name in SET_OPERATORS:
             from .emit_masks import set_layout
 
             return set_layout(emitter, node, context)

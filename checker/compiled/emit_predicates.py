@@ -121,6 +121,7 @@ def emit_test(unit: Unit, node: ir.Expr, title: str, *, is_action: bool, values:
 
 def emit_general_test(unit: Unit, node: ir.Expr, title: str, *, is_action: bool, names: Sequence[ir.Local]) -> str:
     """The name of a function that evaluates a conjunct, and takes the values of these bound variables last."""
+    unit.program.verify(node, names)
     emitter = Emitter(unit, current="s", following="t" if is_action else None)
     name = unit.fresh(f"holds_{title}")
     bound = {local: unit.fresh(local.name) for local in names}
@@ -135,6 +136,7 @@ def emit_general_test(unit: Unit, node: ir.Expr, title: str, *, is_action: bool,
 
 def _test(unit: Unit, node: ir.Expr, title: str, *, is_action: bool, values: Values = NO_VALUES) -> tuple[str, Writer]:
     """A function that evaluates a conjunct, and its name."""
+    unit.program.verify(node, values)
     emitter = Emitter(unit, current="s", following="t" if is_action else None)
     name = unit.fresh(f"holds_{title}")
     facts = unit.program.analysis.facts(node)

@@ -13,7 +13,7 @@ from contextlib import contextmanager
 from typing import TYPE_CHECKING, Final
 
 from ...model.semantics import ir
-from ..interpreted.analysis import bound_by
+from ...model.semantics.names import bound_by
 from ..interpreted.bindings import Atom, Context, Deferred, InlineOperator, Py, ThunkParameter, stable_key
 from ..interpreted.program import Program
 from .dependence import nodes_of

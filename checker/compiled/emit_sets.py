@@ -35,7 +35,7 @@ def is_interval(node: ir.Node) -> TypeGuard[ir.Builtin]:
 
 def loop_domain(emitter: Emitter, node: ir.Expr, context: Context, *, as_set: bool = False) -> Domain:
     """What a loop over the elements of `node` runs over, evaluated here. `as_set` rules out cached elements."""
-    if is_interval(node) and emitter.unit.is_original(node):
+    if is_interval(node):
         low, high = (emitter.number(arg, context) for arg in node.args)
         return tuple(emitter.keep(Cpp(end, "int", bool(CONSTANT_NUMBER.fullmatch(end)))).text for end in (low, high))
     if isinstance(node, NarrowedSubsets):
@@ -305,7 +305,7 @@ def _structural(emitter: Emitter, item: Cpp, node: ir.Expr, context: Context) ->
     if isinstance(node, ir.SetFilter):
         is_by_rule = emitter.is_by_rule(node.bound.set, context)  # or else TLC tests all elements
         return _in_filter(emitter, item, node, context) if is_by_rule else None
-    if not isinstance(node, ir.Builtin) or not emitter.unit.is_original(node):
+    if not isinstance(node, ir.Builtin):
         return None
     kept = emitter.keep(item)
     if is_interval(node):

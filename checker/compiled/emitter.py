@@ -529,6 +529,7 @@ class Emitter(Binder[Cpp]):
 
     def passed_argument(self, definition: ir.Definition, index: int, arg: ir.Argument, context: Context) -> str:
         """An argument of a C++ function: a value where it is needed for certain, a thunk where it may not be."""
+        self.require_value(definition, index, arg, context)
         if definition.params[index].arity:
             return self.passed_operator(definition.params[index], arg, context)
         assert not isinstance(arg, (ir.Lambda, ir.OperatorRef))

@@ -63,7 +63,7 @@ def narrowed_implication(
     emitter: Emitter, bound: ir.Bound, body: ir.Expr, context: Context
 ) -> tuple[ir.Bound, ir.Expr]:
     """The same for the body of an `\\A`: where it is an implication, for its left side."""
-    if not isinstance(body, ir.Builtin) or body.operator.name != "=>" or not emitter.unit.is_original(body):
+    if not isinstance(body, ir.Builtin) or body.operator.name != "=>":
         return bound, body
     antecedent, consequent = map(_value_like, body.args)
     assert antecedent is not None and consequent is not None
@@ -86,7 +86,7 @@ def _are_subsets(node: ir.Expr, bound: ir.Bound, emitter: Emitter) -> TypeGuard[
     """Whether `node`, the set of the bound, is `SUBSET S`, and one local ranges over it."""
     if bound.is_tuple or len(bound.locals) != 1 or emitter.unit.counts_all:
         return False
-    return isinstance(node, ir.Builtin) and node.operator.name == "SUBSET" and emitter.unit.is_original(node)
+    return isinstance(node, ir.Builtin) and node.operator.name == "SUBSET"
 
 
 def _leading(emitter: Emitter, subset: ir.Local, items: list[ir.Expr], context: Context) -> list[Condition]:
@@ -104,7 +104,7 @@ def _leading(emitter: Emitter, subset: ir.Local, items: list[ir.Expr], context: 
 
 
 def _condition(emitter: Emitter, subset: ir.Local, item: ir.Expr) -> Condition | None:
-    if not isinstance(item, ir.Builtin) or len(item.args) != 2 or not emitter.unit.is_original(item):
+    if not isinstance(item, ir.Builtin) or len(item.args) != 2:
         return None
     left, right = map(_value_like, item.args)
     if left is None or right is None:

@@ -153,7 +153,7 @@ def _is_counted(emitter: Emitter, node: ir.Expr) -> bool:
 
 def _sides(emitter: Emitter, item: ir.Expr) -> Iterator[tuple[str, ir.Expr, ir.Expr]]:
     """The operator of a comparison and its sides, both ways round."""
-    if not isinstance(item, ir.Builtin) or item.operator.name not in RELATIONS or not emitter.unit.is_original(item):
+    if not isinstance(item, ir.Builtin) or item.operator.name not in RELATIONS:
         return
     name, (left, right) = item.operator.name, item.args
     if not isinstance(left, (ir.Lambda, ir.OperatorRef)) and not isinstance(right, (ir.Lambda, ir.OperatorRef)):

@@ -180,10 +180,6 @@ class Unit:
             return None
         return NATIVES.get((definition.module, definition.name.rpartition("!")[2]))
 
-    def is_original(self, node: ir.Builtin) -> bool:
-        """Whether the operator means here what it means by itself."""
-        return self.program.replacement(node.operator, node.span) is None
-
     def layout(self, index: int) -> Layout | None:
         """The layout of the variable of that index; None where states hold its values."""
         return self.layouts.variables.get(index)

@@ -37,8 +37,6 @@ def entries_read(
     The function that has the sequences `within` is among them, without positions, if no more is read of it than the
     entries of these sequences up to the last parameter.
     """
-    if any(isinstance(replaced, tuple) for replaced in program.problem.overrides):
-        return {}  # an operator of a standard module may stand for a definition that reads more
     reader = _Reader(program, within, len(parameters) - 1)
     reader.visit(node, {local: position for position, local in enumerate(parameters)}, 0)
     if within is not None:

@@ -2,12 +2,18 @@
 
 from __future__ import annotations
 
+from collections.abc import Sequence
 from typing import Any
 
 from ...model.semantics import ir
 from ...model.semantics.enabled import with_own_variables
-from .bindings import Context, Deferred
+from ...model.semantics.names import Name, free_names
+from ...model.semantics.substitute import substitute
+from ...model.structs import replace
+from .bindings import Binding, Context, Deferred, InlineOperator, LocalFunction, Named
 from .walk import Walk
+
+Env = dict[object, Binding]
 
 
 def composition_test(walks: type[Walk], emitter: Any, node: ir.TemporalOperator, context: Context) -> str:
@@ -36,14 +42,62 @@ def enabled_test(walks: type[Walk], emitter: Any, node: ir.Enabled, context: Con
     outside = emitter.current, emitter.following, emitter.is_init, emitter.own_variables
     if context.primed or emitter.is_init:
         emitter.current, emitter.is_init = emitter.whole_next_state(), False
-    action = node.action
-    if node.own:
-        given = (context.env.get(name) for name in program.analysis.facts(action).free)
-        is_open = any(isinstance(binding, Deferred) for binding in given)
-        action = with_own_variables(action, node.own, program.resolve, program.own_variable, is_open=is_open)
+    action, within = node.action, context.at_step()
+    if node.own or context.primed:
+        action, within = _closed(action, context)
+        action = with_own_variables(action, node.own, program.resolve, program.own_variable)
+        program.verify(action, within.env, own=node.own)
     emitter.following, emitter.own_variables = {}, len(program.own_variables)
     walk = walks(emitter, lambda walk: walk.succeed(), is_test=True, own_variables=emitter.own_variables)
     with emitter.another_step(), walk.function(name):
-        walk.run(action, context.at_step())
+        walk.run(action, within)
     emitter.current, emitter.following, emitter.is_init, emitter.own_variables = outside
     return f"{name}()"
+
+
+def _closed(action: ir.Expr, context: Context) -> tuple[ir.Expr, Context]:
+    """Put an action within a LET that defines the parameters and LET definitions that it uses.
+
+    The returned context binds values only. So a rewriting sees all of the action, and nothing in it lies under a prime
+    that stands outside the ENABLED.
+    """
+    definitions: dict[Binding, ir.Definition] = {}
+    values: dict[object, Binding] = {}
+
+    def define(name: Name, binding: Binding, params: Sequence[ir.Local], body: ir.Expr, env: Env) -> ir.Definition:
+        if binding not in definitions:
+            own = tuple([replace(param) for param in params])
+            is_recursive = isinstance(binding, LocalFunction)
+            made = definitions[binding] = ir.Definition(name.name, own, name.span, "", is_recursive=is_recursive)
+            made.body = close(body, env, dict(zip(params, own, strict=True)))
+        return definitions[binding]
+
+    def target(name: Name, binding: Binding) -> Any:
+        match binding:
+            case Deferred():
+                return define(name, binding, (), binding.expr, binding.context.env)
+            case InlineOperator():
+                return define(name, binding, binding.params, binding.body, binding.context.env)
+            case LocalFunction(definition=definition):
+                return define(name, binding, definition.params, definition.body, binding.context.env)
+            case Named():
+                return binding.target
+            case _:
+                local = replace(name)
+                values[local] = binding
+                return local
+
+    def close(expr: ir.Expr, env: Env, renamed: dict[Any, Any]) -> ir.Expr:
+        given: dict[ir.Local, ir.Argument] = {}
+        for name in free_names(expr):
+            if name in renamed or name not in env:
+                continue
+            found = target(name, env[name])
+            if isinstance(name, ir.Definition) or isinstance(found, ir.Local):
+                renamed[name] = found
+            else:
+                given[name] = ir.OperatorRef(expr.span, found) if name.arity else ir.Call(expr.span, found)
+        return substitute(expr, given, renamed)
+
+    body = close(action, context.env, {})
+    return ir.Let(action.span, tuple(definitions.values()), body), Context(values, False, context.calls)

@@ -7,19 +7,16 @@ from __future__ import annotations
 
 from collections.abc import Callable, Iterator, Sequence
 from contextlib import contextmanager
-from typing import NoReturn
 
-from ...model.diagnostics import UnsupportedError
 from ...model.semantics import ir
-from ...model.values.core import Value
 from . import builtins, membership
 from .bindings import Atom, Binding, Context, Py
-from .continuations import ASSIGNED, Continuation
+from .continuations import ASSIGNED
 from .coverage import Coverage
 from .expressions import MAX_LOOPS, Emitter
 from .narrowing import chosen_from
 from .reentry import Entry
-from .walk import Walk
+from .walk import Instances, Walk
 
 
 class PythonWalk(Walk):
@@ -120,19 +117,6 @@ class PythonWalk(Walk):
     def round_begins(self) -> None:
         pass  # all rounds are gone through
 
-    def embedded(self, value: Value) -> Binding:
-        return Atom(self.emitter.program.embed(value))
-
-    def unordered(self, domain: Value) -> None:
-        self.statement(f"iterate({self.emitter.program.embed(domain).text})")
-
-    def beyond(self, node: ir.Quantifier) -> NoReturn:
-        raise UnsupportedError(
-            "`\\A` that determines next values is supported over one constant set alone",
-            node.span,
-            hint="give each variable its next value once, as a function: `x' = [i \\in S |-> …]`",
-        )
-
     def require_member(self, argument: str, domain: Py) -> None:
         self.statement(f"require_member({argument}, {domain.text})")
 
@@ -154,26 +138,29 @@ class PythonWalk(Walk):
     def resume(self, then: str, index: int, values: Sequence[str]) -> None:
         self.call(f"{then}[{index}]({', '.join(values)})")
 
-    def every_dynamic(self, node: ir.Quantifier, context: Context, then: Continuation) -> None:
+    def instances(self, node: ir.Quantifier, context: Context) -> Instances:
         emitter, writer = self.emitter, self.emitter.writer
-        step, index, rows, row = (emitter.fresh(hint) for hint in ("f", "i", "l", "k"))
+        rows = emitter.fresh("l")
         names = [local for bound in node.bounds for local in bound.locals]
         writer.write(f"{rows} = []")
         with emitter.loops(node.bounds, context, [node.body]) as inner:
             texts = "".join(f"{emitter.local(local, inner).text}, " for local in names)
             writer.write(f"{rows}.append(({texts}))")
         writer.write(f"{rows} = tlc_conjunction_order({rows})")
-        with self.function(step, [index]):
-            with writer.block(f"if {index} == len({rows}):"), self.path():
-                then.emit()
-                self.leave()
-            writer.write(f"{row} = {rows}[{index}]")
-            env: dict[object, Binding] = {
-                local: Atom(Py(f"{row}[{place}]", None, True)) for place, local in enumerate(names)
-            }
-            again = Continuation(lambda: self.call(f"{step}({index} + 1)"), 1)
-            self.walk(node.body, context.bind(env), again)
-        self.call(f"{step}(0)")
+
+        def bind(index: str) -> dict[object, Binding]:
+            row = emitter.keep(Py(f"{rows}[{index}]"), "k").text
+            return {local: Atom(Py(f"{row}[{place}]", None, True)) for place, local in enumerate(names)}
+
+        return Instances(f"len({rows})", bind)
+
+    @contextmanager
+    def instance_function(self, name: str, index: str) -> Iterator[str]:
+        with self.function(name, [index]):
+            yield f"{name}({index} + 1)"
+
+    def call_instance(self, name: str, index: str) -> None:
+        self.call(f"{name}({index})")
 
     def count_composed(self) -> None:
         self.emitter.writer.write("registers.composed += 1")

@@ -7,19 +7,20 @@ from typing import Any
 
 from ...model.diagnostics import UnsupportedError
 from ...model.semantics import ir
+from ...model.semantics.levels import TOO_DEEP
+from ...model.semantics.names import bound_by
 from ...model.semantics.operators import Operator
 from ...model.structs import Struct, replace
 from .library import Effect, effect_of
-
-TOO_DEEP = "too many definitions refer to each other in turn"
 
 
 class Facts(Struct, eq=True):
     """`free`: the locals, and LET definitions, that the node refers to and does not bind. `shared`: the parameterless
     definitions it refers to directly. `reads`: the variables it reads, primed or not. `following`: those whose next
     value it reads. `under_prime`: the names that it refers to under a prime, so that their value is not enough; `own`:
-    those under a prime within ENABLED, which has a next state of its own. `impure`: what its value depends on beside
-    them, or what evaluating it does. `size`: nodes, with what would be put in place of calls."""
+    those under a prime within ENABLED, which has a next state of its own, and those within `\\cdot`. `enabled`: all
+    names within ENABLED. `impure`: what its value depends on beside them, or what evaluating it does. `size`: nodes,
+    with what would be put in place of calls."""
 
     free: frozenset[object] = frozenset()
     shared: frozenset[ir.Definition] = frozenset()
@@ -29,6 +30,7 @@ class Facts(Struct, eq=True):
     own: frozenset[object] = frozenset()
     impure: Effect = Effect.NONE
     size: int = 1
+    enabled: frozenset[object] = frozenset()
 
     @property
     def state(self) -> bool:
@@ -54,6 +56,8 @@ class Analysis:
         self._resolve = resolve
         self._facts: dict[int, Facts] = {}
         self._bodies: dict[ir.Definition, Facts] = {}
+        self._active: dict[ir.Definition, bool] = {}
+        """The definitions whose facts are being computed, and whether each has been reached from its own body."""
         self._kept: list[object] = []
         self._strict: dict[tuple[ir.Definition, int], bool] = {}
         self._let_bound: set[ir.Definition] = set()
@@ -76,14 +80,17 @@ class Analysis:
             except RecursionError:
                 self._facts.clear()  # of definitions on the way here too little is known
                 self._bodies.clear()
+                self._active.clear()
                 raise UnsupportedError(TOO_DEEP, definition.span) from None
+        elif definition in self._active:
+            self._active[definition] = True
         return found
 
     def _complete_body(self, definition: ir.Definition) -> Facts:
-        self._bodies[definition] = _NOTHING
+        self._bodies[definition], self._active[definition] = _NOTHING, False
         facts, bodies = len(self._facts), len(self._bodies)
         found = self._body(definition)
-        while definition.is_recursive and _effects(found) != _effects(self._bodies[definition]):
+        while self._active[definition] and _effects(found) != _effects(self._bodies[definition]):
             # Of definitions that call this one, and that it calls, too little was known.
             for key in list(self._facts)[facts:]:
                 del self._facts[key]
@@ -91,6 +98,7 @@ class Analysis:
                 del self._bodies[other]
             self._bodies[definition] = _effects(found)
             found = self._body(definition)
+        del self._active[definition]
         return found
 
     def _body(self, definition: ir.Definition) -> Facts:
@@ -131,14 +139,21 @@ class Analysis:
                 found = replace(found, following=found.reads, under_prime=found.free | found.under_prime)
             case ir.Enabled():
                 nothing: frozenset[Any] = frozenset()
-                found = replace(found, following=nothing, under_prime=nothing, own=found.own | found.under_prime)
+                own = found.own | found.under_prime
+                found = replace(found, following=nothing, under_prime=nothing, own=own, enabled=found.free)
+            case ir.TemporalOperator() if node.args:
+                found = replace(found, own=found.own | found.free)
             case _:
                 pass
-        bound = bound_by(node)
+        bound = set(bound_by(node))
         if bound:
             values = bound - _operator_params(node)  # what an operator is given may not be known here
             found = replace(
-                found, free=found.free - bound, under_prime=found.under_prime - values, own=found.own - values
+                found,
+                free=found.free - bound,
+                under_prime=found.under_prime - values,
+                own=found.own - values,
+                enabled=found.enabled - values,
             )
         target = _target(node)
         if target is None:
@@ -162,12 +177,15 @@ class Analysis:
             if body.impure is Effect.ONCE and not (body.free or body.reads or body.primed):
                 impure = Effect.NONE
         following, under_prime, own = found.following | body.following, body.under_prime, body.own
+        enabled = body.enabled
         for param, arg in zip(resolved.params, args, strict=False):  # none are given where it is passed as an operator
             if param in under_prime:
                 given = self.facts(arg)
                 following, under_prime = following | given.reads, (under_prime - {param}) | given.free
             if param in own:
                 own = (own - {param}) | self.facts(arg).free
+            if param in enabled:
+                enabled = (enabled - {param}) | self.facts(arg).free
         return Facts(
             free,
             shared,
@@ -177,6 +195,7 @@ class Analysis:
             found.own | own,
             max(found.impure, impure),
             found.size + body.size,
+            found.enabled | enabled,
         )
 
     # --- strictness ---------------------------------------------------------------------------------------------------
@@ -250,7 +269,7 @@ def _effects(facts: Facts) -> Facts:
 def _combined(parts: Iterable[Facts]) -> Facts:
     """The facts of a node that adds nothing to those of its children."""
     nothing: frozenset[Any] = frozenset()
-    free = shared = reads = following = under_prime = own = nothing
+    free = shared = reads = following = under_prime = own = enabled = nothing
     impure, size = Effect.NONE, 1
     for part in parts:
         size += part.size
@@ -260,12 +279,13 @@ def _combined(parts: Iterable[Facts]) -> Facts:
             shared |= part.shared
         if part.reads:
             reads |= part.reads
-        if part.following or part.under_prime or part.own or part.impure:
+        if part.following or part.under_prime or part.own or part.enabled or part.impure:
             following |= part.following
             under_prime |= part.under_prime
             own |= part.own
+            enabled |= part.enabled
             impure = max(impure, part.impure)
-    return Facts(free, shared, reads, following, under_prime, own, impure, size)
+    return Facts(free, shared, reads, following, under_prime, own, impure, size, enabled)
 
 
 def _target(node: ir.Node) -> object:
@@ -281,27 +301,5 @@ def _operator_params(node: ir.Node) -> set[object]:
             return set(node.params)
         case ir.Let():
             return {param for definition in node.definitions for param in definition.params}
-        case _:
-            return set()
-
-
-def bound_by(node: ir.Node) -> set[object]:
-    """The names that a node binds in its children. The sets of its bounds cannot refer to them."""
-    match node:
-        case ir.Call() | ir.Builtin() | ir.Junction() | ir.FunctionApplication():
-            return set()  # as it is with most
-        case ir.Quantifier() | ir.SetMap():
-            return {local for bound in node.bounds for local in bound.locals}
-        case ir.FunctionConstructor():
-            bound: set[object] = {local for bound in node.bounds for local in bound.locals}
-            return bound | ({node.this} if node.this else set())
-        case ir.Choose() | ir.SetFilter():
-            return set(node.bound.locals)
-        case ir.UnboundedQuantifier():
-            return set(node.locals)
-        case ir.Lambda() | ir.Let():
-            return _operator_params(node) | set(getattr(node, "definitions", ()))
-        case ir.Except():
-            return {update.at for update in node.updates}
         case _:
             return set()

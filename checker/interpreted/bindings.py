@@ -375,22 +375,6 @@ class Binder(ABC, Generic[T]):
     def write_local_function(self, name: str, definition: ir.Definition, context: Context, key: object) -> None:
         """Write a function of the parameters of a recursive operator; calls within it find it under `key`."""
 
-    def closed(self, node: ir.Expr, context: Context) -> ir.Expr | None:
-        """An expression with what its parameters stand for in their place; None where that leaves it open."""
-        params: list[ir.Local] = []
-        args: list[ir.Expr] = []
-        for name in sorted(self.analysis.facts(node).free, key=stable_key):
-            binding = context.env.get(name)
-            given = self.closed(binding.expr, binding.context) if isinstance(binding, Deferred) else None
-            if given is None or not isinstance(name, ir.Local):
-                return None
-            params.append(name)
-            args.append(given)
-        if not params:
-            return node
-        applied = ir.Definition("closed", tuple(params), node.span, "", node)
-        return ir.Call(node.span, applied, tuple(args))
-
     def bind_let(self, node: ir.Let, context: Context) -> Context:
         self.analysis.facts(node)  # from here on its definitions are known to be its own, and may be free in something
         env = dict(context.env)
@@ -435,8 +419,26 @@ class Binder(ABC, Generic[T]):
         """
         definition = self._applied(node, context)
         if isinstance(definition, ir.Definition) and not self._is_inlined(definition):
-            return None
+            pairs = zip(definition.params, node.args, strict=True)
+            if not any(self.is_enabled_action(definition, param, arg, context) for param, arg in pairs):
+                return None
         return self.entered(node, context)
+
+    def is_enabled_action(self, definition: ir.Definition, param: ir.Local, arg: ir.Argument, context: Context) -> bool:
+        """Test whether an argument is an action that the definition puts under ENABLED: it has no value of its own."""
+        if param not in self.analysis.body(definition).enabled:
+            return False
+        return any(self.analysis.facts(part).primed for part, _ in self._parts([arg], context))
+
+    def require_value(self, definition: ir.Definition, index: int, arg: ir.Argument, context: Context) -> None:
+        """Refuse an argument of a recursive operator that cannot be passed as a value."""
+        param = definition.params[index]
+        if self.is_enabled_action(definition, param, arg, context):
+            raise UnsupportedError(
+                f"an action cannot be passed to a recursive operator that uses it under ENABLED, as `{param.name}`",
+                arg.span,
+                hint="apply ENABLED in the argument",
+            )
 
     def entered(self, node: ir.Call, context: Context) -> tuple[ir.Expr, Context] | None:
         """The body that a call stands for, and what it sees; None where it is recursive, or not written in TLA+."""

@@ -46,6 +46,8 @@ class Branching:
     def __init__(self, program: Program) -> None:
         self._program = program
         self._definitions: dict[ir.Definition, Ways] = {}
+        self._reused: set[ir.Definition] = set()
+        """Definitions whose ways were looked up. One that is still being computed lies on a cycle of calls."""
 
     def ways(self, node: ir.Argument) -> Ways:
         match node:
@@ -96,12 +98,13 @@ class Branching:
     def _definition(self, definition: ir.Definition) -> Ways:
         found = self._definitions.get(definition)
         if found is not None:
+            self._reused.add(definition)
             return found
         found = self._definitions[definition] = _TEST
         while True:
             known = set(self._definitions)
             body = self.ways(definition.body)
-            if body == found or not definition.is_recursive:
+            if body == found or definition not in self._reused:
                 self._definitions[definition] = body
                 return body
             for other in self._definitions.keys() - known:

@@ -20,13 +20,6 @@ Args = Sequence[ir.Argument]
 def builtin_value(emitter: Emitter, operator: Operator, args: Args, context: Context) -> Py:
     """The value of an operator of the table."""
     key = (operator.module, operator.name)
-    replacement = emitter.program.replacement(operator, emitter.writer.span)
-    if replacement is not None:
-        if isinstance(replacement, ir.Definition):
-            span = emitter.writer.span
-            assert span is not None
-            return emitter.value(ir.Call(span, replacement, tuple(args)), context)
-        return emitter.program.embed(replacement)
     if key in TESTS:
         return emitter.boolean(TESTS[key](emitter, args, context))
     if key in VALUES:
@@ -44,7 +37,7 @@ def builtin_value(emitter: Emitter, operator: Operator, args: Args, context: Con
 def builtin_test(emitter: Emitter, operator: Operator, args: Args, context: Context) -> str:
     """The truth of an operator of the table."""
     key = (operator.module, operator.name)
-    if key in TESTS and emitter.program.replacement(operator, emitter.writer.span) is None:
+    if key in TESTS:
         return TESTS[key](emitter, args, context)
     return emitter.truth(builtin_value(emitter, operator, args, context))
 

@@ -11,7 +11,6 @@ failure is the expression that failed. The engine runs fast code and turns to ch
 
 from __future__ import annotations
 
-import re
 from collections.abc import Callable, Iterator, Sequence
 from contextlib import contextmanager
 from typing import TYPE_CHECKING
@@ -47,9 +46,6 @@ MAX_NESTED_LOOPS = 18
 """Nested `for` blocks beyond which one loop runs through the values of several variables."""
 LOOPING = (ir.Choose, ir.FunctionConstructor, ir.Quantifier, ir.SetFilter, ir.SetMap)
 """Nodes that are loops."""
-LOCAL_NAME = re.compile(r"\b(?:[A-Za-z]\w*_\d+|N\d+)\b")
-ASSIGNED_NAME = re.compile(r"(?:^\s*|\bfor |\bdef |\()((?:[A-Za-z]\w*_\d+|N\d+))(?= = | := | in |\()")
-DEFAULTS = re.compile(r"^def \w+\((.*)\):$")
 
 
 class Emitter(Binder[Py]):
@@ -450,6 +446,7 @@ class Emitter(Binder[Py]):
 
     def passed_argument(self, definition: ir.Definition, index: int, arg: ir.Argument, context: Context) -> str:
         """An argument of a Python function: a value where it is needed for certain, a thunk where it may not be."""
+        self.require_value(definition, index, arg, context)
         if definition.params[index].arity:
             return self.passed_operator(definition.params[index], arg, context)
         assert not isinstance(arg, (ir.Lambda, ir.OperatorRef))
@@ -577,21 +574,6 @@ class Emitter(Binder[Py]):
         self.writer.write(f"{name} = components({name}, {len(locals_)})")
         for position, local in enumerate(locals_, 1):
             env[local] = Atom(Py(f"{name}[{position}]", None, True))
-
-    def close_over(self, name: str, lines: list[Line], parameters: Sequence[str]) -> None:
-        """Write a function that may outlive the loop round it is made in: what it uses is bound as defaults."""
-        body = "\n".join(line.text for line in lines)
-        assigned = set(ASSIGNED_NAME.findall(body))
-        for line in lines:
-            assigned.update(ASSIGNED_NAME.findall(line.text))
-            match = DEFAULTS.match(line.text)
-            if match:
-                assigned.update(LOCAL_NAME.findall(match[1]))
-        free = sorted(set(LOCAL_NAME.findall(body)) - assigned - set(parameters) - {name})
-        header = ", ".join([*parameters, *(f"{other}={other}" for other in free)])
-        indent = self.writer.indent
-        with self.writer.function(name, header):
-            self.writer.replay(lines, self.writer.indent - indent)
 
 
 _VALUES: dict[type, Callable[[Emitter, ir.Expr, Context], Py]] = {}

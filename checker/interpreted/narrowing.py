@@ -10,6 +10,7 @@ from collections.abc import Iterator, Sequence
 from typing import NamedTuple
 
 from ...model.semantics import ir
+from ...model.semantics.operators import LANGUAGE_OPERATORS
 from ...model.structs import replace
 from .bindings import SLOT, THUNK, Atom, Context, Deferred
 from .expressions import Emitter
@@ -62,31 +63,56 @@ def quantifier_domain(emitter: Emitter, node: ir.Quantifier, context: Context) -
 
 
 def chosen_from(emitter: Emitter, bound: ir.Bound, body: ir.Expr, context: Context) -> ir.Bound:
-    """The choice of an `\\E` of an action, from fewer elements where a field has to equal a value: `id = o.id`."""
+    """Narrow the set of an `\\E` of an action by its leading conjuncts that compare a field: `o.id = id`.
+
+    The conjuncts keep their order, because one may guard the evaluation of the next.
+    """
     if bound.is_tuple or len(bound.locals) != 1 or emitter.is_by_rule(bound.set, context):
         return bound
-    local = bound.locals[0]
+    local, narrowed = bound.locals[0], bound.set
+    guards: list[ir.Expr] = []
     tests: list[ir.Expr] = []
-    for conjunct, _ in _conjuncts(body, False):
-        if not isinstance(conjunct, ir.Builtin) or conjunct.operator.name not in ("=", r"\in"):
+    source = narrowed
+    for conjunct, is_negated in _conjuncts(body, False):
+        if is_negated or not isinstance(conjunct, ir.Builtin) or conjunct.operator.name not in ("=", r"\in"):
             break
         facts = emitter.analysis.facts(conjunct)
-        if facts.primed or facts.impure:
+        if facts.primed or facts.impure or emitter.is_unfinished([conjunct], context):
             break
         if local not in facts.free:
+            guards.append(conjunct)
             continue
-        match conjunct.args:
-            case [value, ir.FunctionApplication(function=ir.LocalRef(local=item), arg=ir.Literal()) as field] if (
-                item is local and conjunct.operator.name == "="
-            ):
-                tests.append(replace(conjunct, args=(field, value)))
-            case [ir.FunctionApplication(function=ir.LocalRef(local=item), arg=ir.Literal()), _] if item is local:
-                tests.append(conjunct)
-            case _:
-                break
-    if not tests:
-        return bound
-    return replace(bound, set=ir.SetFilter(bound.set.span, bound, ir.Junction(body.span, True, tuple(tests))))
+        test = _field_test(conjunct, local)
+        if test is None:
+            break
+        if guards:
+            source, guards, tests = _guarded(narrowed, guards), [], []
+        tests.append(test)
+        narrowed = ir.SetFilter(bound.set.span, replace(bound, set=source), ir.Junction(body.span, True, tuple(tests)))
+    emitter.program.verify(narrowed, context.env)
+    return replace(bound, set=narrowed)
+
+
+def _field_test(conjunct: ir.Builtin, local: ir.Local) -> ir.Expr | None:
+    """Return a relation with the field of `local` on its left; None if it compares no such field."""
+    match conjunct.args:
+        case [value, ir.FunctionApplication(function=ir.LocalRef(local=item), arg=ir.Literal()) as field] if (
+            item is local and conjunct.operator.name == "="
+        ):
+            return replace(conjunct, args=(field, value))
+        case [ir.FunctionApplication(function=ir.LocalRef(local=item), arg=ir.Literal()), _] if item is local:
+            return conjunct
+        case _:
+            return None
+
+
+def _guarded(elements: ir.Expr, guards: Sequence[ir.Expr]) -> ir.Expr:
+    """Build `IF elements # {} /\\ guards THEN elements ELSE {}`: a loop over an empty set evaluates no guard."""
+    span = elements.span
+    named = ir.Definition("elements", (), span, "", elements)
+    value, empty = ir.Call(span, named), ir.SetEnumeration(span, ())
+    condition = ir.Junction(span, True, (ir.Builtin(span, LANGUAGE_OPERATORS["#"], (value, empty)), *guards))
+    return ir.Let(span, (named,), ir.If(span, condition, value, empty))
 
 
 def _conditions(node: ir.Expr, *, is_negated: bool) -> list[_Condition]:

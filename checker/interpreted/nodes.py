@@ -124,13 +124,18 @@ def set_filter(emitter: Emitter, node: ir.SetFilter, context: Context) -> Py:
 def _remainder(emitter: Emitter, node: ir.SetFilter, refused: str, context: Context) -> Py:
     """A filter that leaves out only elements that pass the tests `refused`: `{e \\in log : e.id # id}`."""
     source = emitter.value(node.bound.set, context)
+    return Py(f"remainder({source.text}, {refused}, {_predicate(emitter, node, context)})", "set")
+
+
+def _predicate(emitter: Emitter, node: ir.SetFilter, context: Context) -> str:
+    """Write the predicate of a filter as a function of the element, and return its name."""
     name, element = emitter.fresh("f"), emitter.fresh("e")
     env = dict(context.env)
     emitter.prepare_closure([node.predicate], context)
     with emitter.writer.function(name, element):
         _bind_element(emitter, node.bound, element, env)
         emitter.writer.write(f"return {emitter.test(node.predicate, context.seeing(env))}")
-    return Py(f"remainder({source.text}, {refused}, {name})", "set")
+    return name
 
 
 def _bind_element(emitter: Emitter, bound: ir.Bound, element: str, env: dict[object, Binding]) -> None:
@@ -142,21 +147,7 @@ def _bind_element(emitter: Emitter, bound: ir.Bound, element: str, env: dict[obj
 
 def _lazy_filter(emitter: Emitter, node: ir.SetFilter, context: Context) -> Py:
     source = emitter.value(node.bound.set, context)
-    name, element = emitter.fresh("f"), emitter.fresh("e")
-    env = dict(context.env)
-    emitter.prepare_closure([node.predicate], context)
-    with emitter.writer.capture() as lines, emitter.writer.function("_", ""):
-        _bind_element(emitter, node.bound, element, env)
-        emitter.writer.write(f"return {emitter.test(node.predicate, context.seeing(env))}")
-    emitter.close_over(name, _body(lines), [element])
-    return Py(f"filtered({source.text}, {name})", "set")
-
-
-def _body(lines: list) -> list:
-    """A captured function without its header, at the header's indentation."""
-    for line in lines[1:]:
-        line.indent -= 1
-    return lines[1:]
+    return Py(f"filtered({source.text}, detached({_predicate(emitter, node, context)}))", "set")
 
 
 @emits_value(ir.SetMap)
@@ -233,11 +224,10 @@ def _lazy_function(emitter: Emitter, node: ir.FunctionConstructor, sets: Sequenc
     if node.this is not None:
         env[node.this] = Atom(Py(this, None, True))
     emitter.prepare_closure([node.body], context)
-    with emitter.writer.capture() as lines, emitter.writer.function("_", ""):
+    with emitter.writer.function(name, f"{this}, {key}"):
         _bind_key(emitter, node, names, key, env)
         emitter.writer.write(f"return {emitter.value(node.body, context.seeing(env)).text}")
-    emitter.close_over(name, _body(lines), [this, key])
-    return Py(f"{'function_over' if node.this is None else 'function_of'}({domain}, {name})")
+    return Py(f"{'function_over' if node.this is None else 'function_of'}({domain}, detached({name}))")
 
 
 @emits_value(ir.Record)

@@ -10,7 +10,7 @@ import linecache
 import math
 import warnings
 from collections import Counter
-from collections.abc import Callable, Iterator, Mapping, Sequence
+from collections.abc import Callable, Collection, Iterable, Iterator, Mapping, Sequence
 from contextlib import contextmanager
 from types import CodeType, TracebackType
 from typing import TYPE_CHECKING, Any
@@ -18,6 +18,7 @@ from typing import TYPE_CHECKING, Any
 from ...model.diagnostics import EvaluationError, SpecError, UnsupportedError
 from ...model.problem import Problem
 from ...model.semantics import ir
+from ...model.semantics.levels import TOO_DEEP
 from ...model.semantics.operators import Operator
 from ...model.source import Span
 from ...model.structs import Struct
@@ -25,10 +26,12 @@ from ...model.values import core, set_operators, sets
 from ...model.values.core import Value, boolean
 from ...model.values.enumeration import announce_enumeration
 from ...model.values.text import brief
+from ...model.verifier import Verifier, is_verifying
 from . import builtins, library, nodes, runtime
-from .analysis import TOO_DEEP, Analysis, Facts
+from .analysis import Analysis, Facts
 from .bindings import LOCAL_FUNCTION, Atom, Context, Py
 from .branching import Branching
+from .closures import detached
 from .coverage import HITS, Coverage
 from .expressions import Emitter
 from .interning import InternTable
@@ -107,6 +110,8 @@ class Program:
         self.registers = registers or library.Registers()
         self.registers.describe(problem, self._actions)
         self.analysis = Analysis(self.resolve)
+        # With an analysis of its own, verifying cannot change the generated code.
+        self._verifier = (Verifier(problem), Analysis(self.resolve)) if is_verifying() else None
         self.branching = Branching(self)
         self.variable_count = len(problem.module.variables)
         self.own_variables: dict[ir.Variable, ir.Variable] = {}
@@ -135,6 +140,7 @@ class Program:
             "Bool": core.Bool,
             "ONCE": (0,),
             "ATOMIC": core.ATOMIC,
+            "detached": detached,
             "registers": self.registers,
             "incomplete": self._incomplete,
             "refuse": self._refuse,
@@ -162,28 +168,21 @@ class Program:
 
     def resolve(self, target: object) -> object:
         """What a definition or constant stands for under the configuration: a definition, or a value."""
-        seen = 0
-        while True:
-            if isinstance(target, ir.Constant):
-                if target not in self.problem.constants:
-                    raise EvaluationError(f"the constant {target.name} has no value")
-                target = self.problem.constants[target]
-            elif isinstance(target, ir.Definition) and target in self.problem.overrides:
-                target = self.problem.overrides[target]
-            else:
-                return target
-            seen += 1
-            assert seen < 1000, "replacements of the configuration run in a circle"
+        found = self.problem.resolve(target)
+        if isinstance(found, ir.Constant):
+            raise EvaluationError(f"the constant {found.name} has no value")
+        return found
 
-    def replacement(self, operator: Operator, span: Span | None) -> object | None:
-        """What the configuration puts in place of an operator of a standard module, everywhere or in one module."""
-        overrides = self.problem.overrides
-        if not overrides or operator.module is None:
-            return None
-        found = overrides.get((operator.module, operator.name))
-        if found is None and span is not None and span.source.path is not None:
-            found = overrides.get((span.source.path.stem, operator.name))
-        return None if found is None else self.resolve(found)
+    def verify(self, node: ir.Expr, names: Iterable[object] = (), own: Collection[ir.Variable] = ()) -> None:
+        """Verify an expression around which `names` are bound, if the environment asks for it: see `model.verifier`.
+
+        `own` are the variables of the ENABLED whose action it is.
+        """
+        if self._verifier is not None:
+            verifier, analysis = self._verifier
+            verifier.verify(node, names, analysis.facts(node).reads)
+            if own:
+                verifier.verify_next_values(node, own)
 
     def name_of(self, thing: object) -> str:
         """A global name for a Python object that generated code refers to."""
@@ -371,6 +370,7 @@ class Program:
 
         `values` gives those of bound variables.
         """
+        self.verify(node, values)
         emitter = self.emitter("s" if state else None, "t" if action else None)
         name = self.fresh("V").replace("_", "")
         emitter.writer.span = node.span
@@ -390,6 +390,7 @@ class Program:
 
         `values` gives those of variables bound around `node`; those of `parameters` are further arguments.
         """
+        self.verify(node, [*values, *parameters])
         emitter = self.emitter("s", "t" if action else None)
         name = self.fresh("P").replace("_", "")
         emitter.writer.span = node.span
@@ -444,6 +445,7 @@ class Program:
         def finish(walk: PythonWalk) -> None:
             finish_state(walk, self._label_index(walk), with_arguments=with_arguments)
 
+        self.verify(node, context.env)
         walk = PythonWalk(emitter, finish, is_step=is_step)
         emitter.writer.span = node.span
         with self._function(emitter, name, parameters):

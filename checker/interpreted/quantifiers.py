@@ -31,6 +31,7 @@ def instances(program: Program, bounds: Sequence[ir.Bound], values: Values) -> I
 def constant_truth(program: Program, expr: ir.Expr, values: Values) -> bool | None:
     """What an expression is in every state, with these values of bound variables; None where that is not known, or it
     has no value: an error only where it is reached."""
+    program.verify(expr, values)
     facts = program.analysis.facts(expr)
     if facts.reads or facts.primed or facts.impure or not facts.free <= values.keys():
         return None

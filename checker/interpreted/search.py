@@ -331,7 +331,8 @@ class Search(Struct, frozen=False):
         """Action → (states generated, distinct states found)."""
         if not self.generated_by:
             return {}  # Next has not been compiled
-        found = Counter(label for label, parent in zip(self.labels, self.parents, strict=True) if parent >= 0)
+        # If memory ran out while a state was stored, one list is longer.
+        found = Counter(label for label, parent in zip(self.labels, self.parents, strict=False) if parent >= 0)
         figures: dict[str, tuple[int, int]] = {}
         for label in self.program.action_labels:
             name = self.program.labels[label].name or UNNAMED_ACTION

@@ -15,21 +15,24 @@ from __future__ import annotations
 from abc import ABC, abstractmethod
 from collections.abc import Callable, Iterator, Sequence
 from contextlib import AbstractContextManager, contextmanager
-from typing import TYPE_CHECKING, Any
+from typing import TYPE_CHECKING, Any, NamedTuple
 
-from ...model.diagnostics import EvaluationError
 from ...model.semantics import ir
-from ...model.values.core import Value
-from ...model.values.order import ordered
 from .applications import applied
 from .bindings import SLOT, THUNK, Binding, Context, Deferred
 from .branching import branches, recursive_operator
 from .continuations import ASSIGNED, CURRENT_COMPONENT, Continuation, share
 from .reentry import Entry, call_operator
-from .runtime import tlc_conjunction_order
 
 if TYPE_CHECKING:
     from .coverage import Coverage, Point
+
+
+class Instances(NamedTuple):
+    """The instances of an `\\A`: the text of their number, and a function that binds the variables of one, by index."""
+
+    count: str
+    bind: Callable[[str], dict[object, Binding]]
 
 
 class Walk(ABC):
@@ -145,20 +148,16 @@ class Walk(ABC):
         """Write what begins each round of a loop over elements or witnesses."""
 
     @abstractmethod
-    def embedded(self, value: Value) -> Binding:
-        """A binding to a value known now."""
+    def instances(self, node: ir.Quantifier, context: Context) -> Instances:
+        """Write a list of the values of the bound variables, with a row for each instance of an `\\A`."""
 
     @abstractmethod
-    def unordered(self, domain: Value) -> None:
-        """Write the error for a set that cannot be put in order."""
+    def instance_function(self, name: str, index: str) -> AbstractContextManager[str]:
+        """Write a function of the index of an instance; yield the text of its recursive call for the next index."""
 
     @abstractmethod
-    def beyond(self, node: ir.Quantifier) -> None:
-        """Refuse an `\\A` that gives variables values over a set that is not constant."""
-
-    @abstractmethod
-    def every_dynamic(self, node: ir.Quantifier, context: Context, then: Continuation) -> None:
-        """Instances that only branch: a function walks one of them, and calls itself for the next."""
+    def call_instance(self, name: str, index: str) -> None:
+        """Write the first call of such a function."""
 
     @abstractmethod
     def require_member(self, argument: str, domain: Any) -> None:
@@ -329,33 +328,34 @@ class Walk(ABC):
         """`\\A` is the conjunction of its instances: one that branches does so in each of them."""
         if not self.branches(node, context):
             self.check(node, context, then)
-        elif self.assigns(node.body, context):
-            self.every_static(node, context, then)
         else:
             self.is_once = False
-            self.every_dynamic(node, context, then)
+            self._every_from(node, context, self.instances(node, context), "0", then)
 
-    def every_static(self, node: ir.Quantifier, context: Context, then: Continuation) -> None:
-        """Instances that give variables values are written out, which needs a set that is known."""
-        bound = node.bounds[0]
-        closed = self.emitter.closed(bound.set, context)
-        domain = None if closed is None else self.emitter.program.constant_value(closed)
-        if domain is None or len(node.bounds) != 1 or bound.is_tuple or len(bound.locals) != 1:
-            self.beyond(node)
-        try:
-            elements = tlc_conjunction_order(ordered(domain))
-        except EvaluationError:
-            self.unordered(domain)  # an error where it is reached
-            return
+    def _every_from(
+        self, node: ir.Quantifier, context: Context, instances: Instances, first: str, then: Continuation
+    ) -> None:
+        """Walk the instances from index `first` on, in a function that calls itself for the next one.
 
-        def step(index: int) -> None:
-            if index == len(elements):
+        Code is written for a known set of assigned variables. An instance that assigns more of them continues in a
+        function of its own.
+        """
+        name, index, known = self.emitter.fresh("f"), self.emitter.fresh("i"), len(self.assigned)
+        with self.instance_function(name, index) as again:
+
+            def rest() -> None:
+                if len(self.assigned) == known:
+                    self.call(again)
+                else:
+                    self._every_from(node, context, instances, f"{index} + 1", then)
+
+            with self.when(f"{index} == {instances.count}"), self.path():
                 then.emit()
-                return
-            inner = context.bind({bound.locals[0]: self.embedded(elements[index])})
-            self.walk(node.body, inner, Continuation(lambda: step(index + 1), then.weight))
-
-        step(0)
+                self.leave()
+            may_assign = self.assigns(node.body, context)
+            weight = then.weight + self.emitter.analysis.facts(node.body).size if may_assign else 1
+            self.walk(node.body, context.bind(instances.bind(index)), Continuation(rest, weight))
+        self.call_instance(name, first)
 
     def assigns(self, node: ir.Expr, context: Context) -> bool:
         """Whether `node` speaks of next values (for Init: of values) that are not known yet."""
@@ -462,7 +462,9 @@ class Walk(ABC):
         return None if named is None else self.variable(*named)
 
     def _named(self, node: ir.Argument, context: Context) -> tuple[ir.Expr, Context] | None:
-        """What a parameter, or a definition without any, stands for."""
+        """What a parameter, a definition without any, or a LET stands for."""
+        if isinstance(node, ir.Let):
+            return node.body, self.emitter.bind_let(node, context)
         if not isinstance(node, (ir.LocalRef, ir.Call)) or getattr(node, "args", ()):
             return None
         binding = context.env.get(node.local if isinstance(node, ir.LocalRef) else node.target)
@@ -570,12 +572,13 @@ class Walk(ABC):
         if variable is not None and not context.primed:
             self._variable_unchanged(node, expr, variable, context, then)
             return
-        if isinstance(expr, ir.Call):
-            entered = self.emitter.entered(expr, context)
-            if entered is not None:
-                self.unchanged(node, entered[0], entered[1], then)
-                return
-        self.check(ir.Unchanged(node.span, expr), context, then)
+        named = None if context.primed else self._named(expr, context)
+        if named is None and isinstance(expr, ir.Call):
+            named = self.emitter.entered(expr, context)
+        if named is None:
+            self.check(ir.Unchanged(node.span, expr), context, then)
+        else:
+            self.unchanged(node, *named, then)
 
     def _variable_unchanged(
         self, node: ir.Unchanged, expr: ir.Expr, variable: int, context: Context, then: Continuation

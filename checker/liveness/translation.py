@@ -15,7 +15,9 @@ from ...model.problem import Problem
 from ...model.properties import called_definition
 from ...model.semantics import ir
 from ...model.semantics.ir import Level
+from ...model.semantics.names import Name, bound_by, free_names
 from ...model.semantics.substitute import unfold
+from ...model.structs import replace
 from . import formula as f
 from .formula import Atom, Formula, Kind, Literal
 
@@ -123,7 +125,7 @@ class Translation:
                     hint="quantify over a constant set, with the membership as a condition in the formula",
                 )
         join = f.conjunction if expr.is_forall else f.disjunction
-        bounds = tuple(_with_lets(bound, lets) for bound in expr.bounds)
+        bounds = tuple(replace(bound, set=self._scoped(bound.set, lets)) for bound in expr.bounds)
         instances: list[Formula] = []
         for instance in self.elements(bounds, values):
             if len(instances) >= MAX_INSTANCES:
@@ -179,7 +181,7 @@ class Translation:
     def _atom(self, expr: ir.Expr, values: Values, lets: tuple[ir.Let, ...]) -> Formula:
         level = self._level_of(expr)
         # A condition such as `i # j` of instances of a quantifier, which decides whether there is a formula at all.
-        truth = self.constant_truth(expr, values) if level == Level.CONSTANT else None
+        truth = self.constant_truth(self._scoped(expr, lets), values) if level == Level.CONSTANT else None
         if truth is not None:
             return f.TRUE if truth else f.FALSE
         return Literal(self._atom_of(Kind.STEP if level == Level.ACTION else Kind.STATE, expr, values, lets))
@@ -193,34 +195,42 @@ class Translation:
         conditions: tuple[Atom, ...] = (),
         on_cycles: bool = False,
     ) -> Atom:
-        for let in reversed(lets):
-            expr = self._made_once(_within, expr, let)
+        expr = self._scoped(expr, lets)
         form, mentioned = self._form_of(expr)
         values = {local: value for local, value in values.items() if local in mentioned}
         key = (kind, form, tuple(values.items()), conditions, on_cycles)
         return self.atoms.setdefault(key, Atom(len(self.atoms), kind, expr, values, conditions, on_cycles))
 
-    def _form(self, expr: ir.Expr) -> tuple[int, set[ir.Local]]:
-        """A number that expressions share if they are written alike, and the bound variables in them."""
-        mentioned = {node.local for node in _nodes(expr) if isinstance(node, ir.LocalRef)}
-        return self._forms.setdefault(self._key(expr), len(self._forms)), mentioned
+    def _scoped(self, expr: ir.Expr, lets: tuple[ir.Let, ...]) -> ir.Expr:
+        """Put an expression within those of the LETs around it whose definitions it uses."""
+        for let in reversed(lets):
+            expr = self._made_once(_within, expr, let)
+        return expr
 
-    def _key(self, value: Any) -> object:
-        """Equal for expressions that are written alike and speak of the same things."""
-        match value:
-            case ir.Call(target=ir.Definition() as target, args=()):
-                return target
-            case ir.Node():
-                fields = [name for name in value.__match_args__ if name != "span"]
-                return (type(value), *(self._key(getattr(value, name)) for name in fields))
-            case tuple():
-                return tuple(map(self._key, value))
-            case Set():
-                return frozenset(value)
-            case bool() | int() | str():
-                return (type(value), value)
-            case _:
-                return value
+    def _form(self, expr: ir.Expr) -> tuple[int, set[Name]]:
+        """Return a number that expressions share if they are written alike, and the names that are free in them."""
+        return self._forms.setdefault(_key(expr, {}), len(self._forms)), set(free_names(expr))
+
+
+def _key(value: Any, bound: dict[Name, int]) -> object:
+    """Build a key that is equal for expressions that differ only in their places and in the names that they bind."""
+    match value:
+        case ir.Node():
+            for name in bound_by(value):
+                bound.setdefault(name, len(bound))
+            definitions = value.definitions if isinstance(value, ir.Let) else ()
+            fields = (getattr(value, name) for name in value.__match_args__[1:])
+            return type(value), _key((*fields, *((one.params, one.body) for one in definitions)), bound)
+        case ir.Local() | ir.Definition():
+            return bound.get(value, value)
+        case tuple():
+            return tuple([_key(item, bound) for item in value])
+        case Set():
+            return frozenset(value)
+        case bool() | int() | str():
+            return (type(value), value)
+        case _:
+            return value
 
 
 def _enabled(fairness: ir.Fairness) -> ir.Expr:
@@ -230,21 +240,7 @@ def _enabled(fairness: ir.Fairness) -> ir.Expr:
 
 
 def _within(expr: ir.Expr, let: ir.Let) -> ir.Expr:
-    return ir.Let(let.span, let.definitions, expr)
-
-
-def _nodes(node: ir.Node) -> Iterator[ir.Node]:
-    """The node and all below it."""
-    yield node
-    for child in ir.children(node):
-        yield from _nodes(child)
-
-
-def _with_lets(bound: ir.Bound, lets: tuple[ir.Let, ...]) -> ir.Bound:
-    domain = bound.set
-    for let in reversed(lets):
-        domain = ir.Let(let.span, let.definitions, domain)
-    return ir.Bound(bound.span, bound.locals, domain, bound.is_tuple)
+    return expr if set(let.definitions).isdisjoint(free_names(expr)) else ir.Let(let.span, let.definitions, expr)
 
 
 def _unsupported(expr: ir.Expr) -> UnsupportedError:

@@ -41,6 +41,8 @@ class Elaborator:
         """The modules among them that come along."""
         self.declarations = Declarations(modules)
         self.levels = Levels()
+        self.stand_ins: dict[tuple[str, str], ir.Definition] = {}
+        """See `ResolvedModule.stand_ins`."""
         self.root = Universe("", is_checked=True)
         self.shared = Universe("", is_checked=True)
         self.variables: list[ir.Variable] = []

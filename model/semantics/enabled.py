@@ -13,7 +13,7 @@ from typing import Any
 from ..structs import replace
 from . import ir
 from .operators import LANGUAGE_OPERATORS
-from .substitute import unfold
+from .substitute import substitute, unfold
 
 
 def with_own_variables(
@@ -21,19 +21,19 @@ def with_own_variables(
     own: Set[ir.Variable],
     resolve: Callable[[object], object],
     variable: Callable[[ir.Variable], ir.Variable],
-    *,
-    is_open: bool,
 ) -> ir.Expr:
     """The action of an ENABLED in which next values of `own` variables are those of variables of their own.
 
     `resolve` gives what the configuration puts in place of a definition, `variable` the variable to use for one of
     `own`. A variable of the problem that stands for a single one of them, and is not spoken of beside it, serves as
-    that one: the names of bound variables do not matter. `is_open`: parameters may speak of further variables.
+    that one: the names of bound variables do not matter. The names that are free in `action` must be values.
     """
     references = _References(own, resolve)
-    references.add(None, action)
-    apart = references.to_be_told_apart(is_open=is_open)
-    return _Rewriting(references, apart, variable).rewrite(action, primed=False) if apart else action
+    references.add(action)
+    apart = references.to_be_told_apart()
+    if not apart:
+        return action
+    return _Rewriting(references, apart, variable).rewrite(action, primed=False)
 
 
 class _References:
@@ -46,25 +46,20 @@ class _References:
         """The variables of the problem, and the own variables for which each stands (None: for itself)."""
         self.substituted: set[ir.Variable] = set()
         """The own variables for which something else stands."""
-        self.users: dict[ir.Definition | ir.Variable, set[ir.Definition | None]] = {}
-        """The definitions that refer to a definition, or to an own variable; None is the action itself."""
+        self._seen: set[ir.Definition] = set()
 
-    def add(self, user: ir.Definition | None, node: ir.Node) -> None:
+    def add(self, node: ir.Node) -> None:
         one = self.own_variable(node)
         if isinstance(node, ir.VariableRef):
             self.variables.setdefault(node.variable, set()).add(one)
         elif one is not None:
             self.substituted.add(one)
-        if one is not None:
-            self.users.setdefault(one, set()).add(user)
         target = self.definition(node)
-        if target is not None:
-            if target not in self.users:
-                self.users[target] = set()
-                self.add(target, target.body)
-            self.users[target].add(user)
+        if target is not None and target not in self._seen:
+            self._seen.add(target)
+            self.add(target.body)
         for child in ir.children(node):
-            self.add(user, child)
+            self.add(child)
 
     def own_variable(self, node: ir.Node) -> ir.Variable | None:
         """The one of `own` that a reference stands for: that of the innermost instance."""
@@ -77,21 +72,10 @@ class _References:
         target = self.resolve(node.target) if isinstance(node, ir.Call | ir.OperatorRef) else None
         return target if isinstance(target, ir.Definition) else None
 
-    def to_be_told_apart(self, *, is_open: bool) -> Set[ir.Variable]:
+    def to_be_told_apart(self) -> Set[ir.Variable]:
         """The own variables that no variable of the problem can serve as."""
-        least = 1 if is_open else 2
-        shared = (one for known in self.variables.values() if len(known) >= least for one in known if one is not None)
+        shared = (one for known in self.variables.values() if len(known) > 1 for one in known if one is not None)
         return self.substituted.union(shared)
-
-    def users_of(self, variables: Set[ir.Variable]) -> Set[ir.Definition | None]:
-        """The definitions that refer to one of the variables, directly or through others."""
-        found: set[ir.Definition | None] = set()
-        pending: list[ir.Definition | ir.Variable] = list(variables)
-        while pending:
-            new = self.users[pending.pop()] - found
-            found |= new
-            pending.extend(user for user in new if user is not None)
-        return found
 
 
 class _Rewriting:
@@ -103,63 +87,80 @@ class _Rewriting:
         self.references = references
         self.apart = apart
         self.variable = variable
-        self.users = references.users_of(apart)
+        self._unaffected: set[ir.Definition] = set()
+        """Definitions that are known to mention none of the variables."""
         self._copies: dict[tuple[ir.Definition, bool], ir.Definition] = {}
-        """Of recursive definitions, by whether next values are wanted."""
+        """Rewritten recursive definitions, by whether next values are wanted."""
 
     def own_variable(self, node: ir.Node) -> ir.Variable | None:
         one = self.references.own_variable(node)
         return one if one in self.apart else None
 
     def mentions(self, node: ir.Node) -> bool:
-        """Whether the node refers to one of the variables, directly or through definitions."""
-        if self.own_variable(node) is not None or self.references.definition(node) in self.users - {None}:
-            return True
-        return any(map(self.mentions, ir.children(node)))
+        """Test whether a node refers to one of the variables, directly or through definitions."""
+        seen: set[ir.Definition] = set()
+        pending = [node]
+        while pending:
+            part = pending.pop()
+            if self.own_variable(part) is not None:
+                return True
+            pending += ir.children(part)
+            target = self.references.definition(part)
+            if target is not None and target not in seen and target not in self._unaffected:
+                seen.add(target)
+                pending.append(target.body)
+        self._unaffected |= seen
+        return False
 
     def rewrite(self, value: Any, *, primed: bool) -> Any:
+        if isinstance(value, tuple):
+            return tuple([self.rewrite(item, primed=primed) for item in value])
+        if not isinstance(value, ir.Node) or not self.mentions(value):
+            return value
+        if (own := self.own_variable(value)) is not None:
+            return ir.VariableRef(value.span, self.variable(own)) if primed else value
+        target = self.references.definition(value)
         match value:
-            case ir.VariableRef() | ir.LocalRef() | ir.Call() if (own := self.own_variable(value)) is not None:
-                return ir.VariableRef(value.span, self.variable(own)) if primed else value
-            case ir.Call() if self.mentions(value):
-                target = self.references.definition(value)
-                if target is not None and not target.is_recursive:
-                    return self.rewrite(unfold(value, target), primed=primed)
-                if target is not None:
-                    # Its parameters are not primed within it (see `levels`), so its arguments are values here.
-                    arguments = self.rewrite(value.args, primed=primed)
-                    return ir.Call(value.span, self._copy(target, primed=primed), arguments)
-            case ir.OperatorRef() if self.mentions(value):
-                target = self.references.definition(value)
-                assert target is not None
-                if target.is_recursive:
-                    return ir.OperatorRef(value.span, self._copy(target, primed=primed))
-                return ir.Lambda(value.span, target.params, self.rewrite(target.body, primed=primed))
+            case ir.Call() if target is not None and not target.is_recursive:
+                return self.rewrite(unfold(value, target), primed=primed)
+            case ir.Call() if target is not None:
+                # Its parameters are not primed within it (see `levels`), so its arguments are values here.
+                arguments = self.rewrite(value.args, primed=primed)
+                return ir.Call(value.span, self._copy(target, primed=primed), arguments)
+            case ir.OperatorRef() if target is not None and target.is_recursive:
+                return ir.OperatorRef(value.span, self._copy(target, primed=primed))
+            case ir.OperatorRef() if target is not None:
+                params = tuple([replace(param) for param in target.params])
+                call = ir.Call(value.span, target, tuple([ir.LocalRef(value.span, param) for param in params]))
+                return ir.Lambda(value.span, params, self.rewrite(call, primed=primed))
             case ir.Prime():
                 return ir.Prime(value.span, self.rewrite(value.expr, primed=True))
-            case ir.Unchanged() if self.mentions(value):
-                return self._unchanged(value, value.expr)
-            case ir.ActionSubscript() if self.mentions(value):
-                return self._subscripted(value)
-            case ir.Enabled():
+            case ir.Enabled() if not primed:
                 return value  # its next values are bound by it
+            case ir.Unchanged() if not primed:
+                return self._unchanged(value, value.expr)
+            case ir.ActionSubscript() if not primed:
+                return self._subscripted(value)
             case ir.Let():
-                return ir.Let(value.span, value.definitions, self.rewrite(value.body, primed=primed))
-            case tuple():
-                return tuple([self.rewrite(item, primed=primed) for item in value])
+                return self._let(value, primed=primed)
             case _:
-                pass
-        if not isinstance(value, ir.Node):
-            return value
-        fields = [name for name in value.__match_args__ if name != "span"]
-        return replace(value, **{f: self.rewrite(getattr(value, f), primed=primed) for f in fields})
+                fields = value.__match_args__[1:]
+                return replace(value, **{name: self.rewrite(getattr(value, name), primed=primed) for name in fields})
+
+    def _let(self, let: ir.Let, *, primed: bool) -> ir.Let:
+        """Rewrite a LET. Its definitions are unfolded where they are used; it binds the copies of recursive ones."""
+        body = self.rewrite(let.body, primed=primed)
+        copies = [self._copies.pop(key) for key in list(self._copies) if key[0] in let.definitions]
+        return ir.Let(let.span, (*let.definitions, *copies), body)
 
     def _copy(self, definition: ir.Definition, *, primed: bool) -> ir.Definition:
-        """A recursive definition, rewritten."""
+        """Rewrite a recursive definition."""
         key = definition, primed
         if key not in self._copies:
-            self._copies[key] = replace(definition)
-            self._copies[key].body = self.rewrite(definition.body, primed=primed)
+            params = tuple([replace(param) for param in definition.params])
+            copy = self._copies[key] = replace(definition, params=params)
+            body = substitute(definition.body, {}, dict(zip(definition.params, params, strict=True)))
+            copy.body = self.rewrite(body, primed=primed)
         return self._copies[key]
 
     def _unchanged(self, node: ir.Node, expr: ir.Expr) -> ir.Expr:

@@ -9,7 +9,7 @@ Nodes are compared by identity, so that each occurrence has its own place and it
 
 from __future__ import annotations
 
-from collections.abc import Callable, Mapping, Set
+from collections.abc import Callable, Collection, Mapping, Set
 from enum import IntEnum
 from typing import TYPE_CHECKING
 
@@ -67,6 +67,7 @@ class Definition(Struct, frozen=False):
     module: str
     body: Expr = None  # type: ignore[assignment]  # filled in after the definitions it may refer to exist
     level: Level = Level.CONSTANT
+    """The level as the module is written. `Problem.levels` has the level under a configuration."""
     is_recursive: bool = False
     is_local: bool = False
     leading: int = 0
@@ -357,6 +358,10 @@ def _no_scope(_name: str, _body: tree.Expr, _more: Mapping[str, Constant | Local
     raise AssertionError("this module was not resolved from a text")
 
 
+def _no_modules(_replaced: Collection[tuple[str, str]]) -> ResolvedModule:
+    raise AssertionError("this module was not resolved from a text")
+
+
 class ResolvedModule(Struct, frozen=False):
     """A root module with everything it extends and instances, resolved."""
 
@@ -388,6 +393,11 @@ class ResolvedModule(Struct, frozen=False):
     for those locals, and for those constants unless they have a meaning. Raises SemanticError, UnsupportedError."""
     copies: Callable[..., list[tuple[Definition, Definition | None]]] = _no_copies
     """Gives a definition as each instance of its module has it, and a replacement as it reads there: `replacements`."""
+    stand_ins: Mapping[tuple[str, str], Definition] = field(default_factory=dict)
+    """Definitions that are called in place of built-in operators, so that a configuration replaces these like any other
+    definition. The key is the module of the operator, or the one module in which it is replaced, and its name."""
+    with_stand_ins: Callable[[Collection[tuple[str, str]]], ResolvedModule] = _no_modules
+    """Resolves the module again, with stand-ins under these keys."""
 
 
 def children(node: Node) -> list[Node]:

@@ -12,13 +12,15 @@ from __future__ import annotations
 from collections.abc import Callable, Iterable, Mapping
 from typing import Any
 
-from ..diagnostics import SemanticError
+from ..diagnostics import SemanticError, UnsupportedError
 from ..structs import Struct, field
 from . import ir
 from .ir import Level
 from .operators import Operator
 
 CONSTANT, STATE, ACTION, TEMPORAL = Level
+
+TOO_DEEP = "too many definitions refer to each other in turn"
 
 LEVEL_NAMES = {
     CONSTANT: "a constant",
@@ -104,11 +106,13 @@ class Levels:
     computed and not checked, and definitions keep the level they have.
     """
 
-    def __init__(self, replacements: Mapping[ir.Constant | ir.Definition, ir.Definition] | None = None) -> None:
+    def __init__(self, replacements: Mapping[ir.Constant | ir.Definition, object] | None = None) -> None:
         self._replacements = replacements or {}
         self.is_checked = replacements is None
         self._known: dict[ir.Definition, OperatorInfo] = {}
-        self._active: dict[ir.Definition, OperatorInfo] = {}
+        self._active: dict[ir.Definition, bool] = {}
+        """The definitions being computed, and whether each has been reached from its own body."""
+        self._estimates: dict[ir.Definition, OperatorInfo] = {}
         self._tracked: set[Parameter] = set()
         self._limits: dict[Parameter, Level] = {}
 
@@ -119,6 +123,13 @@ class Levels:
     def level_of(self, expr: ir.Expr) -> Level:
         """The level of an expression whose parameters, if any, are constants."""
         return self.info(expr).level
+
+    def definition_level(self, definition: ir.Definition) -> Level:
+        """Return the level of a definition whose arguments are constants."""
+        try:
+            return self.operator(definition).body.level
+        except RecursionError:
+            raise UnsupportedError(TOO_DEEP, definition.span) from None
 
     def argument_level(self, argument: ir.Argument) -> Level:
         """The level of an expression or operator."""
@@ -151,24 +162,36 @@ class Levels:
     # --- operators ---------------------------------------------------------------------------------------------------
 
     def operator(self, definition: ir.Definition) -> OperatorInfo:
-        """What is known of a definition; computed twice where it refers to itself."""
-        definition = self._replacements.get(definition, definition)
+        """Return what is known of a definition, or of what replaces it."""
+        replacement = self._replacements.get(definition, definition)
+        if not isinstance(replacement, ir.Definition) or replacement.body is None:
+            return self._unknown(definition.params)
+        definition = replacement
         known = self._known.get(definition)
         if known is not None:
             return known
-        active = self._active.get(definition)
-        if active is not None or definition.body is None:
-            return active or self._unknown(definition.params)
-        self._active[definition] = self._unknown(definition.params)
-        rounds = 2 if definition.is_recursive else 1
-        for _ in range(rounds):
-            self._active[definition] = self._operator(definition.params, definition.body)
-        known = self._known[definition] = self._active.pop(definition)
+        if definition in self._active:
+            self._active[definition] = True
+            return self._estimates.get(definition) or self._unknown(definition.params)
+        known = self._known[definition] = self._fixed_point(definition)
         if definition.is_recursive and self.is_checked:
             self._check_unprimed(definition, known)
         if self.is_checked:
             definition.level = known.body.level
         return known
+
+    def _fixed_point(self, definition: ir.Definition) -> OperatorInfo:
+        """Compute a definition's levels. On a cycle of calls, repeat that until they no longer rise."""
+        self._active[definition] = False
+        while True:
+            count, estimate = len(self._known), self._estimates.get(definition)
+            found = self._operator(definition.params, definition.body)
+            if not self._active[definition] or (estimate is not None and found.body.level <= estimate.body.level):
+                del self._active[definition]
+                return found
+            self._estimates[definition] = found
+            while len(self._known) > count:
+                self._known.popitem()  # computed from the previous estimate
 
     def _check_unprimed(self, definition: ir.Definition, known: OperatorInfo) -> None:
         """A recursive operator must not prime a parameter: what it calls itself with could then be primed twice."""
@@ -205,15 +228,18 @@ class Levels:
                 return Info(CONSTANT, frozenset((local,))), local
             case ir.Constant() as constant:
                 replacement = self._replacements.get(constant)
-                return (PLAIN[CONSTANT] if replacement is None else self.operator(replacement).body), None
+                if not isinstance(replacement, ir.Definition):
+                    return PLAIN[CONSTANT], None
+                known = self.operator(replacement)
+                return _without(known.body, known.params), known
 
     # --- applications ------------------------------------------------------------------------------------------------
 
     def call(self, node: ir.Call) -> Info:
         """The level of an application of a definition, a constant or an operator parameter."""
         target = node.target
-        if isinstance(target, ir.Constant):
-            target = self._replacements.get(target, target)
+        if isinstance(target, ir.Constant) and isinstance(replacement := self._replacements.get(target), ir.Definition):
+            target = replacement
         if isinstance(target, ir.Definition):
             known = self.operator(target)
             if not node.args and known.body.is_plain:

@@ -16,6 +16,7 @@ from ..syntax import tree
 from . import ir
 from .operators import BUILT_IN_MODULES, Operator
 from .selectors import select
+from .stand_ins import stand_in
 from .symbols import (
     Defined,
     Frame,
@@ -292,7 +293,9 @@ def count(number: int, noun: str) -> str:
 def operator_argument(r: Resolver, target: Target, arity: int, span: Span) -> ir.Argument:
     """An operator handed over as an argument; a LAMBDA where it needs more than its own arguments."""
     symbol = target.symbol
-    if isinstance(symbol, Operator | ir.Constant | ir.Local):
+    if isinstance(symbol, Operator):
+        return ir.OperatorRef(span, stand_in(r.elaborator.stand_ins, symbol, span) or symbol)
+    if isinstance(symbol, ir.Constant | ir.Local):
         return ir.OperatorRef(span, symbol)
     if isinstance(symbol, Defined | Substituted) and not target.extra:
         definition = _definition(r, symbol)
@@ -322,7 +325,8 @@ def apply(r: Resolver, target: Target, args: tuple[ir.Argument, ...], span: Span
                 recursive[symbol] = True
             return ir.LocalRef(span, symbol, target.stands_for)
         case Operator():
-            return ir.Builtin(span, symbol, args)
+            definition = stand_in(r.elaborator.stand_ins, symbol, span)
+            return ir.Builtin(span, symbol, args) if definition is None else ir.Call(span, definition, args)
         case NodeOperator():
             return _node(r, symbol.name, args, span)
         case Defined() | Substituted():

@@ -5,12 +5,14 @@ from __future__ import annotations
 import sys
 from collections.abc import Callable, Collection, Iterator, Mapping
 
+from ..structs import replace
 from ..syntax import tree
 from . import ir
 from .elaborate import Elaborator
 from .expressions import Resolver
 from .operators import Operator
 from .replacements import copies
+from .stand_ins import Key, as_definition, row_of
 from .symbols import Defined, InstanceName, ModuleNames, Scope, ScopeKind, Symbol
 from .units import elaborate_module, outermost
 
@@ -53,10 +55,12 @@ def resolve(
     modules: Mapping[str, tree.Module],
     home_of: Callable[[str], str | None] = lambda name: None,
     companions: Collection[str] = (),
+    replaced: Collection[Key] = (),
 ) -> ir.ResolvedModule:
     """Resolves `root`; `modules` holds the tree of every module of its closure, itself included, by name.
 
     `home_of` gives, for a hint, the module that would bring a name; `companions` are the modules that come along.
+    The built-in operators in `replaced` get stand-ins.
 
     Raises:
         SemanticError: a name is unknown or has two meanings, an arity or a level does not fit, or an INSTANCE
@@ -65,6 +69,7 @@ def resolve(
     """
     sys.setrecursionlimit(max(sys.getrecursionlimit(), RECURSION_LIMIT))
     elaborator = Elaborator(modules, home_of, companions)
+    elaborator.stand_ins = {key: as_definition(row_of(key), root.name.span) for key in replaced}
     names = elaborate_module(elaborator, root, elaborator.root, *outermost())
     elaborator.check_levels()
 
@@ -81,7 +86,12 @@ def resolve(
         elaborator.levels.check(definition)
         return definition
 
-    return ir.ResolvedModule(
+    def with_stand_ins(keys: Collection[Key]) -> ir.ResolvedModule:
+        again = resolve(root, modules, home_of, companions, keys)
+        loaded = ("module_names", "sources", "strings", "warnings")
+        return replace(again, **{name: getattr(module, name) for name in loaded})
+
+    module = ir.ResolvedModule(
         name=root.name.name,
         constants=elaborator.constants,
         variables=elaborator.variables,
@@ -95,4 +105,7 @@ def resolve(
         exported=frozenset(names.exported),
         define=define,
         copies=copies(elaborator, root, names),
+        stand_ins=elaborator.stand_ins,
+        with_stand_ins=with_stand_ins,
     )
+    return module

@@ -1,16 +1,21 @@
-"""Unfolding: the body of a definition with arguments in place of its parameters."""
+"""Substitution: a copy of an expression with arguments in place of its parameters.
+
+Every binder in a copy is new. An argument therefore cannot be captured, even by another copy of the same body.
+"""
 
 from __future__ import annotations
 
-from typing import Any, cast
+from collections.abc import Mapping
+from typing import Any
 
 from ..structs import replace
 from . import ir
+from .names import bound_by
 from .operators import Operator
 
 
 def unfold(call: ir.Call, definition: ir.Definition | None = None) -> ir.Expr:
-    """The body of the definition that is called (or of `definition`, where it replaces that one), arguments put in.
+    """Return the body of the called definition (or of `definition`, which replaces it) with the arguments put in.
 
     Without parameters it is the body itself; otherwise a copy, which keeps the places of what it copies.
     """
@@ -21,9 +26,11 @@ def unfold(call: ir.Call, definition: ir.Definition | None = None) -> ir.Expr:
     return substitute(target.body, dict(zip(target.params, call.args, strict=True)))
 
 
-def substitute(expr: ir.Expr, values: dict[ir.Local, ir.Argument]) -> ir.Expr:
-    """A copy of `expr` with `values` in place of parameters."""
-    return cast("ir.Expr", _Copy(values).copy(expr))
+def substitute(
+    expr: ir.Expr, values: Mapping[ir.Local, ir.Argument], renamed: Mapping[Any, Any] | None = None
+) -> ir.Expr:
+    """Copy `expr` with `values` in place of parameters. `renamed` maps free locals and definitions to others."""
+    return _Copy(values, renamed or {}).copy(expr)
 
 
 def _standing_for(value: ir.Argument, parameter: ir.LocalRef) -> ir.Argument:
@@ -37,61 +44,47 @@ def _standing_for(value: ir.Argument, parameter: ir.LocalRef) -> ir.Argument:
 
 
 class _Copy:
-    """One copy. Definitions of a LET within it are copied too, since their bodies may mention a parameter."""
+    """One copy. `renamed` maps each binder of the original, a local or a LET definition, to that of the copy."""
 
-    def __init__(self, values: dict[ir.Local, ir.Argument]) -> None:
+    def __init__(self, values: Mapping[ir.Local, ir.Argument], renamed: Mapping[Any, Any]) -> None:
         self.values = values
-        self.definitions: dict[ir.Definition, ir.Definition] = {}
+        self.renamed = dict(renamed)
 
     def copy(self, value: Any) -> Any:
         match value:
-            case ir.LocalRef():
-                given = self.values.get(value.local)
-                return value if given is None else _standing_for(given, value)
-            case ir.OperatorRef():
-                return self._operator_ref(value)
-            case ir.Call():
-                return self._call(value)
-            case ir.Let():
-                return self._let(value)
+            case ir.LocalRef(local=local) if local in self.values:
+                return _standing_for(self.values[local], value)
+            case ir.OperatorRef(target=ir.Local() as local) if local in self.values:
+                return self.values[local]
+            case ir.Call(target=ir.Local() as local) if local in self.values:
+                return _applied(self.values[local], value, self.copy(value.args))
             case ir.Node():
-                changes = {f: self.copy(getattr(value, f)) for f in value.__match_args__ if f != "span"}
-                return replace(value, **changes)
+                return self._node(value)
+            case ir.Local() | ir.Definition():
+                return self.renamed.get(value, value)
             case tuple():
                 return tuple([self.copy(item) for item in value])
             case _:
                 return value
 
-    def _operator_ref(self, ref: ir.OperatorRef) -> ir.Argument:
-        if isinstance(ref.target, ir.Local):
-            return self.values.get(ref.target, ref)
-        if isinstance(ref.target, ir.Definition):
-            return ir.OperatorRef(ref.span, self.definitions.get(ref.target, ref.target))
-        return ref
+    def _node(self, node: ir.Node) -> ir.Node:
+        self.renamed.update({name: replace(name) for name in bound_by(node)})
+        for definition in node.definitions if isinstance(node, ir.Let) else ():
+            copy = self.renamed[definition]
+            copy.params, copy.body = self.copy(definition.params), self.copy(definition.body)
+        return replace(node, **{name: self.copy(getattr(node, name)) for name in node.__match_args__[1:]})
 
-    def _call(self, call: ir.Call) -> ir.Expr:
-        args = self.copy(call.args)
-        if isinstance(call.target, ir.Definition):
-            return ir.Call(call.span, self.definitions.get(call.target, call.target), args, call.stands_for)
-        value = self.values.get(call.target) if isinstance(call.target, ir.Local) else None
-        match value:
-            case None:
-                return ir.Call(call.span, call.target, args, call.stands_for)
-            case ir.OperatorRef(target=ir.Definition() | ir.Constant() | ir.Local() as target):
-                return ir.Call(call.span, target, args, call.stands_for)
-            case ir.OperatorRef(target=Operator() as row):
-                return ir.Builtin(call.span, row, args)
-            case ir.Lambda():
-                name = call.target.name
-                definition = ir.Definition(name, value.params, value.span, "", value.body)
-                return ir.Let(call.span, (definition,), ir.Call(call.span, definition, args))
-            case _:
-                raise AssertionError("an operator parameter stands for an operator")
 
-    def _let(self, let: ir.Let) -> ir.Let:
-        for definition in let.definitions:
-            self.definitions[definition] = replace(definition)
-        for definition in let.definitions:
-            self.definitions[definition].body = self.copy(definition.body)
-        copies = tuple([self.definitions[d] for d in let.definitions])
-        return ir.Let(let.span, copies, self.copy(let.body))
+def _applied(operator: ir.Argument, call: ir.Call, args: tuple[ir.Argument, ...]) -> ir.Expr:
+    """Apply the operator that was given for the parameter that `call` calls."""
+    match operator:
+        case ir.OperatorRef(target=Operator() as row):
+            return ir.Builtin(call.span, row, args)
+        case ir.OperatorRef(target=ir.Definition() | ir.Constant() | ir.Local() as target):
+            return ir.Call(call.span, target, args, call.stands_for)
+        case ir.Lambda():
+            own = _Copy({}, {}).copy(operator)  # the arguments may apply the same LAMBDA again
+            definition = ir.Definition(call.target.name, own.params, own.span, "", own.body)
+            return ir.Let(call.span, (definition,), ir.Call(call.span, definition, args))
+        case _:
+            raise AssertionError("an operator parameter stands for an operator")

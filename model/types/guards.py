@@ -379,6 +379,6 @@ TESTS: Final[dict[tuple[str | None, str], Callable[..., Outcome]]] = {
 @guards(ir.Builtin)
 def row(interpreter: Interpreter, node: ir.Builtin, env: Env) -> Outcome:
     rule = TESTS.get((node.operator.module, node.operator.name))
-    if rule is None or interpreter.replacement(node.operator, node.span) is not None:
+    if rule is None:
         return interpreter.by_value(interpreter.value(node, env), env)
     return rule(interpreter, *node.args, env)

@@ -70,8 +70,8 @@ class Model(Protocol):
     def module(self) -> ir.ResolvedModule: ...
     @property
     def constants(self) -> Mapping[ir.Constant, object]: ...
-    @property
-    def overrides(self) -> Mapping[ir.Definition | tuple[str, str], object]: ...
+
+    def resolve(self, target: object) -> object: ...
 
 
 ConstantValue = Callable[[ir.Expr], Value | None]
@@ -131,28 +131,7 @@ class Interpreter:
 
     def resolve(self, target: object) -> object:
         """What a definition or constant stands for under the configuration: a definition, or a value."""
-        seen = 0
-        while True:
-            if isinstance(target, ir.Constant):
-                if target not in self.model.constants:
-                    return target
-                target = self.model.constants[target]
-            elif isinstance(target, ir.Definition) and target in self.model.overrides:
-                target = self.model.overrides[target]
-            else:
-                return target
-            seen += 1
-            assert seen < 1000, "replacements of the configuration run in a circle"
-
-    def replacement(self, operator: Operator, span: Span | None) -> object | None:
-        """What the configuration puts in place of an operator of a standard module, everywhere or in one module."""
-        overrides = self.model.overrides
-        if not overrides or operator.module is None:
-            return None
-        found = overrides.get((operator.module, operator.name))
-        if found is None and span is not None and span.source.path is not None:
-            found = overrides.get((span.source.path.stem, operator.name))
-        return None if found is None else self.resolve(found)
+        return self.model.resolve(target)
 
     def constant(self, value: object, span: Span | None) -> Type:
         """The type of what a constant or definition is replaced by, where that is a value."""

@@ -46,11 +46,6 @@ UNIVERSE_LIMIT: Final = 1 << 12
 
 @values(ir.Builtin)
 def row(interpreter: Interpreter, node: ir.Builtin, env: Env) -> Type:
-    replacement = interpreter.replacement(node.operator, node.span)
-    if isinstance(replacement, ir.Definition):
-        return interpreter.call(replacement, [interpreter.argument(arg, env) for arg in node.args], node, env)
-    if replacement is not None:
-        return interpreter.constant(replacement, node.span)
     key = (node.operator.module, node.operator.name)
     if key in TESTS:
         return truth_of(*interpreter.guard(node, env))

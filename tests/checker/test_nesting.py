@@ -9,7 +9,7 @@ from comitia.checker.catalog import find_target
 from comitia.checker.cli import make_engine, run_check
 from comitia.checker.engine import Limits
 from comitia.checker.result import CheckResult, Verdict
-from comitia.model.diagnostics import SpecError
+from comitia.model.diagnostics import SpecError, UnsupportedError
 
 OPERANDS = 250
 LEVELS = 120
@@ -122,10 +122,9 @@ def test_definitions_in_terms_of_each_other(tmp_path: Path) -> None:
         return check(tmp_path, "interpreted", f"D{length - 1} = x + {length - 1}", before=f"D0 == x\n{chain}")
 
     assert chained(500).verdict is Verdict.PASS
-    error = chained(5000).error
-    assert error is not None
-    assert error.message == "too many definitions refer to each other in turn"
-    assert error.span is not None
+    with pytest.raises(UnsupportedError, match="too many definitions refer to each other in turn") as refusal:
+        chained(5000)
+    assert refusal.value.span is not None
 
 
 @pytest.mark.parametrize(

@@ -72,7 +72,7 @@ def test_a_model_value_in_an_expression_is_that_of_a_plain_value() -> None:
 
 def test_an_operator_of_a_standard_module_by_an_expression() -> None:
     found = problem("INIT Init NEXT Next CONSTANT Nat = 0 .. Other")
-    assert shape(found.overrides["Naturals", "Nat"]) == "Nat == ..(0, Other)"
+    assert shape(found.overrides[found.module.stand_ins["Naturals", "Nat"]]) == "Nat == ..(0, Other)"
 
 
 @pytest.mark.parametrize(
@@ -106,7 +106,7 @@ def test_definitions_and_rows_replaced() -> None:
     definitions = found.module.definitions
     assert found.overrides[definitions["Other"]] == 5
     assert found.overrides[definitions["Small"]] is definitions["TypeOK"]
-    assert found.overrides["Naturals", "Nat"] is definitions["MyNat"]
+    assert found.overrides[found.module.stand_ins["Naturals", "Nat"]] is definitions["MyNat"]
 
 
 def test_replaced_in_one_module() -> None:
@@ -117,7 +117,7 @@ def test_replaced_in_one_module() -> None:
         **others,
     )
     definitions = found.module.definitions
-    assert found.overrides["Inner", "Nat"] is definitions["MyNat"]
+    assert found.overrides[found.module.stand_ins["Inner", "Nat"]] is definitions["MyNat"]
     assert found.overrides[definitions["I!g"]] == 7
     assert definitions["g"] not in found.overrides
 
@@ -282,8 +282,8 @@ PROPERTIES = {
         ],
     },
     "\\A i \\in 1..N : [][x' = i]_<<x, i>>": {
-        "temporal_properties": [
-            ("Test", "Quantifier[True, <i in ..(1, N)>, Box[ActionSubscript[False, =(x', i), Tuple[<x, i>]]]]"),
+        "action_properties": [
+            ("Test", "Quantifier[True, <i in ..(1, N)>, ActionSubscript[False, =(x', i), Tuple[<x, i>]]]"),
         ],
     },
     "\\A i \\in {x} : <>(y = i)": {

@@ -1,0 +1,213 @@
+"""Checks of the core IR that every transformation must preserve. They run where $COMITIA_VERIFY_IR is set.
+
+- Every name is bound, and no binder is bound again within its own scope.
+- The levels and the variables read that the analyses report cover what the expression does under the configuration.
+- Within the ENABLED of an instanced module, each next value belongs to one variable of that module.
+
+The verifier shares no code with the analyses that it checks: it evaluates calls by name, without summaries.
+"""
+
+from __future__ import annotations
+
+import os
+from collections.abc import Collection, Iterable, Mapping, Set
+from typing import NamedTuple
+
+from .problem import Problem
+from .semantics import ir
+from .semantics.ir import Level
+from .semantics.names import Name, bound_by, referent
+from .semantics.operators import Operator
+from .semantics.stand_ins import stand_in
+from .structs import Struct
+
+VERIFY_VARIABLE = "COMITIA_VERIFY_IR"
+
+
+def is_verifying() -> bool:
+    """Test whether the environment asks for the IR to be verified."""
+    return os.environ.get(VERIFY_VARIABLE, "0") not in ("", "0")
+
+
+class InvalidIr(AssertionError):
+    """A transformation broke an invariant of the IR."""
+
+    def __init__(self, message: str, node: ir.Node) -> None:
+        super().__init__(f"invalid IR at {node.span.place}: {message}")
+
+
+class Use(NamedTuple):
+    """A reference to a variable, or to something else that stands for variables of instanced modules."""
+
+    target: object
+    stands_for: tuple[ir.Variable, ...]
+
+
+class Effects(NamedTuple):
+    """A lower bound on the level of an expression, on what it reads, and on what it reads under a prime."""
+
+    level: Level = Level.CONSTANT
+    reads: frozenset[Use] = frozenset()
+    primed: frozenset[Use] = frozenset()
+
+
+class _Operator(Struct):
+    """A definition or LAMBDA with the meaning of the names around it."""
+
+    params: tuple[ir.Local, ...]
+    body: ir.Expr
+    env: _Env
+
+
+_Meaning = Effects | _Operator
+_Env = Mapping[object, _Meaning]
+_CONSTANT = Effects()
+_TEMPORAL_NODES = (ir.Box, ir.Diamond, ir.LeadsTo, ir.Fairness)
+
+
+class Verifier:
+    """Verifies expressions of one problem. Each method raises InvalidIr."""
+
+    def __init__(self, problem: Problem) -> None:
+        self.problem = problem
+        self._scoped: set[ir.Definition] = set()
+        self._operators: dict[ir.Definition, _Operator] = {}
+        self._applied: dict[object, Effects] = {}
+        self._active: set[ir.Expr] = set()
+
+    def verify_problem(self) -> None:
+        """Verify each formula of the problem, and that its level fits its role."""
+        for expr, most in self.problem.formulas():
+            level = self.verify(expr).level
+            if level > most:
+                raise InvalidIr(f"a formula of {level.name} level is used at {most.name} level", expr)
+
+    def verify(self, expr: ir.Expr, names: Iterable[object] = (), reads: Set[int] | None = None) -> Effects:
+        """Verify an expression around which `names` are bound; `reads` has the variables that it is said to read."""
+        self._check_scopes(expr, frozenset(), frozenset(names))
+        found = self._evaluate(expr)
+        level = self.problem.levels.level_of(expr)
+        if level < found.level:
+            raise InvalidIr(f"an expression of {found.level.name} level is taken for {level.name}", expr)
+        for variable, _ in found.reads:
+            if reads is not None and isinstance(variable, ir.Variable) and variable.index not in reads:
+                raise InvalidIr(f"`{variable.name}` is missing from the variables read", expr)
+        return found
+
+    def verify_next_values(self, action: ir.Expr, own: Collection[ir.Variable]) -> None:
+        """Verify the rewritten action of an ENABLED that stands in a module with the variables `own`."""
+        owners: dict[object, ir.Variable | None] = {}
+        for target, stands_for in self._evaluate(action).primed:
+            owner = next((one for one in reversed(stands_for) if one in own), None)
+            if not isinstance(target, ir.Variable):
+                if owner is not None:
+                    raise InvalidIr(f"ENABLED primes the expression that is substituted for `{owner.name}`", action)
+            elif owners.setdefault(target, owner) is not owner:
+                raise InvalidIr(f"ENABLED takes `{target.name}'` for the next value of two variables", action)
+
+    # --- scopes -------------------------------------------------------------------------------------------------------
+
+    def _check_scopes(self, node: ir.Node, scope: frozenset[object], outer: frozenset[object]) -> None:
+        """Check a node within the binders `scope` of the same expression; `outer` is bound around the expression."""
+        target = referent(node)
+        if isinstance(target, ir.Local) and target not in scope and target not in outer:
+            raise InvalidIr(f"`{target.name}` is not bound", node)
+        if isinstance(target, ir.Definition | ir.Constant) and target not in scope and target not in outer:
+            self._check_definition(self.problem.resolve(target))
+        row = node.operator if isinstance(node, ir.Builtin) else target
+        if isinstance(row, Operator) and stand_in(self.problem.module.stand_ins, row, node.span) is not None:
+            raise InvalidIr(f"`{row.name}` is used although the configuration replaces it", node)
+        if isinstance(node, ir.Let):
+            scope = _entered(node, scope, node.definitions)
+            for definition in node.definitions:
+                self._check_scopes(definition.body, _entered(node, scope, definition.params), outer)
+            self._check_scopes(node.body, scope, outer)
+            return
+        inner = _entered(node, scope, bound_by(node))
+        for child in ir.children(node):
+            is_outside = isinstance(child, ir.Bound) or (isinstance(node, ir.Except) and child is node.function)
+            self._check_scopes(child, scope if is_outside else inner, outer)
+
+    def _check_definition(self, definition: object) -> None:
+        if isinstance(definition, ir.Definition) and definition not in self._scoped:
+            self._scoped.add(definition)
+            self._check_scopes(definition.body, frozenset(definition.params), frozenset())
+
+    # --- effects ------------------------------------------------------------------------------------------------------
+
+    def _evaluate(self, expr: ir.Expr) -> Effects:
+        self._applied.clear()
+        return self._effects(expr, {})
+
+    def _effects(self, node: ir.Node, env: _Env) -> Effects:
+        match node:
+            case ir.VariableRef():
+                return Effects(Level.STATE, frozenset({Use(node.variable, node.stands_for)}))
+            case ir.LocalRef() | ir.Call():
+                args = tuple([self._meaning(arg, env) for arg in getattr(node, "args", ())])
+                found = self._apply(self._meaning_of(referent(node), env), args)
+                own = {Use(referent(node), node.stands_for)} if node.stands_for else ()
+                return found._replace(reads=found.reads.union(own))
+            case ir.Lambda() | ir.OperatorRef():  # an argument of a built-in operator
+                return self._apply(self._meaning(node, env), ())
+            case ir.Let():
+                inner = dict(env)
+                inner.update({one: _Operator(one.params, one.body, inner) for one in node.definitions})
+                return self._effects(node.body, inner)
+            case ir.ActionSubscript():
+                return _joined([self._effects(node.action, env), _primed(self._effects(node.subscript, env))])
+            case _:
+                pass
+        found = _joined([self._effects(child, env) for child in ir.children(node)])
+        if isinstance(node, ir.Prime | ir.Unchanged):
+            return _primed(found)
+        if isinstance(node, ir.Enabled):
+            return Effects(Level.STATE, found.reads)
+        return found._replace(level=Level.TEMPORAL) if isinstance(node, _TEMPORAL_NODES) else found
+
+    def _meaning(self, argument: ir.Argument, env: _Env) -> _Meaning:
+        if isinstance(argument, ir.Lambda):
+            return _Operator(argument.params, argument.body, env)
+        if isinstance(argument, ir.OperatorRef):
+            return self._meaning_of(argument.target, env)
+        return self._effects(argument, env)
+
+    def _meaning_of(self, target: object, env: _Env) -> _Meaning:
+        if target in env:
+            return env[target]
+        definition = self.problem.resolve(target)
+        if not isinstance(definition, ir.Definition):
+            return _CONSTANT
+        return self._operators.setdefault(definition, _Operator(definition.params, definition.body, {}))
+
+    def _apply(self, operator: _Meaning, args: tuple[_Meaning, ...]) -> Effects:
+        """Evaluate a call. A recursive call adds nothing, so the cache holds only for one expression."""
+        if isinstance(operator, Effects):
+            return operator
+        if (operator, args) in self._applied:
+            return self._applied[operator, args]
+        if operator.body in self._active:
+            return _CONSTANT
+        self._active.add(operator.body)
+        found = self._effects(operator.body, {**operator.env, **dict(zip(operator.params, args, strict=False))})
+        self._active.remove(operator.body)
+        self._applied[operator, args] = found
+        return found
+
+
+def _entered(node: ir.Node, scope: frozenset[object], names: Collection[Name]) -> frozenset[object]:
+    for name in names:
+        if name in scope:
+            raise InvalidIr(f"`{name.name}` is bound again within its own scope", node)
+    return scope.union(names) if names else scope
+
+
+def _primed(found: Effects) -> Effects:
+    return Effects(Level.ACTION, found.reads, found.reads)
+
+
+def _joined(parts: list[Effects]) -> Effects:
+    if len(parts) < 2:
+        return parts[0] if parts else _CONSTANT
+    levels, reads, primed = zip(*parts, strict=True)
+    return Effects(max(levels), frozenset().union(*reads), frozenset().union(*primed))

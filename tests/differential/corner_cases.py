@@ -1,0 +1,242 @@
+"""Small models in the corners of the language, with the results of TLC (April 2026, one worker).
+
+A result is `pass GENERATED DISTINCT DEPTH`, or the kind of violation.
+"""
+
+from __future__ import annotations
+
+from pathlib import Path
+from typing import NamedTuple
+
+BIG = " + ".join(["0"] * 40)
+"""Makes a definition too large to be inlined."""
+
+
+class BeyondTlc(str):
+    """The result of a model that TLC fails to evaluate, derived from the meaning of TLA+."""
+
+
+class Corner(NamedTuple):
+    """A module with the variables x and y, and perhaps a module Inner with the variables u and v."""
+
+    body: str
+    config: str
+    result: str
+    inner: str = ""
+
+    def write(self, folder: Path) -> Path:
+        extends = "EXTENDS Integers, Sequences, FiniteSets, TLC"
+        for name, variables, body in (("Inner", "u, v", self.inner), ("Corner", "x, y", self.body)):
+            text = f"---- MODULE {name} ----\n{extends}\nVARIABLES {variables}\n{body}\n====\n"
+            (folder / f"{name}.tla").write_text(text)
+        (folder / "Corner.cfg").write_text(f"{self.config}\nCHECK_DEADLOCK FALSE\n")
+        return folder / "Corner.tla"
+
+
+COUNT = r"""Init == x = 0 /\ y = 0
+Next == \/ x < 2 /\ x' = x + 1 /\ y' = y
+        \/ y < 2 /\ y' = y + 1 /\ x' = x
+Spec == Init /\ [][Next]_<<x, y>> /\ WF_<<x, y>>(Next)
+"""
+SETS = "Init == x = {1, 2} /\\ y = 0\nNext == UNCHANGED <<x, y>>\n"
+START = "Init == x = 0 /\\ y = 0\n"
+SUM = COUNT + "I == INSTANCE Inner WITH u <- x + y, v <- x\nInv == I!Can <=> x + y < 3"
+SEARCH = "INIT Init NEXT Next"
+INVARIANT = "INIT Init NEXT Next INVARIANT Inv"
+PROPERTY = "SPECIFICATION Spec PROPERTY P"
+
+BINDERS = {
+    "an operator within its own argument, in fairness": Corner(
+        r"""Each(P(_)) == \A p \in 0..1 : P(p)
+Set(a, b) == x = a /\ x' = b /\ y' = y
+Spec == x = 0 /\ y = 0 /\ [][Set(0, 1)]_<<x, y>> /\ Each(LAMBDA a : Each(LAMBDA b : WF_x(Set(a, b))))
+P == <>(x = 1)""",
+        PROPERTY,
+        BeyondTlc("pass 2 2 2"),
+    ),
+    "an operator within its own argument, in an action property": Corner(
+        COUNT + r"Each(Q(_)) == \A p \in 0..2 : Q(p)"
+        "\nP == Each(LAMBDA a : Each(LAMBDA b : [][x = a /\\ x' = b => a = b]_<<x, y>>))",
+        PROPERTY,
+        "action",
+    ),
+    "an operator with a LET within its own argument": Corner(
+        COUNT + r"Some(Q(_)) == \E p \in 0..2 : LET q == p IN Q(q)"
+        "\nP == Some(LAMBDA a : Some(LAMBDA b : <>(x = a /\\ y = b /\\ a + b = 1))) ",
+        PROPERTY,
+        BeyondTlc("pass 13 9 5"),
+    ),
+    "a subscript that is a LET definition": Corner(
+        COUNT + "P == LET s(k) == x + k IN \\A k \\in 0..1 : [][x' < 2]_(s(k))", PROPERTY, "action"
+    ),
+    "a subscript without a quantifier that is a LET definition": Corner(
+        COUNT + "P == LET s == x IN [][x' > x]_s", PROPERTY, "pass 13 9 5"
+    ),
+    "instances under a quantifier, beyond a constraint": Corner(
+        COUNT
+        + "I(k) == INSTANCE Inner WITH u <- <<x, y>>[k], v <- 0\nP == \\A k \\in 1..2 : I(k)!Safe\nLow == x + y < 2",
+        PROPERTY + " CONSTRAINT Low",
+        "action",
+        "Safe == u = 0 /\\ [][u' = 1]_u",
+    ),
+    "a LET in the set of a temporal quantifier": Corner(
+        COUNT + r"P == \A p \in 0..2 : LET S == p..2 IN \A q \in S : LET far == q > p IN far => (x = p ~> x = q)",
+        PROPERTY,
+        "pass 13 9 5",
+    ),
+}
+
+ENABLED = {
+    "through a LET outside it": Corner(
+        SUM, INVARIANT, BeyondTlc("pass 13 9 5"), "Can == LET Go == u < 3 /\\ u' = u + 1 IN ENABLED Go"
+    ),
+    "through an action parameter": Corner(
+        SUM, INVARIANT, BeyondTlc("pass 13 9 5"), "May(A) == ENABLED A\nCan == May(u < 3 /\\ u' = u + 1)"
+    ),
+    "through a variable parameter": Corner(
+        SUM, INVARIANT, BeyondTlc("pass 13 9 5"), "May(w) == ENABLED (w < 3 /\\ w' = w + 1)\nCan == May(u)"
+    ),
+    "through a LAMBDA": Corner(
+        SUM,
+        INVARIANT,
+        "pass 13 9 5",
+        "Any1(A(_)) == \\E k \\in {1} : A(k)\nCan == ENABLED Any1(LAMBDA k : u < 3 /\\ u' = u + k)",
+    ),
+    "through a LAMBDA outside it": Corner(
+        SUM,
+        INVARIANT,
+        "pass 13 9 5",
+        "May(A(_)) == \\E k \\in {1} : ENABLED A(k)\nCan == May(LAMBDA k : u < 3 /\\ u' = u + k)",
+    ),
+    "through a recursive LET": Corner(
+        SUM,
+        INVARIANT,
+        "pass 13 9 5",
+        "Step(k) == LET RECURSIVE R(_) R(n) == IF n = 0 THEN u' = u + k ELSE u < 3 /\\ R(n - 1) IN R(2)\n"
+        "Can == ENABLED Step(1)",
+    ),
+    "with UNCHANGED of a LET": Corner(
+        SUM, INVARIANT, "pass 13 9 5", "Can == LET rest == <<v>> IN ENABLED (u < 3 /\\ u' = 7 /\\ UNCHANGED rest)"
+    ),
+    "of an argument of a large definition": Corner(
+        COUNT + f"May(A) == {BIG} = 0 /\\ ENABLED A\nInv == May(x < 2 /\\ x' = 5) <=> x < 2", INVARIANT, "pass 13 9 5"
+    ),
+    "of an argument of a large definition, in a step": Corner(
+        START + f"May(A) == {BIG} = 0 /\\ ENABLED A\nNext == x < 2 /\\ x' = x + 1 /\\ y' = y /\\ May(x' = 7)",
+        SEARCH,
+        "pass 3 3 3",
+    ),
+    "of an argument, under a prime": Corner(
+        COUNT + "May(A) == ENABLED A\nP == [][(May(x < 2 /\\ x' = x + 1))' <=> x' < 2]_<<x, y>>",
+        PROPERTY,
+        "pass 13 9 5",
+    ),
+    "of a LET, under a prime": Corner(
+        COUNT + "Can == LET n == x IN ENABLED (n < 2 /\\ x' = 9)\nP == [][Can' <=> x' < 2]_<<x, y>>",
+        PROPERTY,
+        "pass 13 9 5",
+    ),
+}
+
+ASSIGNMENTS = {
+    "a variable behind a LET": Corner(
+        START + "Next == (LET a == x IN a)' = 1 /\\ (LET b == y' IN b) \\in 1..2", SEARCH, "pass 7 3 2"
+    ),
+    "UNCHANGED of a parameter": Corner(START + "Keep(v) == UNCHANGED v\nNext == Keep(<<x, y>>)", SEARCH, "pass 2 1 1"),
+    "UNCHANGED of a LET definition": Corner(START + "Next == LET v == <<x, y>> IN UNCHANGED v", SEARCH, "pass 2 1 1"),
+    "for all of two variables": Corner(
+        START + r"Next == \A a \in 1..2, b \in 0..x : x' \in 0..2 /\ (y' = 0 \/ y' = x')", SEARCH, "pass 31 5 2"
+    ),
+    "for all tuples": Corner(
+        START + r"Next == \A <<a, b>> \in {<<1, 2>>, <<2, 1>>} : x' \in a..3 /\ y' \in 0..b", SEARCH, "pass 21 5 2"
+    ),
+    "for all, each another variable": Corner(
+        START + r"Next == \A a \in {x, x + 1} : IF a = x THEN x' = (x + 1) % 3 ELSE y' \in {a, 0}",
+        SEARCH,
+        "pass 13 6 4",
+    ),
+    "for all of a set that may be empty": Corner(
+        START + r"Next == (\A a \in 1..x : y' = 1 \/ y' = a) /\ x' = (x + 1) % 4 /\ y' \in 0..2", SEARCH, "pass 17 7 5"
+    ),
+    "for all, in the initial predicate": Corner(
+        r"Init == x \in 1..3 /\ \A a \in 1..x, b \in {0, 1} : y \in a..3" "\nNext == UNCHANGED <<x, y>>",
+        SEARCH,
+        "pass 12 6 1",
+    ),
+    "for all, under ENABLED": Corner(
+        COUNT + r"Inv == (ENABLED \A a \in 0..x : y' = a) <=> x = 0", INVARIANT, "pass 13 9 5"
+    ),
+}
+
+REPLACEMENTS = {
+    "an operator by a state function, in a constraint": Corner(
+        COUNT + "Size(S) == x\nLow == Cardinality({}) < 2",
+        SEARCH + " CONSTRAINT Low CONSTANT Cardinality <- Size",
+        "pass 11 6 4",
+    ),
+    "an operator by a state function, as an argument": Corner(
+        COUNT + "Size(S) == y\nOf(F(_)) == F({})\nInv == Of(Cardinality) < 2",
+        INVARIANT + " CONSTANT Cardinality <- Size",
+        "invariant",
+    ),
+    "an operator by an action": Corner(
+        START + "Step(S) == x' \\in S\nNext == IsFiniteSet(0..2) /\\ y' = x",
+        SEARCH + " CONSTANT IsFiniteSet <- Step",
+        "pass 28 9 3",
+    ),
+    "a set by a state function, in a property": Corner(
+        COUNT + "Upto == 0..x\nP == <>(2 \\in Nat) /\\ ~[](2 \\in Nat)",
+        PROPERTY + " CONSTANT Nat <- Upto",
+        "pass 13 9 5",
+    ),
+    "a definition by a state function, in the set of a quantifier": Corner(
+        COUNT + "S == {0}\nUpto == 0..x\nInv == \\A k \\in S : k < 2", INVARIANT + " CONSTANT S <- Upto", "invariant"
+    ),
+    "a predicate by a temporal formula, in a property": Corner(
+        COUNT + "Extra == TRUE\nNever == <>(x = 3)\nP == x = 0 /\\ Extra",
+        PROPERTY + " CONSTANT Extra <- Never",
+        "property",
+    ),
+    "a temporal formula by a value": Corner(
+        COUNT + "Extra == <>(x = 3)\nP == <>(x = 2) /\\ Extra", PROPERTY + " CONSTANT Extra = TRUE", "pass 13 9 5"
+    ),
+    "a cycle through a definition that is not RECURSIVE": Corner(
+        COUNT
+        + "RECURSIVE R(_)\nM(n) == x + R(n)\nR(n) == IF n = 0 THEN 0 ELSE M(n - 1)\nInv == M(0) >= 0 /\\ R(1) < 2",
+        INVARIANT,
+        "invariant",
+    ),
+    "mutual recursion in a temporal formula": Corner(
+        COUNT
+        + "RECURSIVE A(_), B(_)\nA(n) == IF n = 0 THEN x ELSE B(n - 1)\nB(n) == A(n)\n"
+        + "P == <>(A(1) = 2) /\\ <>(B(1) = 2)",
+        PROPERTY,
+        "pass 13 9 5",
+    ),
+}
+
+CLOSURES = {
+    "a filter that uses a LET definition": Corner(
+        SETS + r"Inv == Cardinality({LET j == i + y IN {s \in SUBSET x : j \in s} : i \in x}) = 2",
+        INVARIANT,
+        "pass 2 1 1",
+    ),
+    "a filter that uses a recursive LET": Corner(
+        SETS + "Inv == 2 = Cardinality({LET RECURSIVE R(_) R(n) == IF n = 0 THEN i ELSE R(n - 1)\n"
+        "                        IN IF R(0) > 0 THEN {s \\in SUBSET x : R(1) \\in s} ELSE {} : i \\in x})",
+        INVARIANT,
+        "pass 2 1 1",
+    ),
+    "a filter that uses a lazy argument": Corner(
+        SETS + f"With(e) == {{s \\in SUBSET x : {BIG} + e \\in s}}\nInv == Cardinality({{With(i + y) : i \\in x}}) = 2",
+        INVARIANT,
+        "pass 2 1 1",
+    ),
+    "a function on all numbers": Corner(
+        SETS + r"Inv == LET fs == [i \in x |-> LET j == i + y IN [n \in Nat |-> n + j]] IN fs[1][0] = 1",
+        INVARIANT,
+        "pass 2 1 1",
+    ),
+}
+
+CORNERS = BINDERS | {f"ENABLED {name}": one for name, one in ENABLED.items()} | ASSIGNMENTS | REPLACEMENTS | CLOSURES
