@@ -1,0 +1,70 @@
+"""Both engines give TLC's recorded results on models in the corners of the language."""
+
+from __future__ import annotations
+
+import csv
+import json
+import os
+import subprocess
+import sys
+from pathlib import Path
+
+import pytest
+from click.testing import CliRunner
+from comitia.checker import tlc
+from comitia.checker.catalog import find_target
+from comitia.checker.cli import main
+from comitia.checker.loading import load_problem
+
+from .corner_cases import CORNERS, BeyondTlc
+
+FOLDER = Path(__file__).parent.parent / "testdata" / "verdicts"
+ROWS = {
+    row["config"]: row for row in csv.DictReader((FOLDER / "expected.tsv").read_text().splitlines(), delimiter="\t")
+}
+"""The results of TLC (April 2026, one worker)."""
+
+
+def summary(verdict, figures):
+    return f"pass {figures.generated} {figures.distinct} {figures.depth}" if verdict == "pass" else str(verdict)
+
+
+def checked(engine, module, config=None):
+    result = engine.check(load_problem(find_target(str(module), config)))
+    assert result.error is None
+    return summary(result.verdict, result.stats)
+
+
+@pytest.mark.parametrize("name", ROWS)
+def test_recorded_model(engine, name):
+    row = ROWS[name]
+    assert checked(engine, FOLDER / f"{row['module']}.tla", FOLDER / f"{name}.cfg") == row["result"]
+
+
+@pytest.mark.parametrize("name", CORNERS)
+def test_corner(engine, name, tmp_path):
+    assert checked(engine, CORNERS[name].write(tmp_path)) == CORNERS[name].result
+
+
+@pytest.mark.skipif("TLA2TOOLS_JAR" not in os.environ, reason="needs a current TLC in $TLA2TOOLS_JAR")
+@pytest.mark.parametrize("name", CORNERS)
+def test_the_recorded_result_is_that_of_tlc(name, tmp_path):
+    corner = CORNERS[name]
+    module = corner.write(tmp_path)
+    theirs = tlc.run_tlc(module, module.with_suffix(".cfg"))
+    assert summary(theirs.verdict, theirs) == ("error" if isinstance(corner.result, BeyondTlc) else corner.result)
+
+
+@pytest.mark.parametrize("seed", ["1", "3"])
+def test_counts_do_not_depend_on_the_hash_seed(seed):
+    command = [Path(sys.executable).with_name("comitia"), "check", FOLDER / "MadeJobs.tla", "--json", "-"]
+    done = subprocess.run(command, env={**os.environ, "PYTHONHASHSEED": seed}, capture_output=True, check=True)
+    result = json.loads(done.stdout)
+    assert (result["generated"], result["distinct"], result["depth"]) == (13, 10, 7)
+
+
+def test_a_guard_protects_a_field_test_along_a_trace():
+    trace, spec = (str(FOLDER / f"GuardBeforeField.{suffix}") for suffix in ("ndjson", "tla"))
+    result = CliRunner().invoke(main, ["validate", trace, "--spec", spec])
+    assert result.exit_code == 0
+    assert "conforms: 3 events" in result.output

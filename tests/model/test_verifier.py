@@ -1,0 +1,73 @@
+"""The IR verifier stops each kind of broken transformation before it can change a verdict."""
+
+from __future__ import annotations
+
+from pathlib import Path
+
+import pytest
+from comitia.checker.catalog import find_target
+from comitia.checker.interpreted import analysis
+from comitia.checker.interpreted.engine import InterpretedEngine
+from comitia.checker.liveness.translation import Translation
+from comitia.checker.loading import load_problem
+from comitia.model import build
+from comitia.model.semantics import enabled, references, substitute
+from comitia.model.semantics.levels import Levels
+from comitia.model.verifier import VERIFY_VARIABLE, InvalidIr
+
+FOLDER = Path(__file__).parent.parent / "testdata" / "verdicts"
+
+BUGS = {
+    "unfolding keeps its binders": (substitute, "bound_by", lambda node: [], "EachPair", "`p` is bound again"),
+    "ENABLED does not look into a LET": (
+        enabled._Rewriting,
+        "_let",
+        lambda self, let, primed: let,
+        "LetInInstance",
+        "ENABLED primes the expression that is substituted for `C!total`",
+    ),
+    "ENABLED shares a variable": (
+        enabled._Rewriting,
+        "_let",
+        lambda self, let, primed: let,
+        "LetInInstanceShared",
+        "ENABLED takes `cell'` for the next value of two variables",
+    ),
+    "an atom leaves its LET": (
+        Translation,
+        "_scoped",
+        lambda self, expr, lets: expr,
+        "LetUnderAll",
+        "`p` is not bound",
+    ),
+    "levels ignore replacements": (
+        build,
+        "Levels",
+        lambda replacements: Levels({}),
+        "FairByConfig",
+        "an expression of TEMPORAL level is taken for STATE",
+    ),
+    "a replaced operator stays": (
+        references,
+        "stand_in",
+        lambda *_: None,
+        "NatByState",
+        "`Nat` is used although the configuration replaces it",
+    ),
+    "reads ignore calls": (
+        analysis.Analysis,
+        "_referring",
+        lambda self, found, target, args: found,
+        "NatByState",
+        "is missing from the variables read",
+    ),
+}
+
+
+@pytest.mark.parametrize("bug", BUGS)
+def test_a_seeded_bug_is_found(bug, monkeypatch):
+    owner, attribute, broken, module, message = BUGS[bug]
+    monkeypatch.setenv(VERIFY_VARIABLE, "1")
+    monkeypatch.setattr(owner, attribute, broken)
+    with pytest.raises(InvalidIr, match=message):
+        InterpretedEngine().check(load_problem(find_target(str(FOLDER / f"{module}.tla"))))
