@@ -4,8 +4,9 @@ A checkpoint is one file, replaced as a whole, whichever engine writes it. Its f
 engine, a hash of each text that poses the problem, the options that matter, and a hash of all this and, where the rest
 has no other check, of the rest.
 
-Format 3 has the same fields as format 2, which is still read. What wrote format 2 left out states of some
-specifications, so a search that goes on from it gives a warning.
+Format 4 names everything that the rest of the file numbers, so that a later version can map it. Formats 2 and 3 are
+still read. The versions that wrote them missed states or violations of some specifications, so resuming them gives a
+warning.
 """
 
 from __future__ import annotations
@@ -13,16 +14,18 @@ from __future__ import annotations
 import hashlib
 import json
 import re
-from collections.abc import Mapping
+from collections.abc import Iterable, Mapping, Sequence
 from pathlib import Path
 from typing import Any
 
 from ..model.diagnostics import InputError
+from ..model.modules.interning import tokens
 from ..model.problem import Problem
 from ..model.source import Source, Span
 from .engine import Options
 
-FORMAT, VERSION = "comitia checkpoint", 3
+FORMAT, VERSION = "comitia checkpoint", 4
+FIRST_WITH_NAMES = 4
 OLDEST_VERSION = 2
 FILE = "search.checkpoint"
 WORD_BYTES = 8
@@ -38,6 +41,7 @@ def make_header(engine: str, problem: Problem, options: Mapping[str, object], **
         "module": problem.module.name,
         "texts": _hashes(problem),
         "options": options,
+        "predicates": _predicate_names(problem),
         **more,
     }
 
@@ -93,19 +97,68 @@ def _format_of(header: Mapping[str, Any]) -> int:
     return int(found[1]) if found else 0
 
 
+def has_names(header: Mapping[str, Any]) -> bool:
+    """Return whether a checkpoint names its labels, predicates, coverage points and layouts."""
+    return _format_of(header) >= FIRST_WITH_NAMES
+
+
+def name_at(span: Span | None, *words: str | None) -> str:
+    """Name an action, a predicate or a coverage point by its place in the specification."""
+    place = "" if span is None else f"{_name(span.source)}:{span.line}:{span.column}-{span.end_line}:{span.end_column}"
+    return " ".join(filter(None, (*words, place)))
+
+
+def _predicate_names(problem: Problem) -> list[list[str]]:
+    """Name the predicates that a search checks, by kind."""
+    kinds = (problem.invariants, problem.initial_properties, problem.action_properties)
+    return [[name_at(one.expr.span, one.name) for one in kind] for kind in kinds]
+
+
+def renumbering(stored: Sequence[object], current: Sequence[object]) -> list[int] | None:
+    """Map each stored name to its current number; equal names keep their order. Return None if the names differ."""
+    if sorted(map(str, stored)) != sorted(map(str, current)):
+        return None
+    before, now = (sorted(range(len(names)), key=lambda at: str(names[at])) for names in (stored, current))
+    return [number for _, number in sorted(zip(before, now, strict=True))]
+
+
+def computed_strings(stored: Sequence[str], problem: Problem) -> Sequence[str]:
+    """Return the end of a stored string order: the strings that were computed, and not read from a text."""
+    read = {*problem.strings, *(text for source in problem.sources for _, text in tokens(source.text))}
+    return stored[max((place + 1 for place, name in enumerate(stored) if name in read), default=0) :]
+
+
+def is_in_same_order(names: Iterable[str], stored: Sequence[str], current: Sequence[str]) -> bool:
+    """Return whether two string orders agree on those of `names` that both contain."""
+    common = {*names} & {*stored} & {*current}
+    return [name for name in stored if name in common] == [name for name in current if name in common]
+
+
+def needs_full_audit(header: Mapping[str, Any], problem: Problem, *, has_graph: bool) -> bool:
+    """Return whether the stored search may have checked other predicates, or told other states apart.
+
+    The versions without names treated some action properties as temporal ones, for which they recorded the graph. They
+    also chose other representatives under SYMMETRY with a VIEW.
+    """
+    if has_names(header):
+        return header["predicates"] != _predicate_names(problem)
+    has_symmetric_view = problem.symmetry is not None and problem.view is not None
+    return has_symmetric_view or (has_graph and bool(problem.action_properties))
+
+
 def warnings_about(header: Mapping[str, Any], path: Path) -> list[str]:
-    """What to tell a user who goes on from a checkpoint."""
-    if _format_of(header) == VERSION:
+    """Return the warnings for a user who resumes a checkpoint."""
+    if has_names(header):
         return []
     return [
-        f"{path} was written by an older version of comitia, which missed states of some specifications: "
-        "before you rely on a result without errors, check again without --resume"
+        f"{path} was written by an older version of comitia, which missed states or violations of some "
+        "specifications: before you rely on a result without errors, check again without --resume"
     ]
 
 
-def begins_anew(path: Path) -> str:
-    """The warning of a search that cannot go on from a checkpoint of other code."""
-    return f"the search starts again: {path} was written by a version of comitia that numbers states differently"
+def restart_warning(path: Path) -> str:
+    """Return the warning of a search that cannot resume a checkpoint."""
+    return f"the search starts again: {path} was written by a version of comitia that checks this model differently"
 
 
 def check_header(

@@ -11,13 +11,13 @@ from collections.abc import Iterable, Iterator, Sequence
 from enum import IntEnum
 from typing import Final
 
-from ...model.problem import Problem
 from ...model.semantics import ir
 from ...model.semantics.operators import Operator
 from ...model.source import Span
 from ...model.structs import Struct
 from ..interpreted import library
 from ..interpreted.program import Program
+from ..interpreted.reachable import searched
 from .natives import NATIVES, Key
 
 Args = Sequence[ir.Argument]
@@ -70,22 +70,6 @@ def dependence_of(operator: Operator, args: Args) -> Dependence:
 # --- what a specification has ----------------------------------------------------------------------------------------
 
 
-def nodes_of(program: Program, *roots: ir.Node) -> Iterator[ir.Node | ir.Definition]:
-    """The nodes of some expressions and of the definitions they refer to, and these definitions."""
-    seen: set[ir.Definition] = set()
-    stack: list[ir.Node] = [*roots]
-    while stack:
-        node = stack.pop()
-        yield node
-        stack += ir.children(node)
-        if isinstance(node, (ir.Call, ir.OperatorRef)) and isinstance(node.target, (ir.Definition, ir.Constant)):
-            target = program.resolve(node.target)
-            if isinstance(target, ir.Definition) and target not in seen:
-                seen.add(target)
-                yield target
-                stack.append(target.body)
-
-
 def foreign_places(program: Program, roots: Iterable[ir.Node], *, in_constants: bool = False) -> Iterator[Beyond]:
     """The places within expressions, and the definitions they refer to, that have no C++.
 
@@ -119,17 +103,3 @@ def furthest(program: Program) -> Beyond:
     nothing = Beyond(Dependence.STATE, "", None)
     found = foreign_places(program, searched(program.problem))
     return max(found, key=lambda place: place.dependence, default=nothing)
-
-
-def searched(problem: Problem) -> Iterator[ir.Node]:
-    """What a search evaluates."""
-    yield from (expr for expr in (problem.init, problem.next) if expr is not None)
-    for predicates in (
-        problem.invariants,
-        problem.initial_properties,
-        problem.action_properties,
-        problem.constraints,
-        problem.action_constraints,
-        [problem.view] if problem.view is not None else [],
-    ):
-        yield from (predicate.expr for predicate in predicates)

@@ -16,7 +16,7 @@ from ...model.semantics import ir
 from ..interpreted.analysis import bound_by
 from ..interpreted.bindings import Atom, Context, Deferred, InlineOperator, Py, ThunkParameter, stable_key
 from ..interpreted.program import Program
-from .dependence import nodes_of
+from ..interpreted.reachable import nodes_of
 from .writer import Writer
 
 if TYPE_CHECKING:

@@ -134,6 +134,10 @@ class CompiledRun(Run):
             self.hits_before = list(self.program.coverage.hits)
 
     def check(self, limits: Limits) -> CheckResult:
+        if self.checkpointing is not None and self.checkpointing.resume is not None:
+            from .checkpoint import adopt_string_order
+
+            adopt_string_order(self.program, self.checkpointing.resume)
         violated = self.preliminaries()
         if violated is not None:
             return violated
@@ -235,7 +239,10 @@ class CompiledRun(Run):
             return None
         from .layouts import model_layouts
 
-        return model_layouts(self.problem, self.program.constant_value)
+        layouts = model_layouts(self.problem, self.program.constant_value)
+        if self.saved is not None:
+            self.saved.adopt_layouts(layouts)
+        return layouts
 
     def translated(self) -> tuple[Unit, Translation]:
         """The problem in C++. Raises UnsupportedModelError where this engine declines it."""
@@ -267,18 +274,19 @@ class CompiledRun(Run):
 
         def search(executable: Path) -> CheckResult:
             try:
-                return self._searched(unit, translation, executable, limits)
+                return self._searched(unit, executable, limits)
             except process.Renumbered:
                 assert self.saved is not None
-                self.saved.begin_anew()
-                return self._searched(unit, translation, executable, limits)
+                self.saved.restart()
+                return self._searched(unit, executable, limits)
 
         try:
             return self._run_here(search, translation, executable)
         except process.Misfit:
             self.begin_anew()
             self.restore()
-            return self._searched(*self._without_layouts(), limits)
+            unit, _, executable = self._without_layouts()
+            return self._searched(unit, executable, limits)
 
     def _run_here(self, run: Callable[[Path], CheckResult], translation: Translation, executable: Path) -> CheckResult:
         """What `run` makes of an executable, which is compiled again where it is one for another machine."""
@@ -298,7 +306,7 @@ class CompiledRun(Run):
         unit, translation = self.translated()
         return unit, translation, self.built(translation)
 
-    def _searched(self, unit: Unit, translation: Translation, executable: Path, limits: Limits) -> CheckResult:
+    def _searched(self, unit: Unit, executable: Path, limits: Limits) -> CheckResult:
         from . import process
 
         started = time.monotonic()
@@ -324,7 +332,7 @@ class CompiledRun(Run):
             fingerprint=options.fingerprint,
             queue_megabytes=options.queue_megabytes,
             answering=foreign.answer if unit.sites else None,
-            saving=None if self.saved is None else self.saved.saving(unit, translation, packs=self.packs),
+            saving=None if self.saved is None else self.saved.saving(unit, packs=self.packs),
             pause_at=self.first_early_check if unit.dependence is Dependence.STATE and self.checks_early() else 0,
         ) as running:
 
@@ -348,7 +356,7 @@ class CompiledRun(Run):
             graph = self._taken_over(search, unit, running) if self.takes_over else None
         if self.saved is not None:
             self.warnings.extend(self.saved.warnings)
-            self.lacks_vacuity = self.saved.is_of_other_code
+            self.lacks_vacuity = self.saved.lacks_hits
         verdict = violations[0].verdict if violations else VERDICTS[answer.verdict]
         result = self.result(verdict, search.stats, violations)
         return self.with_coverage(replace(result, graph=graph if options.record_graph else None), search)

@@ -7,7 +7,8 @@ from ...model.values.core import Value
 from ...model.values.enumeration import LargeEnumeration, enumerating_at_most
 from ..interpreted.library import effect_of
 from ..interpreted.program import Program
-from .dependence import foreign_places, nodes_of, searched
+from ..interpreted.reachable import nodes_of, searched
+from .dependence import foreign_places
 
 MOST_ENUMERATED = 50_000
 """Elements that Python goes through in one loop of a constant set. More take it longer than compiling does."""

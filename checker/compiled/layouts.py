@@ -387,9 +387,13 @@ class Layouts(Struct, frozen=False):
         parts = self._parts(t)
         if not parts or any(part is None or part.bits > WORD_BITS for part in parts):
             return None
-        made = Array(len(self.all), t.domain, parts, None)  # type: ignore[arg-type]
+        return self.array_of(t.domain, parts)  # type: ignore[arg-type]
+
+    def array_of(self, domain: Domain, parts: tuple[Layout, ...]) -> Layout:
+        """Add the layout of functions over a domain, with one part for each key."""
+        made = Array(len(self.all), domain, parts, None)
         if made.low is None:
-            made.keys = self._values(t.domain.keys_in_order)
+            made.keys = self._values(domain.keys_in_order)
             made.number = len(self.all)
         return self._add(made)
 

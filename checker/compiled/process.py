@@ -73,6 +73,8 @@ class Saving(Struct, eq=True):
     line: bytes
     resume: Path | None
     interruption: Interruption
+    renumbering: bytes = b""
+    """Maps the numbers in the file to resume to the current ones (`Renumbering` in `runtime/checkpoint.hpp`)."""
 
 
 QUEUE_SHARE = 4
@@ -130,7 +132,7 @@ class SearchProcess:
         is_told = records_graph or answering is not None or saving is not None
         self._process = _started(executable, arguments, is_told=is_told)
         if saving is not None:
-            self._tell(saving.line)
+            self._tell(saving.line + saving.renumbering)
 
     def __enter__(self) -> SearchProcess:
         return self

@@ -13,35 +13,42 @@ import io
 import pickle
 import time
 from array import array
-from collections.abc import Iterable, Sequence
+from collections.abc import Callable, Iterable, Sequence
 from contextlib import AbstractContextManager
-from pathlib import Path
 from typing import Any
 
 from ...model.diagnostics import EvaluationError, InputError
-from ...model.problem import Problem
+from ...model.problem import NamedExpr, Problem
+from ...model.semantics import ir
 from ...model.values.core import Value
 from ...model.values.order import rank_of, string_order
 from ...model.writing import open_output
 from ..checkpoint import (
     FILE,
-    begins_anew,
     check_header,
+    computed_strings,
+    has_names,
+    is_in_same_order,
     line_of,
     make_header,
+    needs_full_audit,
     not_written,
     options_of,
     read_header,
+    renumbering,
+    restart_warning,
     warnings_about,
 )
 from ..engine import Checkpointing, Options
 from ..result import Verdict
 from .library.registers import Registers
 from .predicates import compile_predicates
-from .program import State
+from .program import Program, State
+from .reachable import nodes_of, searched
 from .recording import COLUMN, Recording
+from .reduction import Identity
 from .runtime import EVALUATION_FAILURES
-from .search import Finding, Search
+from .search import Finding, Search, all_found
 
 SECONDS_PER_MINUTE = 60.0
 NOT_BEGUN = "no checkpoint was written: the search ended before all initial states were found"
@@ -63,7 +70,10 @@ READABLE = {
 class Checkpoints:
     """The checkpoint of one search: where it is written and read (see `search.Checkpoints`)."""
 
-    def __init__(self, checkpointing: Checkpointing, problem: Problem, options: Options) -> None:
+    def __init__(
+        self, checkpointing: Checkpointing, problem: Problem, options: Options, new_identity: Callable[[], Identity]
+    ) -> None:
+        self.new_identity = new_identity
         self.checkpointing = checkpointing
         self.problem = problem
         self.options = options
@@ -104,7 +114,9 @@ class Checkpoints:
             data = pickled(_contents(search))
         except NotKept as reason:
             raise not_written(folder, str(reason)) from reason
-        header = make_header("interpreted", self.problem, options_of(self.problem, self.options))
+        header = make_header(
+            "interpreted", self.problem, options_of(self.problem, self.options), strings=string_order()
+        )
         try:
             folder.mkdir(parents=True, exist_ok=True)
             with open_output(folder / FILE, is_durable=True) as file:
@@ -120,20 +132,25 @@ class Checkpoints:
         if folder is None:
             return False
         path = folder / FILE
-        header, contents = self._read(path)
-        if not _fits(search, contents):
-            self.warnings.append(begins_anew(path))
-            return False
-        self.warnings.extend(warnings_about(header, path))
-        _restore(search, contents)
-        return True
-
-    def _read(self, path: Path) -> tuple[dict[str, Any], dict[str, Any]]:
-        """What the first line says, and the contents."""
         header = read_header(path)
         data = path.read_bytes().partition(b"\n")[2]
         check_header(header, path, "interpreted", self.problem, options_of(self.problem, self.options), data)
-        return header, unpickled(data)
+        is_restored = _restore_if_valid(search, header, data, self.new_identity)
+        self.warnings.extend(warnings_about(header, path) if is_restored else [restart_warning(path)])
+        return is_restored
+
+
+def literal_strings(program: Program) -> set[str]:
+    """Collect the string literals and field names that a search may evaluate."""
+    problem = program.problem
+    roots = [*searched(problem), *(one.expr for one in problem.temporal_properties), *problem.fairness]
+    names: set[str] = set()
+    for node in nodes_of(program, *roots):
+        if isinstance(node, ir.Literal) and isinstance(node.value, str):
+            names.add(node.value)
+        elif isinstance(node, (ir.Record, ir.RecordSet)):
+            names.update(name for name, _ in node.fields)
+    return names
 
 
 class NotKept(Exception):
@@ -161,6 +178,13 @@ class _Reader(pickle.Unpickler):
         if global_name in READABLE.get(module_name, ()):
             return super().find_class(module_name, global_name)
         raise InputError(f"the checkpoint refers to {module_name}.{global_name}, which no checkpoint does")
+
+
+class _Skimmer(pickle.Unpickler):
+    """Reads the plain data alone. Building TLA+ values would fix the order of their strings."""
+
+    def find_class(self, module_name: str, global_name: str, /) -> Any:
+        return lambda *_: None
 
 
 # --- what is in it ---------------------------------------------------------------------------------------------------
@@ -198,7 +222,6 @@ def _contents(search: Search) -> dict[str, Any]:
     followings = None if graph is None or graph.followings is None else table.rows(graph.followings)
     stats = search.stats
     return {
-        "strings": string_order(),
         "components": table.components,
         "states": states,
         "parents": array("q", search.parents),
@@ -219,14 +242,83 @@ def _actions(search: Search) -> list[str | None]:
     return [label.name for label in search.program.labels]
 
 
-def _fits(search: Search, contents: dict[str, Any]) -> bool:
-    """Whether numbers of the checkpoint, which another version may have written, mean the same to this search."""
-    actions, coverage = _actions(search), search.program.coverage
-    return (
-        len(contents["generated_by"]) == len(actions)
-        and contents.get("actions", actions) == actions
-        and (coverage is None or coverage.knows(contents["hits"]))
-    )
+def _restore_if_valid(
+    search: Search, header: dict[str, Any], data: bytes, new_identity: Callable[[], Identity]
+) -> bool:
+    """Restore a checkpoint that another version may have written, unless this one checks the model differently."""
+    problem, coverage, current = search.problem, search.program.coverage, string_order()
+    strings: list[str] = header["strings"] if has_names(header) else _Skimmer(io.BytesIO(data)).load()["strings"]
+    computed = computed_strings(strings, problem)
+    if has_names(header):
+        for name in computed:
+            rank_of(name)
+    elif not {*computed} <= {*current}:
+        return False  # the older versions ordered computed strings arbitrarily
+    contents, actions = unpickled(data), _actions(search)
+    labels = renumbering(contents.get("actions", actions), actions)
+    if labels is None or len(labels) != len(contents["generated_by"]):
+        return False
+    if coverage is not None and not coverage.knows(contents["hits"]):
+        return False
+    if search.graph is not None and contents["graph"] is None:
+        return False
+    _relabel(contents, labels)
+    components = [search.program.interned[value] for value in contents["components"]]
+    states = _states(contents["states"], components, search.program.variable_count, len(contents["parents"]))
+    values = {*literal_strings(search.program), *current[len(problem.strings) :]}
+    is_suspect = needs_full_audit(header, problem, has_graph=contents["graph"] is not None)
+    is_suspect = is_suspect or not is_in_same_order(values, strings, current)
+    if is_suspect and not _passes_audit(search, contents, states, new_identity()):
+        return False
+    _restore(search, contents, components, states)
+    return True
+
+
+def _relabel(contents: dict[str, Any], labels: Sequence[int]) -> None:
+    """Replace the stored numbers of labels by the current ones."""
+    numbers: dict[int | None, int | None] = {None: None, -1: -1, **dict(enumerate(labels))}
+    contents["labels"] = [numbers[label] for label in contents["labels"]]
+    contents["generated_by"] = [count for _, count in sorted(zip(labels, contents["generated_by"], strict=True))]
+    contents["findings"] = [(*finding[:-1], numbers[finding[-1]]) for finding in contents["findings"]]
+    if contents["graph"] is not None:
+        origins, targets, stored, followings = contents["graph"]
+        contents["graph"] = origins, targets, array(COLUMN, map(labels.__getitem__, stored)), followings
+
+
+def _passes_audit(search: Search, contents: dict[str, Any], states: Sequence[State], identity: Identity) -> bool:
+    """Return whether the current code finds the stored states, in their order, and no further violation."""
+    program, coverage = search.program, search.program.coverage
+    if any(program.analysis.facts(expr).impure for expr in searched(search.problem)):
+        return False  # a second evaluation would have effects
+    hits = [] if coverage is None else list(coverage.hits)
+    try:
+        return _derives(search, contents, states, identity)
+    except EVALUATION_FAILURES:
+        return False  # the new search reports the failure
+    finally:
+        if coverage is not None and coverage.everything:
+            coverage.hits[: len(hits)] = hits
+
+
+def _derives(search: Search, contents: dict[str, Any], states: Sequence[State], identity: Identity) -> bool:
+    program, problem = search.program, search.problem
+    assert problem.init is not None and problem.next is not None
+    tests = compile_predicates(program, _violated(problem, contents))
+    successors = program.compile_next(problem.next)
+    count = 0
+    for before in (None, *states[: contents["position"][0]]):
+        found = all_found(program.compile_init(problem.init)) if before is None else all_found(successors, before)
+        for state, _ in found:
+            is_inside = tests.constraints(state) < 0 and (before is None or tests.step_constraints(before, state) < 0)
+            is_new = is_inside and identity.number(state, count) == count
+            if is_new and (count == len(states) or states[count] != state):
+                return False
+            count += is_new
+            if (is_new or not is_inside) and tests.invariants(state) >= 0:
+                return False
+            if (tests.initial(state) if before is None else tests.steps(before, state)) >= 0:
+                return False
+    return count == len(states)
 
 
 def registers_kept(registers: Registers) -> dict[str, Any]:
@@ -245,13 +337,9 @@ def restore_registers(registers: Registers, contents: dict[str, Any]) -> None:
     registers.random.setstate(contents["random"])
 
 
-def _restore(search: Search, contents: dict[str, Any]) -> None:
+def _restore(search: Search, contents: dict[str, Any], components: Sequence[Value], states: Sequence[State]) -> None:
     program, stats = search.program, search.stats
-    for name in contents["strings"]:
-        rank_of(name)
-    components = [program.interned[value] for value in contents["components"]]
-    width = program.variable_count
-    search.states.extend(_states(contents["states"], components, width, len(contents["parents"])))
+    search.states.extend(states)
     for number, state in enumerate(search.states):
         known = search.identity.number(state, number)
         assert known == number, "two states of the checkpoint are one"
@@ -270,7 +358,7 @@ def _restore(search: Search, contents: dict[str, Any]) -> None:
     if isinstance(graph, Recording):
         graph.origins, graph.targets, graph.labels, followings = contents["graph"]
         if followings is not None:
-            graph.followings = _states(followings, components, width, len(graph.origins))
+            graph.followings = _states(followings, components, program.variable_count, len(graph.origins))
     restore_registers(program.registers, contents)
 
 
@@ -278,14 +366,17 @@ def _restore_findings(search: Search, contents: dict[str, Any]) -> None:
     for verdict, violated, state, parent, label in contents["findings"]:
         known = tuple(search.program.interned[value] for value in state)
         search.findings.append(Finding(Verdict(verdict), violated, known, parent, label))
-    problem = search.problem
+    search.dropped.extend(_violated(search.problem, contents))
+    if search.dropped:
+        search.predicates = compile_predicates(search.program, search.dropped)
+
+
+def _violated(problem: Problem, contents: dict[str, Any]) -> list[NamedExpr]:
+    """List the predicates that the stored search has found violated."""
     kinds = {
         Verdict.INVARIANT: problem.invariants,
         Verdict.PROPERTY: problem.initial_properties,
         Verdict.ACTION: problem.action_properties,
     }
-    search.dropped.extend(
-        predicate for f in search.findings for predicate in kinds.get(f.verdict, ()) if predicate.name == f.violated
-    )
-    if search.dropped:
-        search.predicates = compile_predicates(search.program, search.dropped)
+    found = [(Verdict(verdict), name) for verdict, name, *_ in contents["findings"]]
+    return [predicate for verdict, name in found for predicate in kinds.get(verdict, ()) if predicate.name == name]

@@ -197,7 +197,7 @@ class Run:
             return None
         from . import checkpoint
 
-        return checkpoint.Checkpoints(self.checkpointing, self.problem, self.options)
+        return checkpoint.Checkpoints(self.checkpointing, self.problem, self.options, self.identity)
 
     def begin_anew(self) -> None:
         """What was found before does not count; what is found from now on is still written."""

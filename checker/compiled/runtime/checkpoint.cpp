@@ -114,6 +114,16 @@ void Saver::end() {
 
 void give_up_numbers() { give_up_reading("numbered in another way"); }
 
+Renumbering renumbering;
+
+bool read_renumbering() {
+    std::vector<u32> words(2 + SPECIFICATION.labels + SPECIFICATION.points);
+    if (std::fread(words.data(), sizeof(u32), words.size(), stdin) != words.size()) return false;
+    const auto labels = words.begin() + 2, points = labels + SPECIFICATION.labels;
+    renumbering = Renumbering{words[0] != 0, words[1] != 0, {labels, points}, {points, words.end()}};
+    return true;
+}
+
 // Up to `size` words, fewer at the end of the file.
 static void read_words(int file, std::vector<u64>& words, u64 size) {
     words.resize(size);
@@ -197,7 +207,7 @@ void Loader::get_names() {
     for (u64 count = get(); count > 0; count--) {
         std::vector<char> text;
         get_items(text);
-        string_of(text.data(), text.size());
+        if (!renumbering.recomputes) string_of(text.data(), text.size());
     }
 }
 

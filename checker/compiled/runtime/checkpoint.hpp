@@ -79,8 +79,19 @@ private:
     V here(u64 word) const;
 };
 
-// The search that wrote the file numbered its states in another way: ends the process, which begins anew then.
+// Ends the process because the stored search does not fit the current code. The caller then starts it again.
 [[noreturn]] COLD void give_up_numbers();
+
+// Maps the numbers in the file to those of the current code. `compiled/checkpoint.py` derives it from their names.
+struct Renumbering {
+    bool recomputes;  // a full audit replaces the stored labels, coverage, violations and run-time strings
+    bool has_hits;    // `points` is valid
+    std::vector<u32> labels, points;
+};
+
+extern Renumbering renumbering;
+bool read_renumbering();  // from standard input; false if that ends too early
+inline u32 current_label(u64 stored) { return stored < renumbering.labels.size() ? renumbering.labels[stored] : 0; }
 
 // --- when it is written ----------------------------------------------------------------------------------------------
 

@@ -187,6 +187,17 @@ static void check_step(const Candidate& candidate) {
     if (broken >= 0) note(finding_of(Found::ACTION, candidate, 1, broken), candidate.state);
 }
 
+bool is_in_model(const V* before, const V* state) {
+    return is_inside(Candidate{before, state, 0, 0, false, false, 0, nullptr, 0});
+}
+
+bool satisfies_predicates(const V* before, const V* state, u64 place, u32 label, bool checks_state) {
+    const Candidate candidate{before, state, place, label, false, false, 0, nullptr, 0};
+    if (checks_state) check_state(candidate);
+    if (before != nullptr) check_step(candidate);
+    return findings.empty();
+}
+
 COLD static void note_fault(const Candidate& candidate, u8 phase, const Fault& fault) {
     depth = 0;
     unchanged_words = 0;

@@ -36,6 +36,10 @@ void start_round();
 void join_round();                       // each worker
 Finding first_finding(bool is_initial);  // that stands, of the level at hand; those before it that do not are dropped
 
+// For the audit of a checkpoint, outside of a round. `before` is null for an initial state.
+bool is_in_model(const V* before, const V* state);
+bool satisfies_predicates(const V* before, const V* state, u64 place, u32 label, bool checks_state);
+
 // --- what is to be examined ------------------------------------------------------------------------------------------
 
 // What was found from one state, or, where `before` is null, some of the initial states.

@@ -333,6 +333,12 @@ static std::vector<u32> loaded_column(Loader& loader) {
     return column;
 }
 
+static std::vector<u32> loaded_labels(Loader& loader) {
+    std::vector<u32> labels = loaded_column(loader);
+    for (u32& label : labels) label = current_label(label);
+    return labels;
+}
+
 static void restore_ids(Loader& loader) {
     std::vector<u64> known(1 + further_words());
     level_ids.resize(state_count - level_start);
@@ -368,7 +374,7 @@ static void restore_states(Loader& loader) {
 }
 
 static void restore_edges(Loader& loader) {
-    const std::vector<u32> origins = loaded_column(loader), targets = loaded_column(loader), labels = loaded_column(loader);
+    const std::vector<u32> origins = loaded_column(loader), targets = loaded_column(loader), labels = loaded_labels(loader);
     resize_edges(level_start, origins.size() + level_start);
     for (u64 state = 0, step = 0; state < level_start; state++) {
         u32 loop_label = no_label();
@@ -394,7 +400,19 @@ void restore_graph(Loader& loader) {
     restore_states(loader);
     restore_edges(loader);
     loaded_column(loader);  // the parents, which `links` has too
-    const std::vector<u32> labels = loaded_column(loader);
+    const std::vector<u32> labels = loaded_labels(loader);
     parent_labels.resize(labels.size());
     for (u64 state = 0; state < labels.size(); state++) parent_labels.set(state, labels[state]);
+}
+
+bool matches_steps(u64 state, const std::vector<StateId>& targets, const std::vector<u32>& labels, bool relabels) {
+    const u64 first = edges.starts[state];
+    if (edges.stuttering(state) - first != targets.size()) return false;
+    for (u64 i = targets.size(); i-- > 0;) {
+        u64 target = targets[i] == NO_ID ? state : state_numbers[targets[i]];
+        if (edges.targets[first + i] != target || (!relabels && edges.labels[first + i] != labels[i])) return false;
+        edges.labels.set(first + i, labels[i]);
+        if (target == state && !keeps_images) edges.labels.set(edges.stuttering(state), labels[i]);
+    }
+    return true;
 }

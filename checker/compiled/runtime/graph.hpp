@@ -58,6 +58,9 @@ void record_level(u64 last_place, u32 workers);
 
 void save_graph(Saver& saver);
 void restore_graph(Loader& loader);
+// Compares the restored steps of a state with these, in which NO_ID stands for the state itself. With `relabels`, it
+// replaces their labels instead of comparing them.
+bool matches_steps(u64 state, const std::vector<StateId>& targets, const std::vector<u32>& labels, bool relabels);
 
 // --- what was recorded -----------------------------------------------------------------------------------------------
 

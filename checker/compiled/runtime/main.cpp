@@ -238,6 +238,7 @@ static void* first_worker(void*) {
         Result result = search();
         merge_hits();
         write_result(answer, result);
+        std::fill_n(hits, SPECIFICATION.points * 2, 0);  // deriving a counterexample again is not coverage
     });
     end_progress(progress);
     std::fwrite(answer.bytes, 1, answer.size, stdout);
@@ -261,13 +262,14 @@ static bool set_identity(const char* name) {
 // once the initial states are found, at how many states it asks whether to go on (0: never), fingerprint=…, how many bytes
 // of states may wait in memory. Then, where checkpoints are written:
 // their folder, after how many milliseconds, the file to go on from or "", and how long the line is with which they
-// begin, which is the first on standard input.
+// begin, which is the first on standard input. If there is a file to go on from, its `Renumbering` follows that line.
 int main(int count, char** arguments) {
     if (count > 1 && std::strcmp(arguments[1], "simulate") == 0) return simulation_main(count, arguments);
     if ((count != 11 && count != 15) || !set_identity(arguments[9])) return 2;
     if (count == 15) {
         std::string line(std::strtoull(arguments[14], nullptr, 10), 0);
         if (std::fread(&line[0], 1, line.size(), stdin) != line.size()) return 2;
+        if (*arguments[13] != 0 && !read_renumbering()) return 2;
         start_checkpoints(arguments[11], std::strtoull(arguments[12], nullptr, 10), line, arguments[13]);
     }
     limit_queue(std::strtoull(arguments[10], nullptr, 10));

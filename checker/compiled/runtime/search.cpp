@@ -9,6 +9,7 @@
 #include <cstdlib>
 #include <utility>
 
+#include "audit.hpp"
 #include "checkpoint.hpp"
 #include "closures.hpp"
 #include "fingerprints.hpp"
@@ -549,23 +550,21 @@ static void save(Saver& saver) {
     if (is_recorded) save_graph(saver);
 }
 
-static bool is_level_seen() {
-    for (u64 position = 0; position < level_count; position++) {
-        reset(arena);
-        const V* state = state_at(position);
-        Known known = SPECIFICATION.view != nullptr ? known_by_view(state)
-                                                    : Known{fingerprint(state), further_words_of(state)};
-        if (of_earlier_level(known) == NO_ID) return false;
+// Moves the stored counts to the current numbers of their labels and coverage points, unless the audit recomputes them.
+static void renumber_counts() {
+    const bool lacks_points = renumbering.has_hits && boundary.hits.size() != SPECIFICATION.points * 2;
+    renumbering.recomputes |= lacks_points || generated_by.size() != SPECIFICATION.labels;
+    for (std::vector<u64>* counts : {&generated_by, &found_by}) {
+        std::vector<u64> stored = std::exchange(*counts, std::vector<u64>(SPECIFICATION.labels));
+        if (renumbering.recomputes) continue;
+        for (u32 label = 0; label < stored.size(); label++) (*counts)[current_label(label)] = stored[label];
     }
-    return true;
 }
 
-// The states to expand next have been found, so they are in the table, unless this search knows states by other numbers.
-static void require_states_seen() {
-    // An ordered search goes on only from its own code, and evaluates a VIEW once.
-    if (is_ordered() || is_level_seen()) return;
-    hashes_orbits = false;
-    if (!is_level_seen()) give_up_numbers();
+static void restore_hits() {
+    merge_hits();
+    if (renumbering.recomputes || !renumbering.has_hits) return;
+    for (u64 i = 0; i < boundary.hits.size(); i++) all_hits[2 * renumbering.points[i / 2] + i % 2] = boundary.hits[i];
 }
 
 void restore_search(Loader& loader) {
@@ -575,14 +574,17 @@ void restore_search(Loader& loader) {
     __atomic_store_n(&shown.expanded_before, level_base, __ATOMIC_RELAXED);
     for (std::vector<u64>* figures : {&boundary.hits, &generated_by, &found_by, &initial_before})
         loader.get_items(*figures);
-    if (generated_by.size() != SPECIFICATION.labels || found_by.size() != SPECIFICATION.labels) give_up_numbers();
-    if (boundary.hits.size() == SPECIFICATION.points * 2)  // else nobody asks for them: see compiled/checkpoint.py
-        std::copy(boundary.hits.begin(), boundary.hits.end(), all_hits);
+    renumber_counts();
     loader.get_items(boundary.registers.kept);
-    restore_registers(boundary.registers.kept);
     in_order.generated = generated_before;
     loader.get_items(links);
     kept_states.resize(loader.get());
+    // An ordered search cannot be audited, because each evaluation has effects.
+    if (is_ordered() ? renumbering.recomputes || kept_states.size() != distinct * SPECIFICATION.words : !kept_states.empty())
+        give_up_numbers();
+    restore_registers(boundary.registers.kept);
+    if (is_ordered())
+        for (u64 state = initial; state < distinct; state++) links[state].ordinal = current_label(links[state].ordinal);
     loader.get_values(kept_states.data(), kept_states.size());
     std::vector<V> state(SPECIFICATION.words);
     for (u64 position = 0; position < level_count; position++) {
@@ -593,9 +595,10 @@ void restore_search(Loader& loader) {
     take_stretches([](u64, const Origin&) {});
     end_level();
     restore_seen(loader);
-    require_states_seen();
     restore_violations(loader);
     if (is_recorded) restore_graph(loader);
+    if (!is_ordered() && distinct > 0) audit_search(generated_before, renumbering.recomputes);
+    restore_hits();
 }
 
 static void take_boundary() {
@@ -621,9 +624,7 @@ static void save_last() {
 static Result interrupted_result() {
     save_now();
     merge_hits();
-    if (generated_by.size() != SPECIFICATION.labels || found_by.size() != SPECIFICATION.labels) give_up_numbers();
-    if (boundary.hits.size() == SPECIFICATION.points * 2)  // else nobody asks for them: see compiled/checkpoint.py
-        std::copy(boundary.hits.begin(), boundary.hits.end(), all_hits);
+    std::copy(boundary.hits.begin(), boundary.hits.end(), all_hits);
     level_number = boundary.level;
     return stopped("incomplete", generated_before, level_base);
 }

@@ -193,6 +193,7 @@ void save_seen(Saver& saver) {
 void restore_seen(Loader& loader) {
     std::vector<u64> counts, known(seen_width(), RESERVED_ID);  // until `give_id`
     loader.get_items(counts);
+    if (counts.size() != MOST_PARTS) give_up_numbers();
     u64 total = 0;
     for (u64 i = 0; i < MOST_PARTS; i++) seen[i >> (MOST_PART_BITS - part_bits)].size += counts[i];
     for (u64 part = 0; part < part_count(); part++) {

@@ -1,5 +1,6 @@
 // What goes on around the search: the same for every specification, compiled once and kept.
 #include "checkpoint.cpp"
+#include "audit.cpp"
 #include "violations.cpp"
 #include "graph.cpp"
 #include "queries.cpp"

@@ -87,16 +87,19 @@ void save_violations(Saver& saver) {
 
 void restore_violations(Loader& loader) {
     for (u64 count = loader.get(); count > 0; count--) {
-        u64 kind = loader.get(), index = loader.get();
-        Violation& known = first[kind][index];
+        Violation known{};
+        known.kind = PredicateKind(loader.get());
+        known.index = u32(loader.get());
         known.place = loader.get();
         known.parent = loader.get();
         known.level = loader.get();
-        known.label = u32(loader.get());
+        known.label = current_label(loader.get());
         known.state = static_cast<V*>(std::malloc(SPECIFICATION.words * sizeof(V) + 1));
         if (known.state == nullptr) throw Fault{FaultKind::MEMORY, "out of memory"};
         loader.get_values(known.state, SPECIFICATION.words);
         known.is_settled = true;
-        settled.push_back(known);
+        if (renumbering.recomputes) continue;
+        if (known.index >= first[known.kind].size()) give_up_numbers();
+        settled.push_back(first[known.kind][known.index] = known);
     }
 }

@@ -375,16 +375,6 @@ def test_what_does_not_fit_is_refused(tmp_path: Path, folder: Path) -> None:
     assert "cannot read a checkpoint" in refusal(posed, tmp_path / "nowhere")
 
 
-def test_a_search_goes_on_from_other_code(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
-    """There are no vacuity warnings then: what was recorded for them belongs to places of that code."""
-    posed, folder = walk(tmp_path), tmp_path / "checkpoint"
-    check(posed, Options(checkpointing=Checkpointing(folder)), Limits(max_states=100))
-    monkeypatch.setattr("comitia.checker.compiled.checkpoint.runtime_digest", lambda: "another")
-    result = check(posed, Options(checkpointing=Checkpointing(folder, resume=folder)))
-    assert essence(result) == essence(check(posed))
-    assert result.warnings == ()
-
-
 def test_a_damaged_file(tmp_path: Path, folder: Path) -> None:
     posed, file = walk(tmp_path), folder / FILE
     raw = file.read_bytes()

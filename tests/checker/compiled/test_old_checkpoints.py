@@ -45,16 +45,7 @@ def stored(engine: str) -> tuple[bytes, bytes]:
 @pytest.mark.parametrize("engine", ENGINES)
 def test_a_search_goes_on_from_format_2(tmp_path: Path, engine: str) -> None:
     (warning,) = resumed(engine, tmp_path, *stored(engine))
-    assert "was written by an older version of comitia, which missed states of some specifications" in warning
-
-
-def test_the_compiled_search_starts_again_where_names_have_other_numbers(tmp_path: Path) -> None:
-    line, data = stored("compiled")
-    header = json.loads(line)
-    header["strings"].reverse()
-    del header["hash"]
-    (warning,) = resumed("compiled", tmp_path, line_of(header), data)
-    assert "the search starts again" in warning
+    assert "was written by an older version of comitia, which missed states or violations" in warning
 
 
 def test_the_compiled_search_starts_again_where_states_have_other_fingerprints(

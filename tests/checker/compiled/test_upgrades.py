@@ -1,0 +1,154 @@
+"""A checkpoint resumes after an upgrade, and never hides a violation that the new version would find.
+
+The files `format-3-*.checkpoint` were written by commit 2dbf04e with `--max-depth 5`. Later versions are simulated by
+changing the problem or the code generator between writing and resuming.
+"""
+
+from __future__ import annotations
+
+import shutil
+from pathlib import Path
+
+import pytest
+from comitia.checker.catalog import Target
+from comitia.checker.checkpoint import FILE, renumbering
+from comitia.checker.compiled import layouts
+from comitia.checker.compiled.engine import CompiledEngine
+from comitia.checker.compiled.unit import Unit
+from comitia.checker.engine import Checkpointing, Engine, Limits, Options
+from comitia.checker.interpreted.engine import InterpretedEngine
+from comitia.checker.loading import load_problem
+from comitia.checker.result import CheckResult, Verdict
+from comitia.model.problem import Problem
+from comitia.model.structs import replace
+
+from ..interpreted.models import essence, problem
+
+FILES = Path(__file__).parents[2] / "testdata" / "checkpoints"
+ENGINES: dict[str, Engine] = {"interpreted": InterpretedEngine(), "compiled": CompiledEngine()}
+GOING_ON = Options(keep_going=True)
+COUNTING = replace(GOING_ON, coverage=True)
+
+pytestmark = pytest.mark.usefixtures("compiler")
+
+
+def locks(config: str = "Locks.cfg") -> Problem:
+    return load_problem(Target("Locks", FILES / "Locks.tla", FILES / config, True))
+
+
+def save(engine: str, posed: Problem, folder: Path, options: Options = GOING_ON, depth: int = 5) -> None:
+    result = ENGINES[engine].check(
+        posed, Limits(max_depth=depth), None, replace(options, checkpointing=Checkpointing(folder))
+    )
+    assert result.error is None and (folder / FILE).exists()
+
+
+def resume(
+    engine: str, posed: Problem, folder: Path, options: Options = GOING_ON, *, restarts: bool = False
+) -> CheckResult:
+    """Resume a search, and require the result of an uninterrupted one."""
+    resuming = replace(options, checkpointing=Checkpointing(folder, resume=folder))
+    result = ENGINES[engine].check(posed, Limits(), None, resuming)
+    assert any("starts again" in warning for warning in result.warnings) == restarts
+    expected = InterpretedEngine().check(posed, Limits(), None, options)
+    assert result.error is None
+    assert essence(replace(result, warnings=())) == essence(replace(expected, warnings=()))
+    return result
+
+
+def test_names_are_mapped_to_their_current_numbers() -> None:
+    assert renumbering(["b", "a", "b"], ["a", "b", "b"]) == [1, 0, 2]
+    assert renumbering(["a", "b"], ["a", "c"]) is None
+
+
+OLD_FILES = [
+    ("graph", "compiled", "Locks.cfg", GOING_ON),
+    ("coverage", "compiled", "Locks.cfg", COUNTING),
+    ("symmetry", "compiled", "LocksSymmetric.cfg", Options()),
+    ("interpreted", "interpreted", "Locks.cfg", COUNTING),
+]
+
+
+@pytest.mark.parametrize(("name", "engine", "config", "options"), OLD_FILES, ids=[row[0] for row in OLD_FILES])
+def test_format_3_resumes(tmp_path: Path, name: str, engine: str, config: str, options: Options) -> None:
+    shutil.copy(FILES / f"format-3-{name}.checkpoint", tmp_path / FILE)
+    migrating = replace(options, checkpointing=Checkpointing(tmp_path, resume=tmp_path))
+    stopped = ENGINES[engine].check(locks(config), Limits(max_depth=7), None, migrating)
+    assert any("older version" in warning for warning in stopped.warnings)
+    assert b"format 4" in (tmp_path / FILE).read_bytes()
+    resume(engine, locks(config), tmp_path, options)
+
+
+def test_format_3_starts_again_if_states_are_packed_differently(
+    tmp_path: Path, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    shutil.copy(FILES / "format-3-graph.checkpoint", tmp_path / FILE)
+    monkeypatch.setattr(layouts.Layouts, "_bounds", lambda *_: (-4, 3))
+    resume("compiled", locks(), tmp_path, restarts=True)
+
+
+def renumber_generated_code(monkeypatch: pytest.MonkeyPatch) -> None:
+    """Number labels and coverage points in reverse: translate once to learn them, and then again."""
+    translation = Unit.translation
+
+    def reversed_translation(unit: Unit) -> object:
+        first = Unit(unit.program, unit.group, unit.coverage, unit.obligations, labels_fairness=False)
+        translation(first)
+        unit.labels, unit.label_conditions = first.labels[::-1], first.label_conditions[::-1]
+        unit._label_numbers = {key: len(first.labels) - 1 - number for key, number in first._label_numbers.items()}
+        if unit.counts_all:
+            unit.points = {index: place for place, index in enumerate(reversed(first.points))}
+        return translation(unit)
+
+    monkeypatch.setattr(Unit, "translation", reversed_translation)
+
+
+def test_other_numbers_of_labels_and_points(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
+    save("compiled", locks(), tmp_path / "new", COUNTING)
+    shutil.copy(FILES / "format-3-coverage.checkpoint", tmp_path / FILE)
+    renumber_generated_code(monkeypatch)
+    for folder in (tmp_path / "new", tmp_path):
+        resume("compiled", locks(), folder, COUNTING)
+
+
+@pytest.mark.parametrize("engine", ENGINES)
+def test_other_layouts_strings_and_predicates(tmp_path: Path, monkeypatch: pytest.MonkeyPatch, engine: str) -> None:
+    save(engine, locks(), tmp_path)
+    monkeypatch.setattr(layouts.Layouts, "add_variable", lambda *_: None)
+    posed = locks()
+    posed.strings.insert(posed.strings.index("idle"), "NewToken")
+    posed.invariants.reverse()
+    resume(engine, posed, tmp_path)
+
+
+STEPS = """---- MODULE Steps ----
+EXTENDS Naturals
+VARIABLES x, name
+Init == x = 0 /\\ name = CHOOSE n \\in {"p", "q"} : TRUE
+Next == x' = (x + 1) % 9 /\\ UNCHANGED name
+Spec == Init /\\ [][Next]_<<x, name>>
+NotTwo == [][x' # 2]_x
+IsP == name = "p"
+====
+"""
+
+
+@pytest.mark.parametrize("engine", ENGINES)
+def test_a_new_action_property_is_checked_on_stored_states(tmp_path: Path, engine: str) -> None:
+    posed = problem(tmp_path, "SPECIFICATION Spec PROPERTY NotTwo", STEPS)
+    save(engine, replace(posed, action_properties=[]), tmp_path, Options(record_graph=True))
+    assert resume(engine, posed, tmp_path, Options(record_graph=True), restarts=True).verdict is Verdict.ACTION
+
+
+@pytest.mark.parametrize("engine", ENGINES)
+def test_another_order_of_literals_is_not_adopted(tmp_path: Path, engine: str) -> None:
+    posed = problem(tmp_path, "SPECIFICATION Spec INVARIANT IsP", STEPS)
+    save(engine, posed, tmp_path, Options())
+    posed.strings.remove("p")
+    posed.strings.append("p")
+    assert resume(engine, posed, tmp_path, Options(), restarts=True).verdict is Verdict.INVARIANT
+
+
+def test_a_stored_graph_is_ignored_if_no_longer_needed(tmp_path: Path) -> None:
+    shutil.copy(FILES / "format-3-graph.checkpoint", tmp_path / FILE)
+    resume("compiled", replace(locks(), temporal_properties=[]), tmp_path)
