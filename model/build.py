@@ -9,7 +9,7 @@ from collections.abc import Iterator, Sequence
 from typing import TypeGuard
 
 from .config import Assignment, ConfigName, Expression, ModelConfig, Replacement
-from .diagnostics import ConfigError, SemanticError, did_you_mean
+from .diagnostics import ConfigError, SemanticError, UnsupportedModelError, did_you_mean
 from .doubts import doubts
 from .pluscal import UNTRANSLATED, is_untranslated
 from .problem import NamedExpr, Possible, Problem
@@ -17,9 +17,10 @@ from .properties import add_property, add_specification
 from .semantics import ir
 from .semantics.ir import Level
 from .semantics.levels import LEVEL_NAMES, LEVELS_UP_TO, Levels
+from .semantics.names import referent
 from .semantics.operators import BUILT_IN_MODULES, LANGUAGE_OPERATORS
 from .semantics.references import count
-from .semantics.stand_ins import as_definition
+from .semantics.stand_ins import as_arguments, as_definition
 from .source import Span
 from .structs import replace
 from .tables import tabulated
@@ -36,8 +37,8 @@ def build_problem(module: ir.ResolvedModule, config: ModelConfig) -> Problem:
         ConfigError: a constant has no value, a name is unknown or does not fit its use, or Init or Next is missing.
         SemanticError: a definition that is named turns out to have no meaning.
     """
-    if replaced_rows := _replaced_rows(module, config):
-        module = module.with_stand_ins(replaced_rows)
+    if stand_ins := _needed_stand_ins(module, config):
+        module = module.with_stand_ins(stand_ins)
     strings = [*config.identifiers, *config.expression_names, *module.strings, *config.expression_strings]
     problem = Problem(module, strings=strings, warnings=[*module.warnings, *config.warnings])
     tables: dict[tuple[str, str | None], list[Assignment]] = {}
@@ -76,10 +77,18 @@ def build_problem(module: ir.ResolvedModule, config: ModelConfig) -> Problem:
     return problem
 
 
-def _replaced_rows(module: ir.ResolvedModule, config: ModelConfig) -> list[tuple[str, str]]:
-    """List the keys of the built-in operators to which the configuration gives another meaning."""
-    lines = [*config.assignments, *config.replacements]
-    return [key for line in lines if (key := _row_key(module, line.name, line.module)) is not None]
+def _needed_stand_ins(module: ir.ResolvedModule, config: ModelConfig) -> list[tuple[str, str]]:
+    """List the keys of what the configuration replaces and no definition of a module stands for."""
+    names = [(line.name, line.module) for line in (*config.assignments, *config.replacements)]
+    return [key for name in names if (key := _row_key(module, *name) or _let_key(module, *name)) is not None]
+
+
+def _let_key(module: ir.ResolvedModule, name: str, home: str | None) -> tuple[str, str] | None:
+    """Return the key of a replaced definition if an INSTANCE in a LET uses it."""
+    if home is None and module.instanced_in_let and name in module.definitions:
+        definition = module.definitions[name]
+        home = None if definition.is_instanced else definition.module
+    return (home, name) if home is not None and (home, name) in module.instanced_in_let else None
 
 
 def _row_key(module: ir.ResolvedModule, name: str, home: str | None) -> tuple[str, str] | None:
@@ -97,7 +106,7 @@ def _row_key(module: ir.ResolvedModule, name: str, home: str | None) -> tuple[st
 def _defined_in(module: ir.ResolvedModule, name: str, home: str) -> list[ir.Definition]:
     """List the definitions of that name in module `home`, one for each instance of it."""
     candidates = [module.definitions[key] for key in module.definitions if key.rpartition("!")[2] == name]
-    return [definition for definition in candidates if definition.module == home]
+    return [definition for definition in candidates if definition.module == home] or module.in_module(home, name)
 
 
 def _almost(problem: Problem, config: ModelConfig, name: str) -> list[tuple[str, Span | None]]:
@@ -249,7 +258,9 @@ def _assigned(problem: Problem, assignment: Assignment) -> Iterator[Key]:
 
 def _keys(problem: Problem, name: str, home: str | None, span: Span) -> Sequence[ir.Definition]:
     """The definitions that a name stands for, in module `home` alone if there is one."""
-    return [_overridden(problem, name, span)] if home is None else _of_module(problem, name, home, span)
+    found = [_overridden(problem, name, span)] if home is None else _of_module(problem, name, home, span)
+    key = _let_key(problem.module, name, home)
+    return found if key is None else [*found, problem.module.stand_ins[key]]
 
 
 def _is_everywhere(key: Key, home: str | None) -> TypeGuard[ir.Definition]:
@@ -283,9 +294,7 @@ def _fitted(replacement: ir.Definition, key: Key) -> ir.Definition:
         return replacement
     params = tuple(ir.Local(p.name, p.arity, p.span) for p in key.params)
     span = replacement.span or replacement.body.span
-    own = params[key.leading :]
-    args = tuple(ir.OperatorRef(span, p) if p.arity else ir.LocalRef(span, p) for p in own)
-    call = ir.Call(span, replacement, args)
+    call = ir.Call(span, replacement, as_arguments(params[key.leading :], span))
     return ir.Definition(replacement.name, params, span, replacement.module, call, replacement.level)
 
 
@@ -377,9 +386,9 @@ class _Cycle:
         return None
 
     def _step(self, node: ir.Node) -> list[str] | None:
-        target = node.target if isinstance(node, ir.Call | ir.OperatorRef) else None
+        target = node.variable if isinstance(node, ir.VariableRef) else referent(node)
         if target is self.goal:
-            return [target.name] if isinstance(target, ir.Constant | ir.Definition) else None
+            return [target.name] if isinstance(target, ir.Constant | ir.Definition | ir.Variable) else None
         if isinstance(target, ir.Constant):
             following = self.problem.constants.get(target)
         elif isinstance(target, ir.Definition):
@@ -407,10 +416,24 @@ def _replace(problem: Problem, replacement: Replacement, replaced: dict[str, Rep
         definition = _replacing(problem, replacement, _arity(key))
         if definition is key:
             raise ConfigError(f"`{name}` would replace itself", span, hint="leave it out, and it has its own value")
+        if _let_key(module, name, home) is not None and key not in module.stand_ins.values():
+            _check_independent(problem, replacement, definition, key)
         _put(problem, key, _fitted(definition, key))
         if _is_everywhere(key, home):
             for copy, read in module.copies(key, replacement.definition):
                 _put(problem, copy, _fitted(read or definition, copy))
+
+
+def _check_independent(problem: Problem, replacement: Replacement, definition: ir.Definition, key: Key) -> None:
+    """Refuse a replacement that an INSTANCE in a LET would have to read with its own substitutions."""
+    source = None if key.span is None else key.span.source
+    for declared in (*problem.module.variables, *problem.module.constants.values()):
+        if declared.span is not None and declared.span.source is source and _Cycle(problem, declared).path(definition):
+            raise UnsupportedModelError(
+                f"`{replacement.definition}` uses `{declared.name}`, for which an INSTANCE in a LET substitutes",
+                replacement.span,
+                hint="move the INSTANCE to the level of the module",
+            )
 
 
 def _given(problem: Problem, name: str) -> object | None:
@@ -477,7 +500,7 @@ def _of_module(problem: Problem, name: str, home: str, span: Span) -> list[ir.De
     if (key := _row_key(module, name, home)) is not None:
         return [module.stand_ins[key]]
     found = _defined_in(module, name, home)
-    if not found:
+    if not found and (home, name) not in module.instanced_in_let:
         raise ConfigError(f"module {home} has no definition `{name}`", span)
     return found
 

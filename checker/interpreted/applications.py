@@ -10,7 +10,7 @@ from typing import TYPE_CHECKING, Any
 from ...model.semantics import ir
 from .bindings import Atom, Context, Deferred, Py
 from .library import native_of
-from .reentry import call_function
+from .reentry import call_function, walk_body
 
 if TYPE_CHECKING:
     from .bindings import Binder
@@ -25,16 +25,14 @@ def applied(walk: Walk, node: ir.FunctionApplication, context: Context, then: Co
     function, where = _handed_function(walk, function, context)
     entered = _entered_function(walk, function, where)
     written, inner = entered or written_function(walk.emitter, function, where)
-    if written is None or len(written.bounds) != 1 or len(written.bounds[0].locals) != 1 or written.bounds[0].is_tuple:
+    if written is None:
         walk.check(node, context, then)
         return
     argument = walk.emitter.keep(walk.emitter.value(node.arg, context))
     if written.this is not None:
         call_function(walk, written, inner, argument.boxed, then)
-        return
-    bound = written.bounds[0]
-    walk.require_member(argument.boxed, walk.emitter.value(bound.set, inner))
-    walk.walk(written.body, inner.bind({bound.locals[0]: Atom(Py(*argument))}), then)
+    else:
+        walk_body(walk, written, inner, Py(*argument), argument.boxed, then)
 
 
 def _handed_function(walk: Walk, function: ir.Expr, context: Context) -> tuple[ir.Expr, Context]:
@@ -65,17 +63,16 @@ def _entered_function(walk: Walk, function: ir.Expr, context: Context) -> tuple[
 def written_function(
     emitter: Binder[Any], function: ir.Expr, context: Context
 ) -> tuple[ir.FunctionConstructor | None, Context]:
-    """The function that an expression is, written out, through definitions; a recursive one through LET too."""
-    while isinstance(function, ir.Call) and not function.args:
-        binding = context.env.get(function.target)
-        if isinstance(binding, Deferred):
-            if not isinstance(binding.expr, ir.FunctionConstructor) or binding.expr.this is None:
-                return None, context
-            return binding.expr, binding.context
-        entered = emitter.entered(function, context)
-        if entered is None:
+    """Find the function constructor that an expression stands for, through definitions and LET."""
+    while isinstance(function, ir.Call | ir.Let):
+        if isinstance(function, ir.Let):
+            function, context = function.body, emitter.bind_let(function, context)
+        elif isinstance(binding := context.env.get(function.target), Deferred):
+            function, context = binding.expr, binding.context
+        elif (entered := emitter.entered(function, context)) is not None:
+            function, context = entered
+        else:
             return _defined(emitter.program, function, context), context.entering(function, {})
-        function, context = entered
     return (function if isinstance(function, ir.FunctionConstructor) else None), context
 
 

@@ -199,18 +199,40 @@ def call_function(
     argument: str,
     then: Continuation,
 ) -> None:
-    """Walk an application of a recursive function of one argument, whose text is given."""
+    """Walk an application of a recursive function to an argument whose text is given."""
     emitter = walk.emitter
-    this, bound = function.this, function.bounds[0]
+    this = function.this
     assert this is not None
 
     def write(names: Sequence[str], on: Continuation) -> None:
-        walk.require_member(names[0], emitter.value(bound.set, inner))
         walk.functions, kept = {**walk.functions, this: (function, inner)}, walk.functions
-        walk.walk(function.body, inner.bind({bound.locals[0]: Atom(Py(names[0], None, True))}), on)
+        walk_body(walk, function, inner, Py(names[0], None, True), names[0], on)
         walk.functions = kept
 
     inner = context
     if this not in context.env:
         inner = context.bind({this: Atom(Py(*emitter.keep(emitter.value(function, context))))})
     reenter(walk, this, [(emitter.VALUE_TYPE, "a")], [argument], write, then)
+
+
+def walk_body(
+    walk: Walk, function: ir.FunctionConstructor, context: Context, argument: Py, boxed: str, then: Continuation
+) -> None:
+    """Walk the body of a function for an argument, which must be in its domain; `boxed` is its text as a value."""
+    span, key = function.span, ir.Local("argument")
+    given = Context({key: Atom(argument)})
+    factors = [(bound, local) for bound in function.bounds for local in ([None] if bound.is_tuple else bound.locals)]
+    domain = factors[0][0].set if len(factors) == 1 else ir.Times(span, tuple(bound.set for bound, _ in factors))
+    walk.require_member(boxed, walk.emitter.value(domain, context))
+
+    def component(of: ir.Expr, position: int) -> ir.Expr:
+        return ir.FunctionApplication(span, of, ir.Literal(span, position))
+
+    env: dict[object, Binding] = {}
+    for position, (bound, local) in enumerate(factors, 1):
+        part = ir.LocalRef(span, key) if len(factors) == 1 else component(ir.LocalRef(span, key), position)
+        if local is not None:
+            env[local] = given.env[key] if len(factors) == 1 else Deferred(part, given)
+        else:
+            env.update({one: Deferred(component(part, place), given) for place, one in enumerate(bound.locals, 1)})
+    walk.walk(function.body, context.bind(env), then)

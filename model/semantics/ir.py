@@ -354,6 +354,10 @@ def _no_copies(_definition: Definition, _replacement: str | None = None) -> list
     return []
 
 
+def _no_definitions(_module: str, _name: str) -> list[Definition]:
+    return []
+
+
 def _no_scope(_name: str, _body: tree.Expr, _more: Mapping[str, Constant | Local]) -> Definition:
     raise AssertionError("this module was not resolved from a text")
 
@@ -393,9 +397,13 @@ class ResolvedModule(Struct, frozen=False):
     for those locals, and for those constants unless they have a meaning. Raises SemanticError, UnsupportedError."""
     copies: Callable[..., list[tuple[Definition, Definition | None]]] = _no_copies
     """Gives a definition as each instance of its module has it, and a replacement as it reads there: `replacements`."""
+    in_module: Callable[[str, str], list[Definition]] = _no_definitions
+    """Gives the definitions that a name has in a module, one for each instance of it, LOCAL ones included."""
+    instanced_in_let: Collection[tuple[str, str]] = ()
+    """The definitions that an INSTANCE in a LET uses, by module and name."""
     stand_ins: Mapping[tuple[str, str], Definition] = field(default_factory=dict)
-    """Definitions that are called in place of built-in operators, so that a configuration replaces these like any other
-    definition. The key is the module of the operator, or the one module in which it is replaced, and its name."""
+    """Definitions that a configuration replaces in place of built-in operators and of `instanced_in_let`, by module and
+    name: see `stand_ins`."""
     with_stand_ins: Callable[[Collection[tuple[str, str]]], ResolvedModule] = _no_modules
     """Resolves the module again, with stand-ins under these keys."""
 

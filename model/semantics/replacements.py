@@ -44,6 +44,19 @@ def copies(elaborator: Elaborator, root: tree.Module, names: ModuleNames) -> Cal
     return checked
 
 
+def in_module(elaborator: Elaborator) -> Callable[[str, str], list[ir.Definition]]:
+    """Return a function that finds a definition by its module and name, even if the root module cannot refer to it."""
+
+    def found(home: str, name: str) -> list[ir.Definition]:
+        universes = (elaborator.root, elaborator.shared, *elaborator.instances)
+        symbols = [one.modules[home].scope.names.get(name) for one in universes if home in one.modules]
+        definitions = [elaborator.definition(symbol) for symbol in symbols if isinstance(symbol, Defined)]
+        elaborator.check_levels()
+        return definitions
+
+    return found
+
+
 def _read(
     elaborator: Elaborator, root: tree.Module, names: ModuleNames, universe: Universe, name: str
 ) -> ir.Definition | None:

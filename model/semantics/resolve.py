@@ -11,8 +11,8 @@ from . import ir
 from .elaborate import Elaborator
 from .expressions import Resolver
 from .operators import Operator
-from .replacements import copies
-from .stand_ins import Key, as_definition, row_of
+from .replacements import copies, in_module
+from .stand_ins import Key, make_stand_in
 from .symbols import Defined, InstanceName, ModuleNames, Scope, ScopeKind, Symbol
 from .units import elaborate_module, outermost
 
@@ -55,12 +55,12 @@ def resolve(
     modules: Mapping[str, tree.Module],
     home_of: Callable[[str], str | None] = lambda name: None,
     companions: Collection[str] = (),
-    replaced: Collection[Key] = (),
+    stand_ins: Mapping[Key, ir.Definition] | None = None,
 ) -> ir.ResolvedModule:
     """Resolves `root`; `modules` holds the tree of every module of its closure, itself included, by name.
 
     `home_of` gives, for a hint, the module that would bring a name; `companions` are the modules that come along.
-    The built-in operators in `replaced` get stand-ins.
+    For `stand_ins`, see `ResolvedModule.stand_ins`.
 
     Raises:
         SemanticError: a name is unknown or has two meanings, an arity or a level does not fit, or an INSTANCE
@@ -69,7 +69,7 @@ def resolve(
     """
     sys.setrecursionlimit(max(sys.getrecursionlimit(), RECURSION_LIMIT))
     elaborator = Elaborator(modules, home_of, companions)
-    elaborator.stand_ins = {key: as_definition(row_of(key), root.name.span) for key in replaced}
+    elaborator.stand_ins = stand_ins or {}
     names = elaborate_module(elaborator, root, elaborator.root, *outermost())
     elaborator.check_levels()
 
@@ -87,7 +87,8 @@ def resolve(
         return definition
 
     def with_stand_ins(keys: Collection[Key]) -> ir.ResolvedModule:
-        again = resolve(root, modules, home_of, companions, keys)
+        made = {key: make_stand_in(key, elaborator.instanced_in_let.get(key), root.name.span) for key in keys}
+        again = resolve(root, modules, home_of, companions, made)
         loaded = ("module_names", "sources", "strings", "warnings")
         return replace(again, **{name: getattr(module, name) for name in loaded})
 
@@ -105,6 +106,8 @@ def resolve(
         exported=frozenset(names.exported),
         define=define,
         copies=copies(elaborator, root, names),
+        in_module=in_module(elaborator),
+        instanced_in_let=elaborator.instanced_in_let.keys(),
         stand_ins=elaborator.stand_ins,
         with_stand_ins=with_stand_ins,
     )

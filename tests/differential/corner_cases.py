@@ -144,6 +144,33 @@ ASSIGNMENTS = {
     ),
     "UNCHANGED of a parameter": Corner(START + "Keep(v) == UNCHANGED v\nNext == Keep(<<x, y>>)", SEARCH, "pass 2 1 1"),
     "UNCHANGED of a LET definition": Corner(START + "Next == LET v == <<x, y>> IN UNCHANGED v", SEARCH, "pass 2 1 1"),
+    "a function of a LET": Corner(
+        START + "Next == LET f[n \\in 0..1] == x' = n /\\ (y' = 0 \\/ y' = n) IN f[1 - x]", SEARCH, "pass 7 3 2"
+    ),
+    "a function of several arguments": Corner(
+        START + "f[a \\in 0..1, <<b, c>> \\in {<<1, 2>>}] == x' = a /\\ y' \\in b..c\nNext == f[1 - x, <<1, 2>>]",
+        SEARCH,
+        "pass 11 5 3",
+    ),
+    "a recursive function of two arguments": Corner(
+        START + "f[a, b \\in 0..2] == IF a = 0 THEN x' = b ELSE f[a - 1, b] \\/ x' = a\nNext == f[2, x] /\\ y' = x",
+        SEARCH,
+        "pass 22 7 3",
+    ),
+    "a function that an operator returns": Corner(
+        START + "F(k) == [n \\in 0..1 |-> x' = n /\\ y' = k]\nNext == F(x)[1]", SEARCH, "pass 4 3 3"
+    ),
+    "a constant function with a disjunction": Corner(
+        START + "f == [n \\in 0..1 |-> n >= 0 \\/ TRUE]\nNext == f[x] /\\ x' = 1 /\\ y' = 0", SEARCH, "pass 3 2 2"
+    ),
+    "a recursive constant function with a disjunction": Corner(
+        START + "f[n \\in 0..1] == IF n = 0 THEN TRUE \\/ TRUE ELSE f[0]\nNext == f[x] /\\ x' = 1 /\\ y' = 0",
+        SEARCH,
+        "pass 5 2 2",
+    ),
+    "a constant disjunction": Corner(
+        START + "C == 1 < 2 \\/ TRUE\nNext == C /\\ x' = 1 /\\ y' = 0", SEARCH, "pass 3 2 2"
+    ),
     "for all of two variables": Corner(
         START + r"Next == \A a \in 1..2, b \in 0..x : x' \in 0..2 /\ (y' = 0 \/ y' = x')", SEARCH, "pass 31 5 2"
     ),
@@ -196,6 +223,19 @@ REPLACEMENTS = {
         COUNT + "Extra == TRUE\nNever == <>(x = 3)\nP == x = 0 /\\ Extra",
         PROPERTY + " CONSTANT Extra <- Never",
         "property",
+    ),
+    "a LOCAL definition of an instance": Corner(
+        COUNT + "I == INSTANCE Inner WITH u <- x, v <- y\nTwo == 2\nInv == I!Low",
+        INVARIANT + " CONSTANT Most <- [Inner]Two",
+        "pass 13 9 5",
+        "LOCAL Most == 1\nLow == u <= Most",
+    ),
+    "a definition of an instance in a LET": Corner(
+        COUNT + "One == 1\nJ == INSTANCE Inner WITH u <- 0, v <- 0\n"
+        "Inv == LET I == INSTANCE Inner WITH u <- x, v <- y IN I!Low",
+        INVARIANT + " CONSTANT Most <- [Inner]One",
+        "invariant",
+        "Most == 2\nLow == u <= Most",
     ),
     "a temporal formula by a value": Corner(
         COUNT + "Extra == <>(x = 3)\nP == <>(x = 2) /\\ Extra", PROPERTY + " CONSTANT Extra = TRUE", "pass 13 9 5"
