@@ -46,10 +46,9 @@ class Closure(Struct, frozen=False):
         return out
 
     def _visit(self, name: str, out: list[str]) -> None:
-        module = self.modules.get(name)
-        if module is None or name in out:
+        if name not in self.modules or name in out:
             return
-        for wanted in [*extended(module), *instanced(module)]:
+        for wanted in [*_extended_by(self, name), *_instanced_by(self, name)]:
             self._visit(wanted.name, out)
         out.append(name)
 
@@ -87,7 +86,7 @@ def load_closure(path: Path, library: Library) -> Closure:
                 hint=did_you_mean(wanted.name, [*library.names(), *BUILT_IN_MODULES])
                 or "if the file is in another folder, name that with --library",
             )
-    _check_acyclic(closure)
+    _check_order(closure)
     return closure
 
 
@@ -140,33 +139,56 @@ def _next_missing(closure: Closure, dependencies: _Dependencies) -> tree.Ident |
 def _extended_by(closure: Closure, name: str) -> list[tree.Ident]:
     module = closure.modules.get(name)
     if module is not None:
-        return extended(module)
+        return [*module.extends, *_not_inherited(closure, module, extended(module)[len(module.extends) :])]
     return [tree.Ident(closure.root.span, other) for other in EXPORTS[name] if other != name]
 
 
 def _instanced_by(closure: Closure, name: str) -> list[tree.Ident]:
     module = closure.modules.get(name)
     if module is not None:
-        return instanced(module)
+        return _not_inherited(closure, module, instanced(module))
     return [tree.Ident(closure.root.span, other) for other in STANDARD_INSTANCES.get(name, ())]
 
 
-def _check_acyclic(closure: Closure) -> None:
+def _not_inherited(closure: Closure, module: tree.Module, wanted: list[tree.Ident]) -> list[tree.Ident]:
+    """Drop the names of inner modules that `module` inherits through EXTENDS."""
+    reached = [module]
+    for one in reached:
+        parents = (closure.modules.get(ident.name) for ident in one.extends)
+        reached += [parent for parent in parents if parent is not None and all(parent is not m for m in reached)]
+    inherited = {name for parent in reached[1:] for name in _inner_names(parent)}
+    return [ident for ident in wanted if ident.name not in inherited]
+
+
+def _check_order(closure: Closure) -> None:
+    """Visit the modules in the order in which SANY analyses them, each after its dependencies.
+
+    There must be no cycle, and no inner module may have the name of a module that was analysed earlier.
+    """
     done: set[str] = set()
 
     def visit(name: str, path: list[str]) -> None:
-        module = closure.modules.get(name)
-        if module is None or name in done:
+        if name in done:
             return
-        for wanted in [*extended(module), *instanced(module)]:
+        for wanted in [*_extended_by(closure, name), *_instanced_by(closure, name)]:
             if wanted.name in [*path, name]:
                 cycle = [*path, name, wanted.name]
                 cycle = cycle[cycle.index(wanted.name) :]
                 raise SemanticError(f"module `{wanted.name}` depends on itself: {' → '.join(cycle)}", wanted.span)
             visit(wanted.name, [*path, name])
+        if name in closure.modules:
+            _check_inner_names(closure.modules[name], done)
         done.add(name)
 
     visit(closure.root.name.name, [])
+
+
+def _check_inner_names(module: tree.Module, taken: set[str]) -> None:
+    for unit in module.units:
+        if isinstance(unit, tree.Module):
+            if unit.name.name in taken:
+                raise SemanticError(f"module `{unit.name.name}` is already defined", unit.name.span)
+            _check_inner_names(unit, taken)
 
 
 # --- what a module depends on ----------------------------------------------------------------------------------------

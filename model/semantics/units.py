@@ -111,7 +111,7 @@ def outermost() -> tuple[Scope, dict[str, InnerModule]]:
 def _extend(site: Site, extended: tree.Ident) -> None:
     e = site.elaborator
     assert site.names is not None
-    if e.declarations.is_built_in(extended.name):
+    if e.declarations.is_built_in(extended.name) and extended.name not in site.modules:
         for row in exported_rows(extended.name):
             _merge(site, row.name, row, extended.span)
         for variable in STANDARD_VARIABLES.get(extended.name, ()):
@@ -126,8 +126,8 @@ def _extend(site: Site, extended: tree.Ident) -> None:
     for name, symbol in other.exported.items():
         is_lent = name in other.scope.lent or _lends(site, extended.name, symbol)
         _merge(site, name, symbol, extended.span, is_lent=is_lent)
-    site.modules.update(other.modules)
-    site.names.modules.update(other.modules)
+    for name, inherited in other.modules.items():  # of two with one name, the first counts
+        site.names.modules.setdefault(name, site.modules.setdefault(name, inherited))
     site.names.assumptions.extend(a for a in other.assumptions if a not in site.names.assumptions)
     site.names.theorems.extend(t for t in other.theorems if t not in site.names.theorems)
 
@@ -163,7 +163,7 @@ def _merge(site: Site, name: str, symbol: Symbol, span: Span, *, is_lent: bool =
 def _inner_module(site: Site, node: tree.Module) -> None:
     name = node.name.name
     e = site.elaborator
-    if site.is_checked and (name in site.modules or name in e.modules or e.declarations.is_built_in(name)):
+    if site.is_checked and name in site.modules:
         raise SemanticError(f"module `{name}` is already defined", node.name.span)
     inner = InnerModule(node, site.scope, site.universe, dict(site.modules))
     if site.is_checked:
