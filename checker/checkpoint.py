@@ -138,12 +138,13 @@ def needs_full_audit(header: Mapping[str, Any], problem: Problem, *, has_graph: 
     """Return whether the stored search may have checked other predicates, or told other states apart.
 
     The versions without names treated some action properties as temporal ones, for which they recorded the graph. They
-    also chose other representatives under SYMMETRY with a VIEW.
+    also chose other representatives under SYMMETRY with a VIEW, and did not count _POSSIBLE predicates.
     """
     if has_names(header):
         return header["predicates"] != _predicate_names(problem)
     has_symmetric_view = problem.symmetry is not None and problem.view is not None
-    return has_symmetric_view or (has_graph and bool(problem.action_properties))
+    lacks_counts = bool(problem.possible) and problem.counts_possible
+    return has_symmetric_view or lacks_counts or (has_graph and bool(problem.action_properties))
 
 
 def warnings_about(header: Mapping[str, Any], path: Path) -> list[str]:

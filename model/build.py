@@ -525,10 +525,17 @@ def _add_possible(problem: Problem, name: ConfigName) -> None:
     level = problem.levels.level_of(predicate)
     if level == Level.CONSTANT:
         raise ConfigError(f"`{name.name}` cannot be used as _POSSIBLE: it depends on no variable", name.span)
-    always = ir.Builtin(predicate.span, LANGUAGE_OPERATORS["=>"], (predicate, ir.Literal(predicate.span, True)))
-    possible = Possible(name.name, always, name.span)
+    span, constraints = predicate.span, problem.constraints if level == Level.STATE else problem.action_constraints
+    consequent: ir.Expr = ir.Literal(span, True)
+    if problem.counts_possible:
+        track = next(row for row in BUILT_IN_MODULES["_Possible"] if row.name == "_Track")
+        start, consequent = (
+            ir.Builtin(span, track, (ir.Literal(span, holds), ir.Literal(span, name.name))) for holds in (False, True)
+        )
+        constraints.append(Possible(name.name, start, name.span))  # the count is 0 until the predicate holds
+    possible = Possible(name.name, ir.Builtin(span, LANGUAGE_OPERATORS["=>"], (predicate, consequent)), name.span)
     problem.possible.append(possible)
-    (problem.constraints if level == Level.STATE else problem.action_constraints).append(possible)
+    constraints.append(possible)
 
 
 def _check_complete(problem: Problem, config: ModelConfig) -> None:

@@ -18,11 +18,16 @@ class NamedExpr(Struct, frozen=False):
     span: Span | None = None
 
 
+POSSIBLE_REGISTER = "s:_possible"
+"""The named register in which TLC counts how often each _POSSIBLE predicate was TRUE."""
+
+
 class Possible(NamedExpr, frozen=False):
     """A predicate that has to be TRUE of a state, or step, of the model at least once.
 
     It stands among the constraints, so that it is evaluated where they all hold, but restricts nothing: `expr` is
-    `predicate => TRUE`, whose left side is marked where it holds.
+    `predicate => TRUE`, whose left side is marked where it holds. Where the specification can read POSSIBLE_REGISTER,
+    the right side updates that register instead.
     """
 
     @property
@@ -70,6 +75,13 @@ class Problem(Struct, frozen=False):
     """Gives the level of any expression, replacements of the configuration taken into account."""
     strings: list[str] = field(default_factory=list)
     """Strings and model values in TLC's order: those of the configuration, then those of the modules."""
+
+    @property
+    def counts_possible(self) -> bool:
+        """Return whether POSSIBLE_REGISTER must be kept. That takes an ordered search, so it is kept only if read."""
+        module = self.module
+        return "_Possible" in module.module_names or not {POSSIBLE_REGISTER, "all:named"}.isdisjoint(module.strings)
+
     warnings: list[str] = field(default_factory=list)
     sources: list[Source] = field(default_factory=list)
     """The texts that pose the problem: those of the modules, the root first, and the configuration."""

@@ -78,6 +78,7 @@ STANDARD: dict[str, list[Operator]] = {
         Operator("TLCGetAndSet", "TLCExt", 4, ((1, 2),)),
     ],
     "Randomization": _rows("Randomization", {2: "RandomSubset", 3: "RandomSetOfSubsets TestRandomSetOfSubsets"}),
+    "_Possible": _rows("_Possible", {0: "_Counts _PrintCounts", 1: "_CheckName", 2: "_Track"}),
     "RealTime": _rows("RealTime", {1: "RTnow", 4: "RTBound"}),
 }
 """The modules of Specifying Systems and those that come with TLC: always these rows, whatever files lie about."""
@@ -137,6 +138,7 @@ EXPORTS: dict[str, tuple[str, ...]] = {
     "TLC": ("TLC",),
     "TLCExt": ("TLCExt",),
     "Randomization": ("Randomization",),
+    "_Possible": ("_Possible",),
     "RealTime": ("Naturals", "Integers", "Reals", "RealTime"),
     "Json": ("Json",),
     "CSV": ("CSV",),
@@ -156,6 +158,7 @@ STANDARD_INSTANCES: dict[str, tuple[str, ...]] = {
     "Bags": ("Naturals",),
     "TLCExt": ("TLC", "Integers"),
     "Randomization": ("Naturals", "FiniteSets"),
+    "_Possible": ("TLC", "TLCExt", "Naturals", "Sequences"),
 }
 """The modules that a standard module instances for itself: TLC reads them too."""
 

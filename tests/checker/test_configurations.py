@@ -109,6 +109,27 @@ def test_possible_in_both_engines(tmp_path: Path, engine: str) -> None:
     assert long.possible == result.possible
 
 
+COUNTED = """---- MODULE Reached ----
+EXTENDS Naturals, TLC, _Possible
+VARIABLE n
+ASSUME TLCSet("s:own", 7) /\\ TLCSet(3, 8) /\\ _Counts = <<>>
+Init == n = 0
+Next == n' = (n + 1) % 4
+Even == n % 2 = 0
+Wraps == n' < n
+Expected == [Even |-> 3, Wraps |-> 1]
+Counted == /\\ _Counts = Expected /\\ TLCGet("s:_possible") = Expected /\\ _CheckName("Wraps")
+           /\\ TLCGet("all:named") = ("s:own" :> <<7>> @@ "s:_possible" :> <<Expected>>)
+           /\\ TLCGet("all") = (3 :> <<8>>)
+====
+"""
+
+
+def test_the_counts_of_possible_are_a_named_register(tmp_path: Path, engine: str) -> None:
+    result = check(tmp_path, engine, "INIT Init NEXT Next _POSSIBLE Even Wraps POSTCONDITION Counted", COUNTED)
+    assert (result.verdict, result.possible) == (Verdict.PASS, (("Even", True), ("Wraps", True)))
+
+
 def test_the_report_on_what_is_not_possible(tmp_path: Path) -> None:
     file = write(tmp_path, REACHED, "SPECIFICATION Spec _POSSIBLE AtThree Jumps")
     result = CliRunner().invoke(main, ["check", file, "--json", str(tmp_path / "out.json")], catch_exceptions=False)

@@ -21,7 +21,7 @@ FAMILIES = {
     "graphs": ("TransitiveClosure", "Relation", "Graphs", "UndirectedGraphs", "GraphViz", "VectorClocks"),
     "numbers": ("Bitwise", "Combinatorics", "DyadicRationals", "Statistics"),
     "pictures": ("SVG",),
-    "registers": ("TLC", "TLCExt", "Randomization"),
+    "registers": ("TLC", "TLCExt", "Randomization", "_Possible"),
     "sequences": ("SequencesExt",),
     "sets": ("FiniteSets", "Folds", "FiniteSetsExt"),
     "tlc": ("TLC", "TLCExt"),

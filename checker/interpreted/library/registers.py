@@ -15,16 +15,27 @@ from collections import Counter
 from collections.abc import Callable, Iterable, Iterator, Sequence
 from contextlib import contextmanager
 from pathlib import Path
-from typing import Protocol
+from typing import Protocol, cast
 
 from ....model.diagnostics import EvaluationError
-from ....model.problem import NamedExpr, Problem
+from ....model.problem import POSSIBLE_REGISTER, NamedExpr, Problem
 from ....model.source import Span
-from ....model.values.core import TRUE, Value, boolean, function, kind_of, record, sequence
+from ....model.values.core import (
+    EMPTY_SEQUENCE,
+    FALSE,
+    TRUE,
+    Value,
+    boolean,
+    function,
+    kind_of,
+    record,
+    sequence,
+)
 from ....model.values.order import ordered
 from ....model.values.sets import FunctionSet, Interval, LazySet, Product, RecordSet, cardinality, is_finite, is_set
 from ....model.values.text import brief, show
 from ...result import Counterexample, Stats, Step
+from ..runtime import as_function, pairs_of, truth
 from .files import Files
 from .table import Effect, Key, Native
 
@@ -163,6 +174,27 @@ class Registers:
         old = self.get_or_default(key, default)
         self.set(key, op(old, value))
         return old
+
+    # --- the counts of _POSSIBLE --------------------------------------------------------------------------------------
+
+    def possible_counts(self) -> Value:
+        """Return how often each predicate was TRUE, by name."""
+        return self.values.get(POSSIBLE_REGISTER, EMPTY_SEQUENCE)
+
+    def track_possible(self, holds: Value, name: Value) -> Value:
+        counts = dict(pairs_of(as_function(self.possible_counts())))
+        counts[name] = cast("int", counts.get(name, 0)) + truth(holds)
+        return self.set(POSSIBLE_REGISTER, function(counts))
+
+    def check_possible(self, name: Value) -> Value:
+        """Test that a predicate was TRUE at least once; if not, print all counts."""
+        if dict(pairs_of(as_function(self.possible_counts()))).get(name, 0) != 0:
+            return TRUE
+        self.print_possible()
+        return FALSE
+
+    def print_possible(self) -> Value:
+        return self.print_value(self.possible_counts())
 
     # --- figures ------------------------------------------------------------------------------------------------------
 
@@ -427,6 +459,10 @@ NATIVES: dict[Key, Native] = {
     ("TLCExt", "TLCGetAndSet"): Native("registers.get_and_set", effect=Effect.FULL),
     ("TLCExt", "Trace"): Native("registers.trace", effect=Effect.FULL),
     ("TLCExt", "CounterExample"): Native("registers.counterexample_value", effect=Effect.FULL),
+    ("_Possible", "_Track"): Native("registers.track_possible", "bool", effect=Effect.FULL),
+    ("_Possible", "_Counts"): Native("registers.possible_counts", effect=Effect.FULL),
+    ("_Possible", "_CheckName"): Native("registers.check_possible", "bool", effect=Effect.FULL),
+    ("_Possible", "_PrintCounts"): Native("registers.print_possible", "bool", effect=Effect.FULL),
     ("Randomization", "RandomSubset"): Native("registers.random_subset", "set", effect=Effect.ONCE),
     ("Randomization", "RandomSetOfSubsets"): Native("registers.random_set_of_subsets", "set", effect=Effect.ONCE),
     ("Randomization", "TestRandomSetOfSubsets"): Native("registers.test_random_set_of_subsets", effect=Effect.ONCE),
