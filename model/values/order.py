@@ -9,6 +9,7 @@ from __future__ import annotations
 import itertools
 from collections.abc import Iterable
 from functools import cmp_to_key
+from typing import NamedTuple
 
 from ..diagnostics import EvaluationError
 from .core import (
@@ -95,7 +96,7 @@ def sort_key(value: Value) -> object:
     if kind is str:
         return f"s{rank_of(value):08}"
     if kind is ModelValue:
-        return f"m{rank_of(value.name):08}"
+        return f"m{rank_of(value.name):08}" if value.type is None else _TypedKey(value.type, rank_of(value.name))
     if kind is tuple:
         key = _keys.get(value)
         if key is None:
@@ -109,6 +110,21 @@ def sort_key(value: Value) -> object:
         return sort_key(value.expand())
     elements = ordered(value)
     return [len(elements), *map(sort_key, elements)]
+
+
+class _TypedKey(NamedTuple):
+    """The sort key of a typed model value, which compares with those of its own type alone."""
+
+    type: str
+    rank: int
+
+    def __lt__(self, other: object) -> bool:
+        if type(other) is not _TypedKey or other.type != self.type:
+            raise TypeError("a typed model value and a value of another type")
+        return self.rank < other.rank
+
+    def __gt__(self, other: object) -> bool:
+        return self != other and not self < other
 
 
 def ordered(elements: Value) -> tuple[Value, ...]:

@@ -254,3 +254,12 @@ def test_sets_by_rule_give_their_elements_in_order(base: frozenset[Value]) -> No
     ):
         elements = tuple(values.elements())
         assert elements == sort(frozenset(elements))
+
+
+@pytest.mark.parametrize("other", [model_value("B_x"), "text", sequence([model_value("B_x")])], ids=str)
+def test_typed_model_values_are_ordered_within_their_type_alone(other: Value) -> None:
+    first, second = model_value("A_x"), model_value("A_y")
+    set_string_order(["A_x", "B_x", "A_y"])
+    assert ordered(frozenset({second, first})) == (first, second)
+    with pytest.raises(EvaluationError):
+        ordered(frozenset({sequence([first]) if type(other) is tuple else first, other}))
