@@ -16,7 +16,7 @@ from pathlib import Path
 from typing import TYPE_CHECKING, Any
 
 from ... import specs
-from ...model.diagnostics import InputError, MemoryExhausted, SpecError, TraceError
+from ...model.diagnostics import InputError, InternalError, MemoryExhausted, SpecError, TraceError
 from ...model.files import is_folder
 from .follow import follow
 from .live import live_logs, live_traces
@@ -100,6 +100,10 @@ class Judge:
             return _failure(str(path), error)
         except MemoryError:
             return _failure(str(path), MemoryExhausted())
+        except OSError:
+            raise  # the command reports it
+        except Exception as error:
+            return _failure(str(path), InternalError(error))
 
     def _judged(self, path: Path) -> Judgement:
         if self.log() is None:

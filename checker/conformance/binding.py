@@ -240,8 +240,8 @@ class Binder:
         return mapping.rule(name)
 
     def _action_names(self) -> list[str]:
-        definitions = self.subject.module.definitions
-        names = [name for name in definitions if definitions[name].level == Level.ACTION]
+        definitions, levels = self.subject.module.definitions, self.subject.problem.levels
+        names = [name for name in definitions if levels.definition_level(definitions[name]) == Level.ACTION]
         return [*self.subject.mapping.events, *(name for name in names if self.subject.action(name) is not None)]
 
     def _unknown_argument(self, event: Event, name: str, rules: list[Rule]) -> None:

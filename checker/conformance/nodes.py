@@ -116,7 +116,7 @@ class Nodes:
 
 def _actions(subject: Subject) -> Iterator[ir.Definition]:
     for name, definition in subject.module.definitions.items():
-        if definition.level == Level.ACTION and subject.action(name) is not None:
+        if subject.problem.levels.definition_level(definition) == Level.ACTION and subject.action(name) is not None:
             yield definition
 
 

@@ -32,9 +32,9 @@ def bug(monkeypatch):
 @pytest.mark.parametrize("command", COMMANDS)
 def test_the_message(command):
     result = CliRunner().invoke(main, command)
-    message, hint = result.stderr.splitlines()
-    assert (result.exit_code, result.stdout) == (255, "")
-    assert message.startswith("internal error: AssertionError: first line (test_internal_errors.py:")
+    message, hint = result.output.splitlines()
+    assert result.exit_code == 255
+    assert "internal error: AssertionError: first line (test_internal_errors.py:" in message
     assert "report it" in hint
 
 
@@ -42,6 +42,11 @@ def test_the_json_has_no_verdict():
     result = CliRunner().invoke(main, [*COMMANDS[0], "--json", "-"])
     report = json.loads(result.stdout)
     assert (result.exit_code, report["verdict"], report["error"]["kind"]) == (255, "error", "internal")
+
+
+def test_the_json_of_a_validation_has_no_verdict():
+    report = json.loads(CliRunner().invoke(main, [*COMMANDS[2], "--json", "-"]).stdout)
+    assert (report["exit_code"], report["traces"][0]["verdict"]) == (255, "error")
 
 
 def test_the_traceback_on_request(monkeypatch):
