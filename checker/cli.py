@@ -301,13 +301,16 @@ def show_types(
     from ..model.types import infer_types
     from ..model.values import set_string_order
     from .interpreted.program import Program
+    from .interpreted.startup import create_startup_strings
     from .report.types import types_lines, types_object
 
     require_output(json_file)
     found = find_target(target, config, library)
     problem = _problem(found, no_deadlock=False)
     set_string_order(problem.strings)
-    types = infer_types(problem, Program(problem).constant_value)
+    program = Program(problem)
+    create_startup_strings(program)
+    types = infer_types(problem, program.constant_value)
     if json_file != STANDARD_OUTPUT:
         for line in types_lines(problem, types, definitions=definitions):
             click.echo(line)

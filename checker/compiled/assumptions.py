@@ -22,8 +22,10 @@ class _LooplessProgram(Program):
     def is_left_to_cpp(self, node: ir.Node) -> bool:
         return self.analysis.is_closed(node) and has_loop(self, node)
 
-    def constant_value(self, node: ir.Node) -> Value | None:
-        return None if self.is_left_to_cpp(node) else super().constant_value(node)
+    def constant_value(self, node: ir.Node, *, may_create_strings: bool = False) -> Value | None:
+        if self.is_left_to_cpp(node):
+            return None
+        return super().constant_value(node, may_create_strings=may_create_strings)
 
 
 class _AssumptionUnit(Unit):

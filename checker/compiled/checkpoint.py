@@ -21,9 +21,11 @@ from typing import Any
 from ...model.diagnostics import InputError
 from ...model.problem import Problem
 from ...model.values.order import set_string_order
+from ...model.values.order import rank_of
 from ..checkpoint import (
     FILE,
     check_header,
+    computed_strings,
     computed_strings,
     has_names,
     is_in_same_order,
@@ -86,6 +88,8 @@ class Checkpoints:
         self.warnings: list[str] = []
         self.lacks_hits = False
         """True if the coverage of the restored states is unknown. Only vacuity warnings are lost then."""
+        self.creates_strings = False
+        """True if the stored search was ordered, so that it could create strings."""
         self._header: dict[str, Any] | None = None
 
     def restore(self) -> bool | None:
@@ -98,6 +102,10 @@ class Checkpoints:
         path = self.checkpointing.resume / FILE
         header = self._header = read_header(path)
         check_header(header, path, ENGINE, self.problem, self.required, b"")
+        if has_names(header):
+            self.creates_strings = header["ordered"]
+            for name in computed_strings(header["strings"], self.problem):
+                rank_of(name)
         return header["layouts"]
 
     def adopt_layouts(self, layouts: Layouts) -> None:
@@ -123,6 +131,7 @@ class Checkpoints:
             byte_order=sys.byteorder,
             strings=unit.names,
             layouts=packs,
+            ordered=unit.is_ordered,
             variables=describe_layouts(unit.layouts, self.problem),
             labels=labels,
             points=None if self.lacks_hits else points,

@@ -67,7 +67,7 @@ def native_call(emitter: Emitter, native: Native, args: Args, arities: Sequence[
         else emitter.value(arg, context).boxed
         for arg, arity in zip(args, arities, strict=True)
     ]
-    return Cpp(f"{native.function}({', '.join(texts)})", native.kind)
+    return emitter.in_order(Cpp(f"{native.function}({', '.join(texts)})", native.kind))
 
 
 # --- tests -----------------------------------------------------------------------------------------------------------

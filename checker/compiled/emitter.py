@@ -493,8 +493,7 @@ class Emitter(Binder[Cpp]):
         if facts.primed:
             texts.append(self.state_array(primed=True))
         texts.extend(self.passed_arguments(definition, args, context))
-        called = Cpp(f"{function.name}({', '.join(texts)})", function.kind)
-        return self.in_order(called) if facts.impure or args else called
+        return self.in_order(Cpp(f"{function.name}({', '.join(texts)})", function.kind))
 
     def parameters(self, definition: ir.Definition) -> tuple[list[tuple[str, str]], dict[object, Binding]]:
         """The types and names of a C++ function's parameters, and what they are bound to: see `passed_arguments`."""

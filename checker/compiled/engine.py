@@ -122,6 +122,8 @@ class CompiledRun(Run):
         self.workers = workers
         self.packs = True
         """Whether components of finite type are held as codes."""
+        self.creates_strings = False
+        """Whether the search turned out to create strings, so that it must evaluate in the order of the interpreter."""
         self.hits_before: list[int] = []
         """What was covered before the search began: assumptions, and constants."""
         self.saved: Checkpoints | None = None
@@ -190,6 +192,7 @@ class CompiledRun(Run):
         self.saved = Checkpoints(self.checkpointing, self.problem, self.options, records_graph=self.records_graph)
         packs = self.saved.restore()
         self.packs = self.packs if packs is None else packs
+        self.creates_strings = self.creates_strings or self.saved.creates_strings
 
     def unit(self) -> Unit:
         """The problem as a translation unit to be. Raises Declined."""
@@ -209,6 +212,7 @@ class CompiledRun(Run):
             labels_fairness=self.checkpointing is None,  # a checkpoint has one label for each action
             layouts=layouts,
             dependence=beyond.dependence,
+            creates_strings=self.creates_strings,
         )
 
     def beyond_state(self) -> Beyond:
@@ -235,7 +239,7 @@ class CompiledRun(Run):
         """
         coverage = self.program.coverage
         counts_all = dependence is Dependence.ORDER or (coverage is not None and coverage.everything)
-        if not self.packs or is_symmetric or counts_all:
+        if not self.packs or is_symmetric or counts_all or self.creates_strings:
             return None
         from .layouts import model_layouts
 
@@ -282,11 +286,10 @@ class CompiledRun(Run):
 
         try:
             return self._run_here(search, translation, executable)
-        except process.Misfit:
+        except (process.Misfit, process.UnorderedString) as reason:
             self.begin_anew()
             self.restore()
-            unit, _, executable = self._without_layouts()
-            return self._searched(unit, executable, limits)
+            return self.searched(*self._recompiled(reason), limits)
 
     def _run_here(self, run: Callable[[Path], CheckResult], translation: Translation, executable: Path) -> CheckResult:
         """What `run` makes of an executable, which is compiled again where it is one for another machine."""
@@ -299,10 +302,16 @@ class CompiledRun(Run):
                 executable.unlink()
             return run(self.built(translation))
 
-    def _without_layouts(self) -> tuple[Unit, Translation, Path]:
-        """The problem compiled for values that its layouts have no codes for."""
-        assert self.packs, "a value did not fit where there are no layouts"
-        self.packs = False
+    def _recompiled(self, reason: process.SearchFailed) -> tuple[Unit, Translation, Path]:
+        """Compile the problem again, without the assumption that the search has just refuted."""
+        from .process import Misfit
+
+        if isinstance(reason, Misfit):
+            assert self.packs, "a value did not fit where there are no layouts"
+            self.packs = False
+        else:
+            assert not self.creates_strings, "an ordered search refused to create a string"
+            self.creates_strings = True
         unit, translation = self.translated()
         return unit, translation, self.built(translation)
 
@@ -331,7 +340,7 @@ class CompiledRun(Run):
             is_exiting=self.program.registers.is_exiting,
             fingerprint=options.fingerprint,
             queue_megabytes=options.queue_megabytes,
-            answering=foreign.answer if unit.sites else None,
+            answering=foreign.answer if unit.sites or unit.is_ordered else None,
             saving=None if self.saved is None else self.saved.saving(unit, packs=self.packs),
             pause_at=self.first_early_check if unit.dependence is Dependence.STATE and self.checks_early() else 0,
         ) as running:
@@ -458,9 +467,8 @@ class CompiledRun(Run):
 
         try:
             return self._run_here(simulate, translation, executable)
-        except process.Misfit:
-            unit, _, executable = self._without_layouts()
-            return self._simulated(unit, executable, simulation)
+        except (process.Misfit, process.UnorderedString) as reason:
+            return self.simulated(*self._recompiled(reason), simulation)
 
     def _simulated(self, unit: Unit, executable: Path, simulation: Simulation) -> CheckResult:
         from ..interpreted.simulation import nothing_to_simulate

@@ -14,8 +14,6 @@ MOST_ENUMERATED = 50_000
 """Elements that Python goes through in one loop of a constant set. More take it longer than compiling does."""
 SET_FORMS = (ir.SetMap, ir.SetFilter, ir.SetEnumeration, ir.RecordSet, ir.Times)
 SET_OPERATORS = frozenset({r"\cup", r"\cap", "\\", "UNION", "SUBSET", "FunctionSet", "Seq"})
-STRING_MAKERS = frozenset({"ToString", r"\o"})
-"""The order of strings depends on when they are made."""
 
 
 class Folding:
@@ -60,11 +58,10 @@ class Folding:
 
     def is_pure(self, node: ir.Node) -> bool:
         """Whether it does not matter when, how often and by which engine an expression is evaluated."""
-        for part in nodes_of(self.program, node):
-            if isinstance(part, ir.Definition) and effect_of(part):
-                return False
-            if isinstance(part, ir.Builtin) and part.operator.name in STRING_MAKERS:
-                return False
+        if self.program.strings.traits(node, in_constants=True).suggests_creation:
+            return False
+        if any(isinstance(part, ir.Definition) and effect_of(part) for part in nodes_of(self.program, node)):
+            return False
         return not any(foreign_places(self.program, [node], in_constants=True))
 
     def _is_abandoned(self, node: ir.Node) -> bool:

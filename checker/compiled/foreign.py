@@ -12,8 +12,8 @@ from collections.abc import Callable, Mapping, Sequence
 from typing import TYPE_CHECKING, Any
 
 from ...model.diagnostics import EvaluationError, SpecError
-from ...model.values.core import Value
-from ...model.values.order import rank_of, string_order
+from ...model.values.core import Value, sequence
+from ...model.values.order import NewString, frozen_strings, rank_of, string_count, string_order, strings_since
 from ..interpreted.library import NATIVES
 from ..interpreted.library.tlc import evaluated
 from ..interpreted.program import Program, State
@@ -23,6 +23,7 @@ from ..result import Counterexample, Stats
 from .dependence import GET
 from .emit_foreign import Site
 from .notation import NotEncodable, Reader, encode
+from .process import UnorderedString
 
 if TYPE_CHECKING:
     from .unit import Unit
@@ -43,6 +44,7 @@ class Foreign:
         self.labels = labels
         self.names = unit.names
         self.known = len(self.names)
+        self.is_ordered = unit.is_ordered
         self.behaviours: int | None = 0 if is_simulation else None
         self.stats = Stats(behaviours=self.behaviours)
         self.examining = False
@@ -57,10 +59,19 @@ class Foreign:
         """The line that answers a question."""
         if "registers" in question:
             return self._registers(question["registers"])
+        try:
+            with frozen_strings(not self.is_ordered):
+                return self._evaluated(question)
+        except NewString:
+            raise UnorderedString("a string was created out of order") from None
+
+    def _evaluated(self, question: Mapping[str, Any]) -> bytes:
+        """Answer with the strings that the operator created, then its value."""
+        count = string_count()
         registers, number = self.program.registers, question["foreign"]
         self._take_place(question)
         try:
-            value = self._function(number)(*self._values(question["given"]))
+            value = self._function(number)(*Reader(question["given"], self.names).values())
         except (SpecError, *EVALUATION_FAILURES) as error:
             self.failure = self._located(error, self.sites[number])
             return b"!evaluation\n"
@@ -70,7 +81,8 @@ class Foreign:
             text = self._text(value)
         except NotEncodable:
             return b"!overflow\n" if type(value) is int else b"!foreign\n"
-        return f"{'*' if registers.is_exiting else '='}{text}\n".encode()
+        created = self._text(sequence(strings_since(count)))
+        return f"{'*' if registers.is_exiting else '='}{created}{text}\n".encode()
 
     def _registers(self, kept: str) -> bytes:
         """What a checkpoint keeps of the registers, or nothing, once they are again what was kept."""
@@ -114,13 +126,6 @@ class Foreign:
                 found = named if path is None else operator.attrgetter(path)(registers)
             self._functions[number] = found  # type: ignore[assignment]
         return found  # type: ignore[return-value]
-
-    def _values(self, text: str) -> list[Value]:
-        reader = Reader(text, self.names)
-        values: list[Value] = []
-        while reader.at < len(text):
-            values.append(reader.value())
-        return values
 
     def _text(self, value: Value) -> str:
         try:

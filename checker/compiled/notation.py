@@ -6,7 +6,7 @@ from collections.abc import Callable, Iterable
 
 from ...model.values import core, sets
 from ...model.values.core import Value, boolean, model_value, sequence
-from ...model.values.order import display_order, has_rank, rank_of
+from ...model.values.order import display_order, has_rank, rank_of, ranked
 
 INTEGER_LIMIT = 1 << 60
 """Integers below this, and from its negative on, fit into a word with its tag."""
@@ -126,6 +126,13 @@ class Reader:
         self.names = names
         self.at = 0
 
+    def values(self) -> list[Value]:
+        """Read to the end of the text."""
+        values: list[Value] = []
+        while self.at < len(self.text):
+            values.append(self.value())
+        return values
+
     def value(self) -> Value:
         letter = self.text[self.at]
         self.at += 1
@@ -142,7 +149,7 @@ class Reader:
             case "x":
                 size = 2 * self._number()
                 self.at += size
-                return bytes.fromhex(self.text[self.at - size : self.at]).decode()
+                return ranked(bytes.fromhex(self.text[self.at - size : self.at]).decode())
             case "{":
                 return frozenset([self.value() for _ in range(self._number())])
             case "<":

@@ -21,6 +21,7 @@ from ...model.structs import Struct
 from ..engine import FINGERPRINTS, Interruption, Limits, Simulation
 from .answer import Answer, answer_of
 from .build import ending
+from .notation import Reader
 
 WORD = (1 << 64) - 1
 MAX_SHOWN = 200
@@ -60,6 +61,10 @@ class Renumbered(SearchFailed):
 
 class Misfit(SearchFailed):
     """A value has no code in the layout of its variable: the search is to be made without layouts."""
+
+
+class UnorderedString(SearchFailed):
+    """A search that is not ordered needs a new string: it must be repeated as an ordered one."""
 
 
 MILLISECONDS_PER_SECOND, MILLISECONDS_PER_MINUTE = 1_000, 60_000
@@ -169,6 +174,8 @@ class SearchProcess:
                 self._pass_on_interrupt()
             elif "foreign" in last or "registers" in last:
                 self._answer(last)
+            elif "strings" in last:
+                Reader(last["strings"], []).values()  # reading a string ranks it
             elif "pause" in last:
                 self._tell(f"continue {pausing(last['pause'])} 0\n".encode())
             elif "resumed" in last:
@@ -226,6 +233,8 @@ class SearchProcess:
             return damaged(path) if is_damaged else InputError(f"cannot read a checkpoint from {path.parent}: {reason}")
         if last.get("fault") == "layout":
             return Misfit("a value has no code in its layout")
+        if last.get("fault") == "string":
+            return UnorderedString("a string was created out of order")
         if last.get("fault") == "disk":
             return DiskFailed(f"the search ended without a verdict: {last['what']}", hint=DISK_HINT)
         if status == -signal.SIGILL or (not self.has_spoken and status != -signal.SIGKILL):

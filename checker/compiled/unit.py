@@ -75,6 +75,7 @@ class Unit:
         labels_fairness: bool = True,
         layouts: Layouts | None = None,
         dependence: Dependence = Dependence.STATE,
+        creates_strings: bool = False,
     ) -> None:
         self.program = program
         self.folds = folds
@@ -88,6 +89,8 @@ class Unit:
         """The parts of temporal properties that can be asked about (`emit_temporal`)."""
         self.dependence = dependence
         """How far evaluations look beyond the state."""
+        self.is_ordered = creates_strings or dependence is Dependence.ORDER
+        """Whether one worker evaluates in the order of the interpreter. Only such a search may create strings."""
         self.labels_fairness = labels_fairness and dependence is Dependence.STATE and not self.counts_all
         """Whether labels may decide fairness conditions (`fair_actions`)."""
         self.labelled: dict[Atom, Labelled] = {}
@@ -123,11 +126,6 @@ class Unit:
         self.known: set[object] = set()
         """The nodes of which facts are known to tell all that they read (`emit_recall`)."""
         self.folding = Folding(program, leaves_large=not self.counts_all)
-
-    @property
-    def is_ordered(self) -> bool:
-        """Whether evaluations depend on what was evaluated before."""
-        return self.dependence is Dependence.ORDER
 
     @property
     def counts_all(self) -> bool:
@@ -466,7 +464,8 @@ class Unit:
         permutations = self._permutations()
         predicates = problem.invariants + problem.initial_properties + problem.action_properties + problem.constraints
         is_pure = not any(self.program.analysis.facts(predicate.expr).impure for predicate in predicates)
-        beyond = "" if self.dependence is Dependence.STATE else f", Dependence::{self.dependence.name}"
+        dependence = Dependence.ORDER if self.is_ordered else self.dependence
+        compared = ", ".join(map(str, [*problem.module.comparison_order, 0]))
         return [
             *self._definitions,
             "static void start() {",
@@ -478,6 +477,7 @@ class Unit:
             "",
             f"static const Name names[] = {{{', '.join([*map(_name, names), '{nullptr, 0}'])}}};",
             f"static const u32 group[] = {{{', '.join(map(str, [*permutations, 0]))}}};",
+            f"static const u32 comparison_order[] = {{{compared}}};",
             "static const char constants[] =",
             *(f'    "{_escaped(text)}"' for text in self._constants),
             '    "";',
@@ -496,7 +496,7 @@ class Unit:
             f"    {'view' if problem.view is not None else 'nullptr'}, {self._viewed},",
             f"    group, {len(self.group) + 1}, {len(permutations) // (len(self.group) + 1)},",
             f"    {len(self.points)}, {str(self.counts_all).lower()},",
-            f"    state_tests, step_tests, {str(is_pure).lower()}{beyond}}};",
+            f"    state_tests, step_tests, {str(is_pure).lower()}, Dependence::{dependence.name}, comparison_order}};",
             "",
         ]
 

@@ -16,6 +16,7 @@ from ...model.values import Value, set_string_order, to_itf
 from ..interpreted.failures import checked_program, reproduced
 from ..interpreted.predicates import compile_predicates
 from ..interpreted.program import Program, State
+from ..interpreted.startup import create_startup_strings
 from .choices import Choices
 from .disjuncts import Occurrence
 from .mapping import NODE, OPEN, Alternative, Mapping, Member
@@ -66,6 +67,7 @@ class Graph:
         assert self.problem.next is not None
         set_string_order(self.problem.strings)
         self.program = Program(self.problem)
+        create_startup_strings(self.program)
         self.program.compile_next(self.problem.next)
         self._choices = Choices(self.problem, self.program)
         predicates = compile_predicates(self.program)

@@ -15,6 +15,7 @@ from ...model.values import Value, from_itf, set_string_order, show
 from ..interpreted.failures import checked_program, false_assumption, reproduced
 from ..interpreted.program import Program, State
 from ..interpreted.runtime import EVALUATION_FAILURES
+from ..interpreted.startup import create_startup_strings
 from .constants import Constants, constants_of
 from .disjuncts import Occurrence, equality, occurrences
 from .growth import TraceProgram
@@ -88,6 +89,7 @@ class Subject:
         """The strings and model values among the constants: nodes, clients, values."""
         self.problem = build_problem(module, self._config(trace, constants))
         self.program = TraceProgram(self.problem)
+        create_startup_strings(self.program)
         self._check_assumptions(trace)
         self._beginning: ir.Expr | None = None
         self._occurrences: dict[tuple[ir.Definition, Given], list[Occurrence]] = {}

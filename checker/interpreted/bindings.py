@@ -16,6 +16,7 @@ from ...model.semantics import ir
 from ...model.structs import Struct
 from ...model.values.core import Value
 from .library import native_of
+from .strings import Traits
 
 if TYPE_CHECKING:
     from .analysis import Analysis
@@ -418,7 +419,7 @@ class Binder(ABC, Generic[T]):
         What a call means cannot depend on this: what does asks for `entered`.
         """
         definition = self._applied(node, context)
-        if isinstance(definition, ir.Definition) and not self._is_inlined(definition):
+        if isinstance(definition, ir.Definition) and not self._is_inlined(definition, node.args, context):
             pairs = zip(definition.params, node.args, strict=True)
             if not any(self.is_enabled_action(definition, param, arg, context) for param, arg in pairs):
                 return None
@@ -463,10 +464,13 @@ class Binder(ABC, Generic[T]):
         resolved = self.program.resolve(target)
         return resolved if isinstance(resolved, ir.Definition) else None
 
-    def _is_inlined(self, definition: ir.Definition) -> bool:
+    def _is_inlined(self, definition: ir.Definition, args: Sequence[ir.Node], context: Context) -> bool:
         facts = self.analysis.body(definition)
         is_by_name = facts.primed or any(param.arity or facts.primes(param) for param in definition.params)
-        return is_by_name or facts.size <= INLINE_SIZE
+        if is_by_name or facts.size <= INLINE_SIZE:
+            return True
+        # A function gets its arguments evaluated in advance, and TLC creates their strings at their first use.
+        return any(Traits.CREATION in self.program.strings.traits(part) for part, _ in self._parts(args, context))
 
     def is_by_rule(self, node: ir.Expr, context: Context) -> bool:
         """Whether a set is one that TLC filters when elements are asked for, and not before (SetPredValue.java)."""

@@ -12,6 +12,7 @@ from .bindings import Context, Py
 from .coverage import branch
 from .expressions import Emitter
 from .library import NATIVES, Native, check_assert, fails
+from .strings import operator_traits
 
 Key = tuple[str | None, str]
 Args = Sequence[ir.Argument]
@@ -25,13 +26,20 @@ def builtin_value(emitter: Emitter, operator: Operator, args: Args, context: Con
     if key in VALUES:
         return VALUES[key](emitter, args, context)
     if key in NATIVES:
-        return native_call(emitter, NATIVES[key], args, _arities(operator), context)
+        return _in_order(emitter, key, native_call(emitter, NATIVES[key], args, _arities(operator), context))
     if key in CALLS:
         name, kind = CALLS[key]
-        return Py(f"{name}({', '.join(_passed(emitter, args, _arities(operator), context))})", kind)
+        call = Py(f"{name}({', '.join(_passed(emitter, args, _arities(operator), context))})", kind)
+        return _in_order(emitter, key, call)
     assert is_refused(*key), f"no engine code for {operator}"
     span = emitter.writer.span
     return emitter.program.refusal(span, f"`{operator.name}` of module {operator.module} is not supported", None)
+
+
+def _in_order(emitter: Emitter, key: Key, call: Py) -> Py:
+    """Make a statement of a call that may create a string or has an effect, so that later operands cannot pass it."""
+    has_effect = key in NATIVES and NATIVES[key].effect
+    return emitter.keep(call) if has_effect or operator_traits(key) else call
 
 
 def builtin_test(emitter: Emitter, operator: Operator, args: Args, context: Context) -> str:

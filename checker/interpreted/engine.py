@@ -53,6 +53,7 @@ from .reduction import (
 )
 from .runtime import EVALUATION_FAILURES
 from .search import UNNAMED_ACTION, Checkpoints, Search
+from .startup import create_startup_strings
 from .temporal import BehavioursFor, Superseded, temporal_violations
 from .vacuity import Implication, implications, missing_arguments, vacuity_warnings
 
@@ -239,6 +240,7 @@ class Run:
 
     def preliminaries(self) -> CheckResult | None:
         """What is checked before any behaviour; the result where that ends the check."""
+        create_startup_strings(self.program)
         why = self.options.why
         if why is not None and self.problem.next is not None:
             # In a program of its own: what a checkpoint numbers is in the order in which the search compiles it.
@@ -273,7 +275,7 @@ class Run:
         view = self.program.compile_value(self.problem.view.expr) if self.problem.view else None
         group = self.group()
         if group and view is not None:
-            return SymmetricView(group, self.program.interned, view)
+            return SymmetricView(group, self.program.interned, view, self.problem.module.comparison_order)
         if group:
             return Symmetric(group, self.program.interned)
         return View(view) if view is not None else Exact()

@@ -34,6 +34,7 @@ from .bindings import (
 from .coverage import Point
 from .library import native_of
 from .nesting import has_many_brackets
+from .strings import MAY_CREATE
 from .writer import Line, Writer
 
 if TYPE_CHECKING:
@@ -403,8 +404,11 @@ class Emitter(Binder[Py]):
         if native is not None:
             from .builtins import call_of_native
 
-            return call_of_native(self, definition, native, args, context)
-        return self.call_definition(definition, args, context)
+            call = call_of_native(self, definition, native, args, context)
+        else:
+            call = self.call_definition(definition, args, context)
+        # As a statement it creates its strings before the loops of later operands run.
+        return self.keep(call) if self.program.strings.of_definition(definition) & MAY_CREATE else call
 
     def call_definition(self, definition: ir.Definition, args: Sequence[ir.Argument], context: Context) -> Py:
         """A call of the Python function of what a definition says."""
@@ -525,7 +529,9 @@ class Emitter(Binder[Py]):
         from .narrowing import quantifier_domain
 
         self.prepare_loop(needed, context)
-        is_narrowed = len(bounds) == len(bounds[0].locals) == 1 and self.program.runs_in_any_order
+        if not self.may_reorder(needed):
+            in_order, quantifier = True, None
+        is_narrowed = len(bounds) == len(bounds[0].locals) == 1
         plan: list[tuple[ir.Bound, ir.Local | None, str]] = []
         for bound in bounds:
             if quantifier is not None and is_narrowed and not bound.is_tuple:
@@ -568,6 +574,12 @@ class Emitter(Binder[Py]):
             blocks.pop().__exit__(None, None, None)
             if blocks and after is not None:
                 self.writer.write(after)
+
+    def may_reorder(self, body: Sequence[ir.Node]) -> bool:
+        """Return whether a loop may skip elements or take them in any order: its body has no effect."""
+        return self.program.runs_in_any_order and not any(
+            self.analysis.facts(node).impure or self.program.strings.traits(node) & MAY_CREATE for node in body
+        )
 
     def unpack(self, locals_: Sequence[ir.Local], name: str, env: dict[object, Binding]) -> None:
         """Bind the components of the tuple `name`."""

@@ -19,6 +19,7 @@ from ...model.structs import Struct, field
 from ...model.values import sets
 from ...model.values.core import Value
 from ...model.values.enumeration import LargeEnumeration, enumerating_at_most
+from ...model.values.order import ordered
 from .predicates import conjuncts
 from .program import Program
 from .runtime import EVALUATION_FAILURES
@@ -78,7 +79,7 @@ class _Types(Struct, frozen=False):
         test = self.program.compile_test(part)
         state: list[Value] = [None] * self.program.variable_count
         try:
-            for values in itertools.product(*map(sets.as_frozenset, domains)):
+            for values in itertools.product(*map(ordered, domains)):
                 self.evaluated += 1
                 for index, value in zip(reads, values, strict=True):
                     state[index] = value

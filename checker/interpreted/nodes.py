@@ -102,7 +102,7 @@ def set_filter(emitter: Emitter, node: ir.SetFilter, context: Context) -> Py:
     if emitter.is_by_rule(node.bound.set, context):
         return _lazy_filter(emitter, node, context)
     tests = None
-    if emitter.program.runs_in_any_order:
+    if emitter.may_reorder([node.predicate]):
         refused = refusal_tests(emitter, node, context)
         if refused != "()":
             return _remainder(emitter, node, refused, context)

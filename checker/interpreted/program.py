@@ -25,6 +25,7 @@ from ...model.structs import Struct
 from ...model.values import core, set_operators, sets
 from ...model.values.core import Value, boolean
 from ...model.values.enumeration import announce_enumeration
+from ...model.values.order import NewString, frozen_strings, string_count
 from ...model.values.text import brief
 from ...model.verifier import Verifier, is_verifying
 from . import builtins, library, nodes, runtime
@@ -37,6 +38,7 @@ from .expressions import Emitter
 from .interning import InternTable
 from .nesting import compiled
 from .runtime import FAILURES
+from .strings import StringAnalysis
 from .writer import Place
 
 if TYPE_CHECKING:
@@ -112,6 +114,7 @@ class Program:
         self.analysis = Analysis(self.resolve)
         # With an analysis of its own, verifying cannot change the generated code.
         self._verifier = (Verifier(problem), Analysis(self.resolve)) if is_verifying() else None
+        self.strings = StringAnalysis(self.resolve)
         self.branching = Branching(self)
         self.variable_count = len(problem.module.variables)
         self.own_variables: dict[ir.Variable, ir.Variable] = {}
@@ -127,6 +130,8 @@ class Program:
         """By the node, or by the definition where a node is just its name: TLC evaluates such a definition once."""
         self._names: dict[int, tuple[object, str]] = {}
         self._in_progress: set[int] = set()
+        self._postponed: dict[int, int] = {}
+        """Constants that would have created a string, with the number of strings at that time."""
         self._oversized = 0
         """How often a constant was met that has too many elements."""
         self.globals: dict[str, Any] = {
@@ -244,10 +249,11 @@ class Program:
         py = self.embed(value)
         return py if py.kind is not None else py._replace(kind=_kind(node))
 
-    def constant_value(self, node: ir.Node) -> Value | None:
+    def constant_value(self, node: ir.Node, *, may_create_strings: bool = False) -> Value | None:
         """The value of a closed expression, evaluated once; None where it is not closed or its evaluation fails.
 
         A failure is not reported here: the expression is then emitted as it stands, and fails where it is reached.
+        So is one that would create a string, because the moment of creation decides the order of strings.
         """
         key: object = node
         if isinstance(node, ir.Call) and not node.args and not isinstance(node.target, ir.Local):
@@ -258,9 +264,16 @@ class Program:
         if found is None:
             if id(key) in self._in_progress or not self.analysis.is_closed(node):
                 return None
+            if isinstance(key, ir.Definition) and self.analysis.body(key).impure:
+                may_create_strings = True  # it reads a file or draws at random, which must happen only once
+            if not may_create_strings and self._postponed.get(id(key)) == string_count():
+                return None
             self._in_progress.add(id(key))
             try:
-                value = self._constant(node)  # type: ignore[arg-type]
+                value = self._constant(node, may_create_strings)  # type: ignore[arg-type]
+            except NewString:
+                self._postponed[id(key)] = string_count()
+                return None
             except (SpecError, RecursionError, NameError, *FAILURES):
                 value = None  # NameError: it calls a recursive definition that is just being compiled
             finally:
@@ -271,7 +284,11 @@ class Program:
             return None
         return found[1]
 
-    def _constant(self, node: ir.Expr) -> Value | None:
+    def adopt_constants(self, other: Program) -> None:
+        """Take over the values of the definitions that another program with the same registers has evaluated."""
+        self._constants |= {key: one for key, one in other._constants.items() if isinstance(one[0], ir.Definition)}
+
+    def _constant(self, node: ir.Expr, may_create_strings: bool) -> Value | None:
         """The value of a closed expression; TOO_MANY if a part of it has none for that: finding out takes long."""
         before = self._oversized
         evaluate = self.compile_value(node, state=False)
@@ -280,7 +297,8 @@ class Program:
         if isinstance(node, ir.SetMap):
             announce_enumeration(lambda: math.prod(map(self._rounds, node.bounds)))
         try:
-            return evaluate()
+            with frozen_strings(not may_create_strings):
+                return evaluate()
         except sets.TooManyElements:
             return TOO_MANY
 
@@ -352,11 +370,12 @@ class Program:
         except (SpecError, RecursionError, NameError, *FAILURES):
             return [None] * len(arguments)
         found: list[Value | None] = []
-        for argument in arguments:
-            try:
-                found.append(function(argument))
-            except (SpecError, RecursionError, NameError, *FAILURES):
-                found.append(None)
+        with frozen_strings():
+            for argument in arguments:
+                try:
+                    found.append(function(argument))
+                except (SpecError, RecursionError, NameError, NewString, *FAILURES):
+                    found.append(None)
         return found
 
     def context(self, values: Values) -> Context:

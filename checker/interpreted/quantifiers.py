@@ -8,7 +8,7 @@ from collections.abc import Iterator, Sequence
 
 from ...model.semantics import ir
 from ...model.values.core import Bool, Value
-from ...model.values.order import ordered
+from ...model.values.order import NewString, frozen_strings, ordered
 from .failures import checked_program, reproduced
 from .program import Program, Values
 from .runtime import EVALUATION_FAILURES, components
@@ -36,8 +36,10 @@ def constant_truth(program: Program, expr: ir.Expr, values: Values) -> bool | No
     if facts.reads or facts.primed or facts.impure or not facts.free <= values.keys():
         return None
     try:
-        value = program.evaluate(expr, values)
-    except EVALUATION_FAILURES:
+        evaluate = program.compile_value(expr, state=False, values=values)
+        with frozen_strings():
+            value = evaluate()
+    except (NewString, *EVALUATION_FAILURES):
         return None
     return value.truth if type(value) is Bool else None
 

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Callable
+from collections.abc import Callable, Sequence
 from functools import cmp_to_key
 from typing import Protocol
 
@@ -81,24 +81,28 @@ class Symmetric:
 
 
 class SymmetricView:
-    """The view of the least state, in TLC's order, among a state and its images."""
+    """The view of the least state, in TLC's order, among a state and its images.
 
-    def __init__(self, group: list[Mapping], interned: InternTable, view: Callable[[State], Value]) -> None:
+    `order` lists the indices of the variables in the order in which they are compared.
+    """
+
+    def __init__(
+        self, group: list[Mapping], interned: InternTable, view: Callable[[State], Value], order: Sequence[int]
+    ) -> None:
+        self.order = order
         self.images = [Image(mapping, interned) for mapping in group]
         self.view = view
         self.numbers: dict[Value, int] = {}
 
     def number(self, state: State, following: int) -> int:
-        least = min([state, *(tuple(map(image.of, state)) for image in self.images)], key=cmp_to_key(_compare_states))
+        least = min([state, *(tuple(map(image.of, state)) for image in self.images)], key=cmp_to_key(self._compare))
         return self.numbers.setdefault(self.view(least), following)
 
-
-def _compare_states(a: State, b: State) -> int:
-    for x, y in zip(a, b, strict=True):
-        order = compare(x, y)
-        if order:
-            return order
-    return 0
+    def _compare(self, a: State, b: State) -> int:
+        for index in self.order:
+            if order := compare(a[index], b[index]):
+                return order
+        return 0
 
 
 def viewed_states(identity: Identity, state: State) -> list[State]:

@@ -26,7 +26,7 @@ from ...model.values.core import (
 )
 from ...model.values.enumeration import announce_enumeration
 from ...model.values.grown_sequences import GrownSequence
-from ...model.values.order import ordered
+from ...model.values.order import ordered, ranked
 from ...model.values.sets import (
     Interval,
     LazySet,
@@ -462,7 +462,7 @@ def head(value: Value) -> Value:
 
 def tail(value: Value) -> Value:
     if type(value) is str and value:
-        return value[1:]
+        return ranked(value[1:])
     value = as_sequence("Tail", value)
     if len(value) == 1:
         raise EvaluationError("Tail of the empty sequence")
@@ -471,7 +471,7 @@ def tail(value: Value) -> Value:
 
 def append(value: Value, item: Value) -> Value:
     if type(value) is str and type(item) is str:
-        return value + item
+        return ranked(value + item)
     if type(value) is not tuple or not value[0].is_sequence:
         value = as_sequence("Append", value)
     return (sequence_domain(len(value)), *value[1:], item)
@@ -479,7 +479,7 @@ def append(value: Value, item: Value) -> Value:
 
 def concatenate(a: Value, b: Value) -> Value:
     if type(a) is str and type(b) is str:
-        return a + b
+        return ranked(a + b)
     a, b = as_sequence("`\\o`", a), as_sequence("`\\o`", spelled(b))
     return (sequence_domain(len(a) + len(b) - 2), *a[1:], *b[1:])
 
@@ -492,7 +492,7 @@ def subsequence(value: Value, low: Value, high: Value) -> Value:
         value = as_sequence("SubSeq", value)
     size = len(value) if type(value) is str else len(value) - 1
     if low > high:
-        return "" if type(value) is str else (sequence_domain(0),)
+        return ranked("") if type(value) is str else (sequence_domain(0),)
     if low < 1 or high > size:
         raise EvaluationError(
             f"SubSeq({brief(value)}, {brief(low)}, {brief(high)}) reaches beyond the sequence",
@@ -500,7 +500,7 @@ def subsequence(value: Value, low: Value, high: Value) -> Value:
             got=f"{brief(low)}..{brief(high)}",
         )
     if type(value) is str:
-        return value[low - 1 : high]
+        return ranked(value[low - 1 : high])
     if type(value) is GrownSequence and low == 1:
         return value.up_to(high)
     return (sequence_domain(high - low + 1), *value[low : high + 1])

@@ -39,6 +39,11 @@ class Closure(Struct, frozen=False):
         paths = {name: module.span.source.path for name, module in self.modules.items()}
         return frozenset(name for name, path in paths.items() if path is not None and path.parent == STANDARD_FOLDER)
 
+    def user_modules(self) -> dict[str, tree.Module]:
+        """Return the root and the modules that are neither built in nor bundled."""
+        bundled = self.companions() - {self.root.name.name}
+        return {name: module for name, module in self.modules.items() if name not in bundled}
+
     def dependencies_first(self) -> list[str]:
         """The modules read from files, each after those it extends or instances."""
         out: list[str] = []

@@ -8,29 +8,15 @@ TLC's own tables, which come before all tokens.
 from __future__ import annotations
 
 import re
-from collections.abc import Iterator
+from collections.abc import Callable, Iterator, Sequence
+from itertools import chain
 
 from ..syntax import tree
-from .closure import Closure
+from .closure import Closure, extended, instanced
+from .library import library_module
 
-WORDS: dict[str, str] = {
-    "Naturals": "MODULE Naturals Nat a b CHOOSE n TRUE",
-    "Integers": "MODULE Integers EXTENDS Naturals Int a 0",
-    "Reals": "MODULE Reals EXTENDS Integers Real a b CHOOSE m Infinity i r",
-    "Sequences": "MODULE Sequences LOCAL INSTANCE Naturals Seq S UNION 1 n Nat Len s CHOOSE DOMAIN t i IF THEN ELSE "
-    "Append e Head Tail CASE SubSeq m SelectSeq Test _ LET F 0 IN",
-    "FiniteSets": "MODULE FiniteSets LOCAL INSTANCE Naturals Sequences IsFiniteSet S seq Seq s n 1 Len Cardinality LET "
-    "CS T SUBSET IF THEN 0 ELSE CHOOSE x IN",
-    "TLC": "MODULE TLC LOCAL INSTANCE Naturals Sequences FiniteSets Print out val PrintT TRUE Assert IF THEN ELSE "
-    "CHOOSE v JavaTime n Nat TLCGet i TLCSet d e x f g DOMAIN Permutations S w SortSeq s Op _ LET Perm p 1 Len j IN "
-    "RandomElement Any ToString a b STRING TLCEval",
-    "Bags": "MODULE Bags EXTENDS TLC LOCAL INSTANCE Naturals IsABag B DOMAIN n Nat 0 BagToSet SetToBag S e 1 BagIn "
-    "EmptyBag B1 B2 IF THEN ELSE LET IN d Sum f DSum SUBSET elt CHOOSE TRUE BagUnion UNION SubBag RemoveFromDom x y "
-    "Combine BagSet i Biggest Range r s RSB BB BagOfAll F _ BagCardinality CopiesIn",
-    "Randomization": "MODULE Randomization LOCAL INSTANCE Naturals FiniteSets RandomSubset k S CHOOSE T SUBSET "
-    "Cardinality RandomSetOfSubsets n TestRandomSetOfSubsets i",
-}
-"""The words that TLC interns when it reads a standard module, in order."""
+Dependencies = tuple[Sequence[str], Sequence[str]]
+"""The modules that a module extends, and those that it instances."""
 
 _TOKEN = re.compile(
     r"""
@@ -52,21 +38,59 @@ _ESCAPES = {'\\"': '"', "\\\\": "\\", "\\t": "\t", "\\n": "\n", "\\f": "\f", "\\
 
 
 def strings_of(closure: Closure) -> list[str]:
-    """Every token and string literal of the modules of a specification, each once, in TLC's order."""
-    out: dict[str, None] = {}
-    literals: dict[str, dict[str, None]] = {}
-    for name in closure.names:
-        module = closure.modules.get(name)
-        if module is None:
-            out.update(dict.fromkeys(WORDS.get(name, "").split()))
-            continue
-        found = dict.fromkeys(tokens(_text_of(module)))
-        out.update({text: None for kind, text in found if kind != "string"})
-        if strings := [text for kind, text in found if kind == "string"]:
-            literals[name] = dict.fromkeys([*_literals(module), *strings])
-    for name in closure.dependencies_first():
-        out.update(literals.get(name, {}))
-    return list(out)
+    """List every token and string literal of a specification, each once, in TLC's order.
+
+    A library module contributes the names of TLC's version. The literals of our own version come last.
+    """
+    modules = closure.user_modules()
+
+    def dependencies(name: str) -> Dependencies:
+        if name not in modules:
+            return library_module(name).extends, library_module(name).instances
+        return [one.name for one in extended(modules[name])], [one.name for one in instanced(modules[name])]
+
+    graph = _in_reading_order(closure.root.name.name, dependencies)
+    out: list[str] = []
+    literals: dict[str, Sequence[str]] = {}
+    for name in graph:
+        if name in modules:
+            found = dict.fromkeys(tokens(_text_of(modules[name])))
+            out += [text for kind, text in found if kind != "string"]
+            strings = [text for kind, text in found if kind == "string"]
+            literals[name] = [*_literals(modules[name]), *strings] if strings else ()
+        else:
+            out += library_module(name).words
+            literals[name] = library_module(name).strings
+    for name in _dependencies_first(closure.root.name.name, graph, set()):
+        out += literals[name]
+    for name, module in closure.modules.items():
+        if name not in modules:
+            out += [text for kind, text in tokens(_text_of(module)) if kind == "string"]
+    return list(dict.fromkeys(out))
+
+
+def _in_reading_order(root: str, dependencies: Callable[[str], Dependencies]) -> dict[str, Dependencies]:
+    """Return the dependencies of all modules, in the order in which SANY reads the modules (see `closure`)."""
+    graph = {root: dependencies(root)}
+
+    def missing(name: str, kind: int, seen: set[str]) -> Iterator[str]:
+        seen.add(name)
+        yield from (other for other in graph[name][kind] if other not in graph)
+        for other in chain(*graph[name]):
+            if other in graph and other not in seen:
+                yield from missing(other, kind, seen)
+
+    while name := next(chain(missing(root, 0, set()), missing(root, 1, set())), None):
+        graph[name] = dependencies(name)
+    return graph
+
+
+def _dependencies_first(name: str, graph: dict[str, Dependencies], visited: set[str]) -> Iterator[str]:
+    visited.add(name)
+    for other in chain(*graph[name]):
+        if other not in visited:
+            yield from _dependencies_first(other, graph, visited)
+    yield name
 
 
 def _literals(module: tree.Module) -> Iterator[str]:

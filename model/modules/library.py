@@ -7,12 +7,15 @@ are the engine's business: it may implement a definition of its own accord, of t
 
 from __future__ import annotations
 
+import json
 import re
 from collections.abc import Iterable, Sequence
 from functools import cache
 from pathlib import Path
+from typing import Any, NamedTuple
 
 from ..files import is_file
+from ..semantics.operators import BUILT_IN_MODULES, EXPORTS, STANDARD_VARIABLES
 
 SUFFIX = ".tla"
 STANDARD_FOLDER = Path(__file__).parent / "standard"
@@ -45,6 +48,40 @@ def standard_text(name: str) -> Path | None:
     """The text of a module that comes along, or None."""
     path = STANDARD_FOLDER / f"{name}{SUFFIX}"
     return path if path.is_file() else None
+
+
+class LibraryModule(NamedTuple):
+    """The facts about TLC's version of a library module on which its orders of strings and of variables depend."""
+
+    extends: Sequence[str]
+    instances: Sequence[str]
+    exports: Sequence[str]
+    """The names that it adds to those of the modules it extends."""
+    variables: Sequence[str]
+    words: Sequence[str]
+    """Its identifiers, keywords and numbers in the order of their first occurrence."""
+    strings: Sequence[str]
+    """Its string literals that are single words or symbols."""
+
+
+@cache
+def _library_names() -> dict[str, dict[str, Any]]:
+    return json.loads(Path(__file__).with_name("library_names.json").read_text(encoding="utf-8"))
+
+
+@cache
+def library_module(name: str) -> LibraryModule:
+    """Describe a built-in or bundled module. One that TLC does not ship is described by its public names alone."""
+    facts = _library_names().get(name)
+    if facts is None:
+        text = standard_text(name)
+        defined = _DEFINITION.findall(text.read_text(encoding="utf-8")) if text else []
+        exports = [*defined, *(row.name for row in BUILT_IN_MODULES.get(name, ()))]
+        return LibraryModule([other for other in EXPORTS.get(name, ()) if other != name], (), exports, (), exports, ())
+    extends, instances, exports, words = (
+        facts.get(key, "").split() for key in ("extends", "instances", "exports", "words")
+    )
+    return LibraryModule(extends, instances, exports, STANDARD_VARIABLES.get(name, ()), words, facts.get("strings", ()))
 
 
 @cache

@@ -12,6 +12,7 @@ from ..semantics.resolve import resolve
 from .closure import load_closure
 from .interning import strings_of
 from .library import Library, home_of
+from .symbol_tables import SymbolTables
 
 
 def load_module(path: Path, library: Sequence[Path] = ()) -> ResolvedModule:
@@ -35,6 +36,10 @@ def load_module(path: Path, library: Sequence[Path] = ()) -> ResolvedModule:
     module.module_names = closure.names
     module.sources = [read.span.source for read in closure.modules.values()]
     module.strings = strings_of(closure)
+    tables = SymbolTables(closure)
+    places = {name: place for place, name in enumerate(tables.variables())}
+    module.comparison_order = [one.index for one in sorted(module.variables, key=lambda one: places[one.name])]
+    module.startup_values = tables.startup_values()
     # One file may hold several modules.
     module.warnings += dict.fromkeys(doubt for source in module.sources for doubt in doubts_of_translation(source))
     return module

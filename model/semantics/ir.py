@@ -381,6 +381,10 @@ class ResolvedModule(Struct, frozen=False):
     """The texts of those that have a file, the root first."""
     strings: list[str] = field(default_factory=list)
     """Strings and identifiers in the order in which TLC first meets them: the order of string values."""
+    comparison_order: list[int] = field(default_factory=list)
+    """The indices of the variables in the order in which TLC compares states under SYMMETRY."""
+    startup_values: list[str] = field(default_factory=list)
+    """The constants and the definitions without parameters, in the order in which TLC evaluates them at start-up."""
     levels: Levels = field(default_factory=_no_levels)
     """Gives the level of any expression of this module."""
     operators: dict[str, Operator] = field(default_factory=dict)

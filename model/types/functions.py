@@ -7,6 +7,7 @@ from functools import lru_cache
 from typing import Final
 
 from ..values.core import Domain, Value, domain_of, sequence_domain
+from ..values.order import has_rank, string_count
 from .arithmetic import integers
 from .membership import UNKNOWN, belongs, exact_value
 from .order import leq
@@ -238,8 +239,9 @@ def concatenate(a: Type, b: Type) -> Type:
     found: list[Type] = []
     if _may_be_string(a) and _may_be_string(b):
         left, right = exact_value(a), exact_value(b)
-        both = type(left) is str and type(right) is str
-        found.append(StrType(frozenset((left + right,))) if both else STR)  # type: ignore[operator]
+        joined = left + right if type(left) is str and type(right) is str else None
+        # A string that has not been created yet has no place in the order of values, so no type may list it.
+        found.append(StrType(frozenset((joined,))) if joined is not None and has_rank(joined, string_count()) else STR)
     for left in sequences(a):
         for right in sequences(b):
             found.append(_concatenate_parts(left, right))

@@ -217,7 +217,14 @@ EMPTY_SEQUENCE: Final = sequence(())
 
 def function(mapping: dict[Value, Value]) -> Value:
     """The function with these arguments and values."""
-    domain = domain_of(frozenset(mapping))
+    keys = frozenset(mapping)
+    if keys not in _domains:
+        from .order import rank_of
+
+        for key in mapping:  # sorting would rank new field names in the order of their hashes
+            if type(key) is str:
+                rank_of(key)
+    domain = domain_of(keys)
     return (domain, *[mapping[key] for key in domain.keys_in_order])
 
 

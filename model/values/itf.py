@@ -11,7 +11,7 @@ from typing import Any
 
 from ..diagnostics import TraceError
 from .core import PYTHON_DIGITS, Bool, LazyFunction, ModelValue, Value, boolean, decimal, function, sequence
-from .order import display_order
+from .order import display_order, ranked
 from .sets import LazySet
 
 MAX_EXACT_INTEGER = 2**53
@@ -52,7 +52,9 @@ def from_itf(data: Any) -> Value:
     """The value of JSON data, in which model values may stand; TraceError for `null`, floats and unknown tags."""
     if isinstance(data, bool):
         return boolean(data)
-    if isinstance(data, (int, str, ModelValue)):
+    if isinstance(data, str):
+        return ranked(data)
+    if isinstance(data, (int, ModelValue)):
         return data
     if isinstance(data, list):
         return sequence(map(from_itf, data))
@@ -68,7 +70,7 @@ def from_itf(data: Any) -> Value:
 def _tagged_from_itf(data: dict[str, Any]) -> Value:
     tags = [key for key in data if key.startswith("#")]
     if not tags:
-        return function({key: from_itf(item) for key, item in data.items()})
+        return function({ranked(key): from_itf(item) for key, item in data.items()})
     if len(data) == 1:
         tag, content = next(iter(data.items()))
         if tag == "#set" and isinstance(content, list):

@@ -1,13 +1,17 @@
 """TLC's total order on values: integers ascending; sets by size, then elements; functions by size, then domain, then
 values; FALSE before TRUE; strings and model values by first appearance in the model, not alphabetically.
 
+A string that is built at run time is ranked when it is first created: every operator that builds one calls `ranked`.
+
 Source: the `compareTo` methods of tlc2/value/impl, `util/UniqueString`.
 """
 
 from __future__ import annotations
 
 import itertools
-from collections.abc import Iterable
+from collections.abc import Iterable, Iterator
+from contextlib import contextmanager
+from contextvars import ContextVar
 from functools import cmp_to_key
 
 from ..diagnostics import EvaluationError
@@ -49,6 +53,11 @@ class Order:
         return self.in_order
 
 
+class NewString(BaseException):
+    """An evaluation was abandoned because it would have created a string within `frozen_strings`."""
+
+
+_is_frozen: ContextVar[bool] = ContextVar("strings_are_frozen", default=False)
 _rank: dict[str, int] = {}
 _sorted: dict[frozenset[Value], tuple[Value, ...]] = {}
 """Of atoms, which have one form."""
@@ -71,7 +80,33 @@ def set_string_order(names: Iterable[str]) -> None:
 
 def rank_of(name: str) -> int:
     """The place of a string or model value name in the order of first appearance."""
-    return _rank.setdefault(name, len(_rank))
+    rank = _rank.get(name)
+    if rank is None:
+        if _is_frozen.get():
+            raise NewString
+        rank = _rank[name] = len(_rank)
+    return rank
+
+
+def ranked(text: str) -> str:
+    """Return a string that has just been built, after giving it the next rank if it is new."""
+    rank_of(text)
+    return text
+
+
+@contextmanager
+def frozen_strings(is_frozen: bool = True) -> Iterator[None]:
+    """Raise NewString instead of ranking a string. Use it for evaluations that TLC makes at another time, or never."""
+    token = _is_frozen.set(is_frozen)
+    try:
+        yield
+    finally:
+        _is_frozen.reset(token)
+
+
+def string_count() -> int:
+    """Return the number of ranked strings."""
+    return len(_rank)
 
 
 def has_rank(name: str, below: int) -> bool:
@@ -82,6 +117,11 @@ def has_rank(name: str, below: int) -> bool:
 def string_order() -> list[str]:
     """The strings and names of model values met so far, in their order."""
     return list(_rank)
+
+
+def strings_since(count: int) -> list[str]:
+    """List the strings that were ranked after the first `count`, in their order."""
+    return list(itertools.islice(reversed(_rank), len(_rank) - count))[::-1]
 
 
 def sort_key(value: Value) -> object:

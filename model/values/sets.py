@@ -24,7 +24,7 @@ from .core import (
     sequence_domain,
 )
 from .enumeration import announce_enumeration
-from .order import Order, display_order, ordered, remember_order, united
+from .order import Order, display_order, ordered, ranked, remember_order, united
 from .set_errors import ill_typed_member, no_union, not_a_set, shortened
 
 SET_LIMIT: Final = 1_000_000
@@ -146,7 +146,7 @@ def _as_function(value: Value, values: LazySet) -> Value | None:
 
 def spelled(value: Value) -> Value:
     """A string as the sequence of its characters, as which TLC 2.15 has it where it wants a sequence."""
-    return sequence(value) if type(value) is str else value
+    return sequence(map(ranked, value)) if type(value) is str else value
 
 
 class Infinite(LazySet):

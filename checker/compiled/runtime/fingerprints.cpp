@@ -193,8 +193,10 @@ static const V* least_image(const V* state) {
     u32 least = 0;
     for (u32 permutation = 1; permutation < SPECIFICATION.permutation_count; permutation++) {
         int order = 0;
-        for (u32 i = 0; i < SPECIFICATION.words && order == 0; i++)
+        for (u32 place = 0; place < SPECIFICATION.words && order == 0; place++) {
+            u32 i = SPECIFICATION.comparison_order[place];
             order = orders[i].compare_images(state[i], permutation, least);
+        }
         if (order < 0) least = permutation;
     }
     V* image = static_cast<V*>(allocate(SPECIFICATION.words * sizeof(V)));
@@ -464,7 +466,8 @@ static const V* visible_part(const V* state) {
 // Whether a hidden variable may decide which view the least image has: images are compared variable by variable.
 static bool depends_on_hidden(const V* state) {
     bool is_hidden_moved = false;
-    for (u32 i = 0; i < SPECIFICATION.words; i++) {
+    for (u32 place = 0; place < SPECIFICATION.words; place++) {
+        u32 i = SPECIFICATION.comparison_order[place];
         if (!SPECIFICATION.viewed[i])
             is_hidden_moved = is_hidden_moved || is_moved(state[i]);
         else if (is_hidden_moved && is_moved(state[i]))

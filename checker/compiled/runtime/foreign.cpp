@@ -41,11 +41,22 @@ static void add_place(Text& text, bool tells_behaviour) {
     text.add("]");
 }
 
+void report_new_strings() {
+    static u64 reported;
+    if (reported == made_names()) return;
+    Text line;
+    line.add("{\"strings\":\"");
+    while (reported < made_names()) write_value(line, string_value(known_names() + reported++));
+    line.add("\"}\n");
+    std::fwrite(line.bytes, 1, line.size, stdout);
+}
+
 // The line that answers. Whoever is not listened to, or not answered, has nothing left to do.
 static const char* answered(const Text& question) {
     static __thread char* line;
     static __thread size_t capacity;
     pthread_mutex_lock(&asking);
+    report_new_strings();
     std::fwrite(question.bytes, 1, question.size, stdout);
     if (std::fflush(stdout) != 0 || getline(&line, &capacity, stdin) <= 0) _exit(1);
     pthread_mutex_unlock(&asking);
@@ -93,5 +104,6 @@ V ask(u32 site, const V* arguments, u32 count, bool tells_behaviour) {
     if (*answer == '!') failed(answer + 1);
     if (*answer == '*') is_exit_asked_for = true;
     const char* text = answer + 1;
+    read_value(text, false);  // the strings that the evaluation created, in their order
     return read_value(text, is_permanent);
 }

@@ -10,6 +10,9 @@
 #include "search.hpp"
 #include "text.hpp"
 
+// Sends the strings created since the last call to the parent process, which ranks them in the same order.
+void report_new_strings();
+
 // What TLCGet tells of the run. It is exact where the search is one of states in order.
 struct Figures {
     u64 generated, distinct, waiting;

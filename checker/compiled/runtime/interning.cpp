@@ -5,6 +5,7 @@
 
 #include <cstdlib>
 
+#include "answer.hpp"
 #include "functions.hpp"
 #include "locks.hpp"
 #include "sets.hpp"
@@ -356,6 +357,8 @@ V string_of(const char* text, u64 size) {
     make_room_for_name();
     u32& slot = slot_of(text, size);
     if (slot == 0) {
+        // Strings are ordered by their creation, and only an ordered search creates them in TLC's order.
+        if (!is_ordered()) give_up(Fault{FaultKind::STRING, "a new string"});
         char* copy = static_cast<char*>(std::malloc(size + 1));
         std::memcpy(copy, text, size);
         add_name(Name{copy, size});

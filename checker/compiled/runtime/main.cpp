@@ -100,7 +100,7 @@ const char* name_of_finding(Found what) {
 
 const char* name_of_fault(FaultKind kind) {
     static const char* const names[FAULT_KINDS] = {"evaluation", "overflow", "memory",     "depth",        "disk",
-                                                   "layout",     "foreign",  "checkpoint", "contradiction"};
+                                                   "layout",     "foreign",  "checkpoint", "contradiction", "string"};
     return names[int(kind)];
 }
 
@@ -194,6 +194,7 @@ static void print_progress() {
 bool goes_on() {
     if (options.pause_at == 0 || distinct < options.pause_at) return true;
     std::lock_guard<std::mutex> held(telling);
+    report_new_strings();
     std::printf("{\"pause\":%llu}\n", (unsigned long long)distinct);
     std::fflush(stdout);
     options.pause_at = serve_graph(options.workers);
@@ -241,6 +242,7 @@ static void* first_worker(void*) {
         std::fill_n(hits, SPECIFICATION.points * 2, 0);  // deriving a counterexample again is not coverage
     });
     end_progress(progress);
+    report_new_strings();
     std::fwrite(answer.bytes, 1, answer.size, stdout);
     std::fflush(stdout);
     if (is_recorded) serve_graph(options.workers);

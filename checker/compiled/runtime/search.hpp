@@ -48,6 +48,7 @@ struct Specification {
     bool (*const* step_tests)(const V* state, const V* following, u32 number);
     bool has_pure_predicates;  // whether invariants, action properties and constraints read only states, and print nothing
     Dependence dependence;
+    const u32* comparison_order;  // the variables in the order in which TLC compares the images of a state
 };
 
 extern const Specification SPECIFICATION;

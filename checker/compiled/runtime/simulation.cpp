@@ -344,6 +344,7 @@ int simulation_main(int count, char** arguments) {
     all_hits = no_hits();
     for (u64 i = 1; i < worker_count; i++) start_thread(simulation_helper, nullptr);
     pthread_join(start_thread(first_simulator, nullptr), nullptr);
+    report_new_strings();
     std::fwrite(simulation_answer.bytes, 1, simulation_answer.size, stdout);
     std::fflush(stdout);
     _exit(0);

@@ -63,8 +63,8 @@ inline bool bool_of(V v) { return u64(v) >> TAG_BITS; }
 // Why an evaluation has no value. The interpreter evaluates the same thing again and says where, and in which words;
 // a fault of the other kinds is one of this engine alone.
 // CONTRADICTION: what the search knows cannot be, which is an error of ours.
-enum class FaultKind : u8 { EVALUATION, OVERFLOW, MEMORY, DEPTH, DISK, LAYOUT, FOREIGN, CHECKPOINT, CONTRADICTION };
-constexpr u8 FAULT_KINDS = 9;
+enum class FaultKind : u8 { EVALUATION, OVERFLOW, MEMORY, DEPTH, DISK, LAYOUT, FOREIGN, CHECKPOINT, CONTRADICTION, STRING };
+constexpr u8 FAULT_KINDS = 10;
 
 struct Fault {
     FaultKind kind;

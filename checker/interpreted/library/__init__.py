@@ -99,4 +99,5 @@ __all__ = [
     "effect_of",
     "fails",
     "native_of",
+    "natives_in",
 ]

@@ -15,6 +15,7 @@ from pathlib import Path
 from ....model.diagnostics import EvaluationError, InputError, UnsupportedError
 from ....model.files import decode
 from ....model.values.core import TRUE, Value, expanded, is_function, kind_of, record, sequence
+from ....model.values.order import ranked
 from ....model.values.text import brief, show
 from ..runtime import as_function, as_sequence, pairs_of
 from . import json_text
@@ -132,7 +133,7 @@ class Files:
                 raise EvaluationError(
                     f"line {number} of {path} has {len(fields)} fields", expected=f"{len(names)}: {', '.join(names)}"
                 )
-            rows.append(record(dict(zip(names, fields, strict=False))))
+            rows.append(record(dict(zip(names, map(ranked, fields), strict=False))))
         return sequence(rows)
 
     def csv_records(self, path: Value) -> Value:
@@ -205,7 +206,7 @@ def _unknown_format(operator: str, given: Value) -> EvaluationError:
 
 
 def _outcome(exit_value: int, stdout: str, stderr: str) -> Value:
-    return record({"exitValue": exit_value, "stdout": stdout, "stderr": stderr})
+    return record({"exitValue": exit_value, "stdout": ranked(stdout), "stderr": ranked(stderr)})
 
 
 def filled(template: str, items: Sequence[str]) -> str:
@@ -231,7 +232,7 @@ def filled(template: str, items: Sequence[str]) -> str:
 
 
 def environment() -> Value:
-    return record(dict(os.environ))
+    return record({ranked(name): ranked(text) for name, text in os.environ.items()})
 
 
 def to_integer(text: Value) -> Value:
@@ -245,7 +246,7 @@ def zero_pad(number: Value, width: Value) -> Value:
     text = show(number)
     if type(width) is not int:
         raise EvaluationError("zeroPadN needs a width", expected="an integer", got=kind_of(width))
-    return text.rjust(width, "0")
+    return ranked(text.rjust(width, "0"))
 
 
 def _words(operator: str, value: Value) -> list[str]:

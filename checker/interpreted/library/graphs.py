@@ -6,7 +6,7 @@ from collections.abc import Callable, Iterable, Iterator
 
 from ....model.diagnostics import EvaluationError
 from ....model.values.core import FALSE, TRUE, Value, boolean, expanded, function, is_function, kind_of, sequence
-from ....model.values.order import ordered
+from ....model.values.order import ordered, ranked
 from ....model.values.sets import as_frozenset, is_member, is_set
 from ....model.values.text import brief, show
 from ..runtime import apply, as_function, as_sequence, iterate, pairs_of, truth
@@ -209,7 +209,7 @@ def dot_digraph(graph: Value, node_label: Callable[[Value], Value], edge_label: 
         ends = as_sequence("DotDiGraph", edge)[1:3]
         origin, target = map(fingerprint, ends)
         lines.append(f"{origin}->{target}[label={show(edge_label(edge))}];")
-    return f"digraph MyGraph {{{''.join(lines)}}}"
+    return ranked(f"digraph MyGraph {{{''.join(lines)}}}")
 
 
 # --- VectorClocks ----------------------------------------------------------------------------------------------------

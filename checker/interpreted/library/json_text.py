@@ -12,25 +12,25 @@ from typing import Any
 from ....model.diagnostics import EvaluationError
 from ....model.syntax.words import MAX_DIGITS
 from ....model.values.core import Bool, LazyFunction, ModelValue, Value, boolean, function, sequence
-from ....model.values.order import ordered
+from ....model.values.order import ordered, ranked
 from ....model.values.sets import LazySet
 from ....model.values.text import brief, show
 
 
 def to_json(value: Value) -> Value:
-    return text_of(value)
+    return ranked(text_of(value))
 
 
 def to_json_array(value: Value) -> Value:
     if not isinstance(value, (tuple, frozenset, LazyFunction, LazySet)):
         raise EvaluationError(f"ToJsonArray of {brief(value)}", expected="a sequence or a set")
-    return text_of(value)
+    return to_json(value)
 
 
 def to_json_object(value: Value) -> Value:
     if not isinstance(value, (tuple, LazyFunction)):
         raise EvaluationError(f"ToJsonObject of {brief(value)}", expected="a record or another function")
-    return text_of(value)
+    return to_json(value)
 
 
 def text_of(value: Value) -> str:
@@ -86,10 +86,12 @@ def _no_number(name: str) -> None:
 def _value(data: Any, where: str) -> Value:
     if isinstance(data, bool):
         return boolean(data)
-    if isinstance(data, (int, str)):
+    if isinstance(data, str):
+        return ranked(data)
+    if isinstance(data, int):
         return data
     if isinstance(data, list):
         return sequence(_value(item, where) for item in data)
     if isinstance(data, dict):
-        return function({key: _value(item, where) for key, item in data.items()})
+        return function({ranked(key): _value(item, where) for key, item in data.items()})
     raise EvaluationError(f"{where} holds {json.dumps(data)}, which is no TLA+ value")

@@ -6,7 +6,7 @@ import math
 
 from ....model.diagnostics import EvaluationError
 from ....model.values.core import Value, function, kind_of, record
-from ....model.values.order import ordered
+from ....model.values.order import ordered, ranked
 from ....model.values.text import brief
 from ..runtime import apply, as_function, as_sequence, pairs_of
 from .table import Key, Native
@@ -22,7 +22,7 @@ def element_text(element: Value) -> Value:
     within = _text(fields["innerText"]).replace("<<", "&lt;&lt;").replace(">>", "&gt;&gt;")
     children = "".join(map(element_text, _children(fields["children"])))
     name = _text(fields["name"])
-    return f"<{name}{attributes}>{within}{children}</{name}>"
+    return ranked(f"<{name}{attributes}>{within}{children}</{name}>")
 
 
 def _children(value: Value) -> tuple[Value, ...]:

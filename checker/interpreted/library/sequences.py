@@ -10,7 +10,7 @@ from itertools import combinations, permutations, product
 
 from ....model.diagnostics import EvaluationError
 from ....model.values.core import EMPTY_SEQUENCE, ModelValue, Value, boolean, function, sequence
-from ....model.values.order import ordered
+from ....model.values.order import ordered, ranked
 from ....model.values.sets import LazySet, cardinality, is_finite, is_member, power_size
 from ....model.values.text import brief, show
 from ..runtime import apply, as_function, as_sequence, concatenate, equal, head, iterate, length, tail, truth
@@ -206,7 +206,7 @@ def _without(value: Value, place: int) -> Value:
 
 def prefixes(value: Value) -> Value:
     if type(value) is str:
-        return frozenset(value[:size] for size in range(len(value) + 1))
+        return frozenset(ranked(value[:size]) for size in range(len(value) + 1))
     items = _items("Prefixes", value)
     return frozenset(sequence(items[:size]) for size in range(len(items) + 1))
 
@@ -228,7 +228,7 @@ def longest_common_prefix(values: Value) -> Value:
     if not found:
         raise EvaluationError("LongestCommonPrefix of the empty set")
     if all(type(value) is str for value in found):
-        return found[0][: _common([list(value) for value in found])]
+        return ranked(found[0][: _common([list(value) for value in found])])
     rows = [_items("LongestCommonPrefix", value) for value in found]
     return sequence(rows[0][: _common(rows)])
 
@@ -293,7 +293,7 @@ def zip_sequences(a: Value, b: Value) -> Value:
 
 def sub_seqs(value: Value) -> Value:
     if type(value) is str:
-        return frozenset(value[i:j] for i in range(len(value) + 1) for j in range(i, len(value) + 1))
+        return frozenset(ranked(value[i:j]) for i in range(len(value) + 1) for j in range(i, len(value) + 1))
     items = _items("SubSeqs", value)
     return frozenset(sequence(items[i:j]) for i in range(len(items) + 1) for j in range(i, len(items) + 1))
 
@@ -305,7 +305,7 @@ def all_sub_seqs(value: Value) -> Value:
 
 def replace_first_sub_seq(new: Value, old: Value, value: Value) -> Value:
     if type(new) is type(old) is type(value) is str:
-        return value.replace(old, new, 1)
+        return ranked(value.replace(old, new, 1))
     items, part = _items("ReplaceFirstSubSeq", value), _items("ReplaceFirstSubSeq", old)
     place = _occurrence(items, part, 0)
     if place is None:
@@ -316,8 +316,8 @@ def replace_first_sub_seq(new: Value, old: Value, value: Value) -> Value:
 def replace_all_sub_seqs(new: Value, old: Value, value: Value) -> Value:
     if type(new) is type(old) is type(value) is str:
         if not old:
-            return "".join(new + character for character in value) or new
-        return value.replace(old, new)
+            return ranked("".join(new + character for character in value) or new)
+        return ranked(value.replace(old, new))
     items, part = _items("ReplaceAllSubSeqs", value), _items("ReplaceAllSubSeqs", old)
     put = _items("ReplaceAllSubSeqs", new)
     if not part:

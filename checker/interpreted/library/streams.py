@@ -11,7 +11,7 @@ import struct
 
 from ....model.diagnostics import EvaluationError
 from ....model.values.core import Bool, Value, boolean, expanded, function, kind_of, record, sequence
-from ....model.values.order import ordered
+from ....model.values.order import ordered, ranked
 from ....model.values.sets import is_set
 from ....model.values.text import brief
 
@@ -122,7 +122,7 @@ class _Reader:
         self.position += 8  # the number in the table of the process that wrote it
         size = self.take("i")
         self.position += size
-        return self.data[self.position - size : self.position].decode("latin-1")
+        return ranked(self.data[self.position - size : self.position].decode("latin-1"))
 
     def name(self) -> str:
         kind = self.take("B")

@@ -19,7 +19,7 @@ from ....model.values.core import (
     model_value,
     sequence,
 )
-from ....model.values.order import ordered
+from ....model.values.order import ordered, ranked
 from ....model.values.sets import LazySet, as_frozenset, is_finite, spelled
 from ....model.values.text import brief, show
 from ..runtime import FAILURES, as_function, as_sequence, equal, pairs_of, truth
@@ -94,7 +94,7 @@ def fails(compute: Callable[[], Value]) -> Value:
 
 
 def to_string(value: Value) -> Value:
-    return show(value)
+    return ranked(show(value))
 
 
 def check_assert(condition: Value, message: Value) -> Value:

@@ -53,8 +53,9 @@ def test_strings_beyond_those_that_the_reader_knows_are_spelled() -> None:
     known = NAMES.index("b")
     written = encode(value, known)
     assert written == "<3;s2;x1;62x3;6cc3a4"
-    assert Reader(written, NAMES[:known]).value() == value
     assert "lä" not in string_order()
+    assert Reader(written, NAMES[:known]).value() == value
+    assert string_order()[-1] == "lä"
     with pytest.raises(NotEncodable):
         encode(core.model_value("unknown"), known)
 

@@ -24,15 +24,18 @@ View == %s
 """
 
 
-def test_a_hidden_variable_splits_views_only_if_it_comes_first(tmp_path):
-    def distinct(variables, view):
-        result = agreed(posed(tmp_path, VOTES % (variables, view), CONFIG))
-        assert result.verdict is Verdict.PASS
-        return result.stats.distinct
-
-    last = distinct("votes, sent, last", "<<seen>>")
-    assert last == distinct("votes, sent, last", "[v |-> votes, s |-> sent]")
-    assert last < distinct("votes, last, sent", "seen") < distinct("last, votes, sent", "seen")
+@pytest.mark.parametrize(
+    ("variables", "hidden", "view", "distinct"),
+    [
+        ("votes, sent, last", "last", "<<seen>>", 42),
+        ("last, votes, sent", "latest", "seen", 24),
+        ("votes, sent, last", "latest", "[v |-> votes, s |-> sent]", 24),
+    ],
+)
+def test_the_name_of_a_hidden_variable_decides_whether_it_splits_views(tmp_path, variables, hidden, view, distinct):
+    """The counts are TLC's, which compares `last` before `sent`, and `latest` after it."""
+    result = agreed(posed(tmp_path, (VOTES % (variables, view)).replace("last", hidden), CONFIG))
+    assert (result.verdict, result.stats.distinct) == (Verdict.PASS, distinct)
 
 
 @pytest.mark.parametrize(

@@ -32,6 +32,12 @@ def test_order(tmp_path: Path) -> None:
     ]
 
 
+def test_a_bundled_module_contributes_the_names_of_the_original(tmp_path: Path) -> None:
+    root = write(tmp_path, Root="EXTENDS SequencesExt, Other", Other='S == {"request", "result", "longest"}')
+    wanted = ["longest", "request", "result"]
+    assert [s for s in load_module(root).strings if s in wanted] == wanted
+
+
 def test_tokens() -> None:
     text = 'x \\* gone\n== "a\\"b" (* gone (* gone *) *) /\\ WF_v(A)'
     assert list(tokens(text)) == [

@@ -1,0 +1,73 @@
+"""Creates the strings that TLC creates before it checks assumptions, in the same order.
+
+TLC evaluates every constant definition without parameters, used or not. Then it splits Next into actions, for which it
+evaluates the sets of `\\E` and the constant arguments of actions (tlc2/tool/impl/Tool.java, getActions). It ignores
+failures in both steps: they are reported if the search reaches the expression.
+"""
+
+from __future__ import annotations
+
+from contextlib import suppress
+
+from ...model.diagnostics import SpecError
+from ...model.semantics import ir
+from .program import Program, Values
+from .quantifiers import instances
+from .runtime import EVALUATION_FAILURES
+from .strings import Traits
+
+
+def create_startup_strings(program: Program) -> None:
+    """Evaluate the definitions and the parts of Next that may create strings, and give `program` the constants."""
+    problem, module = program.problem, program.problem.module
+    # A separate program keeps definitions that the model does not use out of the coverage report.
+    scratch = Program(problem, registers=program.registers)
+    for name in module.startup_values:
+        definition = program.resolve(module.constants.get(name) or module.definitions.get(name))
+        if isinstance(definition, ir.Definition) and not definition.params and _may_create(program, definition):
+            scratch.constant_value(ir.Call(definition.body.span, definition), may_create_strings=True)
+    if problem.next is not None:
+        _split(scratch, problem.next, {})
+    program.adopt_constants(scratch)
+
+
+def _may_create(program: Program, definition: ir.Definition) -> bool:
+    is_constant = definition.level is ir.Level.CONSTANT
+    return is_constant and program.strings.of_definition(definition, in_constants=True).suggests_creation
+
+
+def _split(program: Program, node: ir.Expr, values: Values) -> None:
+    if Traits.CREATION not in program.strings.traits(node):
+        return
+    with suppress(SpecError, *EVALUATION_FAILURES):
+        match node:
+            case ir.Junction(is_and=False):
+                for item in node.items:
+                    _split(program, item, values)
+            case ir.Let():
+                _split(program, node.body, values)
+            case ir.Quantifier(is_forall=False) if all(_is_known(program, one.set, values) for one in node.bounds):
+                for bound in node.bounds:
+                    program.evaluate(bound.set, values)
+                for chosen in instances(program, _first_fastest(node.bounds), values):
+                    _split(program, node.body, {**values, **chosen})
+            case ir.Call() if all(_is_known(program, arg, values) for arg in node.args):
+                action = program.resolve(node.target)
+                if isinstance(action, ir.Definition) and not (action.is_instanced or action.is_recursive):
+                    args = [program.evaluate(arg, values) for arg in node.args if isinstance(arg, ir.Expr)]
+                    _split(program, action.body, {**values, **dict(zip(action.params, args, strict=True))})
+            case _:
+                pass
+
+
+def _is_known(program: Program, node: ir.Argument, values: Values) -> bool:
+    facts = program.analysis.facts(node)
+    is_constant = not (facts.reads or facts.primed or facts.impure)
+    return isinstance(node, ir.Expr) and is_constant and facts.free <= values.keys()
+
+
+def _first_fastest(bounds: tuple[ir.Bound, ...]) -> list[ir.Bound]:
+    """Reverse the variables: TLC varies the first one fastest, `instances` the last one."""
+    return [
+        bound if bound.is_tuple else ir.Bound(bound.span, bound.locals[::-1], bound.set) for bound in reversed(bounds)
+    ]

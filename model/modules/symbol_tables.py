@@ -1,0 +1,166 @@
+"""Reproduces the symbol tables of SANY, from which TLC takes its order of variables and of constant definitions.
+
+The table of a module is a `java.util.Hashtable` (tla2sany/semantic/Context.java). The order of two entries depends on
+the hashes of their names, and on how many entries the table had when each was added and has in the end.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Iterable, Iterator, Mapping
+from enum import Enum, auto
+from typing import NamedTuple
+
+from ..syntax import tree
+from .closure import Closure
+from .library import library_module
+
+BUILT_IN_SYMBOLS = 72
+"""Entries with which the table of each top-level module starts."""
+INITIAL_BUCKETS = 11
+LOAD_FACTOR = 0.75
+
+
+class Kind(Enum):
+    VARIABLE = auto()
+    CONSTANT = auto()
+    VALUE = auto()
+    """A definition without parameters."""
+    OTHER = auto()
+    """Any other name that an INSTANCE imports."""
+    MODULE = auto()
+
+
+class Entry(NamedTuple):
+    """`module` and `position` say when TLC first evaluates a constant or a value."""
+
+    kind: Kind
+    module: str
+    position: int
+    is_local: bool = False
+
+
+Table = dict[str, Entry]
+"""Entries in the order of insertion."""
+
+
+def java_hash(text: str) -> int:
+    """Compute `String.hashCode` without its sign bit."""
+    result = 0
+    for character in text:
+        result = 31 * result + ord(character)
+    return result & 0x7FFFFFFF
+
+
+def hash_order(names: Iterable[str]) -> list[str]:
+    """List the names in the order in which the table of a module enumerates them, given their order of insertion."""
+    buckets: list[list[str]] = [[] for _ in range(INITIAL_BUCKETS)]
+
+    def enumerated() -> list[str]:
+        return [name for bucket in reversed(buckets) for name in reversed(bucket)]
+
+    for count, name in enumerate(names, BUILT_IN_SYMBOLS):
+        while count >= int(len(buckets) * LOAD_FACTOR):
+            moved, buckets = enumerated(), [[] for _ in range(2 * len(buckets) + 1)]
+            for other in moved:
+                buckets[java_hash(other) % len(buckets)].append(other)
+        buckets[java_hash(name) % len(buckets)].append(name)
+    return enumerated()
+
+
+class SymbolTables:
+    """The tables of the modules of one specification."""
+
+    def __init__(self, closure: Closure) -> None:
+        self._closure = closure
+        self._modules = closure.user_modules()
+        self._tables: dict[str, Table] = {}
+
+    def variables(self) -> list[str]:
+        """List the variables in the order in which TLC compares them."""
+        return self._declared(self._closure.root.name.name, Kind.VARIABLE)
+
+    def startup_values(self) -> list[str]:
+        """List the constants and the definitions without parameters in the order in which TLC evaluates them.
+
+        TLC takes the modules dependencies first, and in each the constants before the definitions
+        (tlc2/tool/impl/SpecProcessor.java, processConstantDefns).
+        """
+        root = self._table(self._closure.root.name.name, {})
+        values = sorted((entry.position, name) for name, entry in root.items() if entry.kind is Kind.VALUE)
+        order: list[str] = []
+        for module in self._closure.dependencies_first():
+            order += [name for name in self._declared(module, Kind.CONSTANT) if name in root]
+            order += [name for _, name in values if root[name].module == module]
+        return list(dict.fromkeys(order))
+
+    def _declared(self, module: str, kind: Kind) -> list[str]:
+        table = self._table(module, {})
+        return [name for name in reversed(hash_order(table)) if table[name].kind is kind]
+
+    def _table(self, name: str, inner: Mapping[str, Table]) -> Table:
+        """Return the table of a module; `inner` has those of the inner modules that are visible."""
+        if name in inner:
+            return inner[name]
+        if name not in self._tables:
+            module = self._modules.get(name)
+            self._tables[name] = self._of_library(name) if module is None else self._of_module(module, name, {})
+        return self._tables[name]
+
+    def _of_library(self, name: str) -> Table:
+        module = library_module(name)
+        table = self._inherited(module.extends, {})
+        for export in module.exports:
+            table.setdefault(export, Entry(Kind.VARIABLE if export in module.variables else Kind.OTHER, name, 0))
+        return table
+
+    def _inherited(self, extends: Iterable[str], inner: Mapping[str, Table]) -> Table:
+        table: Table = {}
+        for extended in extends:
+            for name, entry in self._table(extended, inner).items():
+                if not entry.is_local:
+                    table.setdefault(name, entry)
+        return table
+
+    def _of_module(self, module: tree.Module, home: str, outer: Mapping[str, Table]) -> Table:
+        inner = dict(outer)
+        table = self._inherited((ident.name for ident in module.extends), inner)
+        for unit in module.units:
+            if isinstance(unit, tree.Module):
+                inner[unit.name.name] = self._of_module(unit, home, inner)
+            is_local = getattr(unit, "is_local", False)
+            for name, kind, origin in self._entries(unit, inner):
+                place = (home, len(table)) if origin is None else (origin.module, origin.position)
+                table.setdefault(name, Entry(kind, *place, is_local))
+        return table
+
+    def _entries(self, unit: tree.Unit, inner: Mapping[str, Table]) -> Iterator[tuple[str, Kind, Entry | None]]:
+        """Yield the names that a unit adds, each with the entry that it copies if TLC has evaluated that before."""
+        match unit:
+            case tree.Variables():
+                yield from ((ident.name, Kind.VARIABLE, None) for ident in unit.names)
+            case tree.Constants():
+                yield from ((one.name, Kind.CONSTANT, None) for one in unit.declarations)
+            case tree.Recursive():
+                yield from ((one.name, Kind.OTHER if one.arity else Kind.VALUE, None) for one in unit.declarations)
+            case tree.OperatorDefinition():
+                yield unit.name.name, Kind.OTHER if unit.params else Kind.VALUE, None
+            case tree.FunctionDefinition():
+                yield unit.name.name, Kind.VALUE, None
+            case tree.Assumption() | tree.Theorem():
+                if unit.name is not None:
+                    yield unit.name, Kind.OTHER, None
+            case tree.Module():
+                yield f"MODULE {unit.name.name}", Kind.MODULE, None
+            case tree.Instance():
+                yield from self._instanced(unit, self._table(unit.module.name, inner))
+
+    @staticmethod
+    def _instanced(unit: tree.Instance, table: Table) -> Iterator[tuple[str, Kind, Entry | None]]:
+        prefix = "" if unit.name is None else f"{unit.name.name}!"
+        has_parameters = any(entry.kind in (Kind.VARIABLE, Kind.CONSTANT) for entry in table.values())
+        for name in hash_order(table):
+            entry = table[name]
+            if entry.kind in (Kind.VALUE, Kind.OTHER) and not entry.is_local:
+                yield prefix + name, Kind.OTHER if unit.params else entry.kind, None if has_parameters else entry
+        if unit.name is not None:
+            yield unit.name.name, Kind.OTHER, None
