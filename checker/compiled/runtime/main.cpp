@@ -43,7 +43,11 @@ void write_step(Text& text, u64 ordinal, const V* state) {
 static void write_kept_path(Text& text, u64 number) {
     std::vector<u64> way;
     for (u64 at = number; at != NO_STATE; at = links[at].parent) way.push_back(at);
-    for (u64 i = way.size(); i-- > 0;) write_step(text, links[way[i]].ordinal, &kept_states[way[i] * SPECIFICATION.words]);
+    for (u64 i = way.size(); i-- > 0;) {
+        const Link& link = links[way[i]];
+        u64 label = link.parent == NO_STATE ? 0 : link.ordinal;  // an initial state has an ordinal, and no label
+        write_step(text, label, &kept_states[way[i] * SPECIFICATION.words]);
+    }
 }
 
 // The states on the way to the one of that number, found again from an initial one.
