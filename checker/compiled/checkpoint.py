@@ -21,11 +21,9 @@ from typing import Any
 from ...model.diagnostics import InputError
 from ...model.problem import Problem
 from ...model.values.order import set_string_order
-from ...model.values.order import rank_of
 from ..checkpoint import (
     FILE,
     check_header,
-    computed_strings,
     computed_strings,
     has_names,
     is_in_same_order,
@@ -102,10 +100,7 @@ class Checkpoints:
         path = self.checkpointing.resume / FILE
         header = self._header = read_header(path)
         check_header(header, path, ENGINE, self.problem, self.required, b"")
-        if has_names(header):
-            self.creates_strings = header["ordered"]
-            for name in computed_strings(header["strings"], self.problem):
-                rank_of(name)
+        self.creates_strings = header.get("ordered", False)
         return header["layouts"]
 
     def adopt_layouts(self, layouts: Layouts) -> None:
