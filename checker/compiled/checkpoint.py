@@ -86,6 +86,8 @@ class Checkpoints:
         self.warnings: list[str] = []
         self.lacks_hits = False
         """True if the coverage of the restored states is unknown. Only vacuity warnings are lost then."""
+        self.creates_strings = False
+        """True if the stored search was ordered, so that it could create strings."""
         self._header: dict[str, Any] | None = None
 
     def restore(self) -> bool | None:
@@ -98,6 +100,7 @@ class Checkpoints:
         path = self.checkpointing.resume / FILE
         header = self._header = read_header(path)
         check_header(header, path, ENGINE, self.problem, self.required, b"")
+        self.creates_strings = header.get("ordered", False)
         return header["layouts"]
 
     def adopt_layouts(self, layouts: Layouts) -> None:
@@ -123,6 +126,7 @@ class Checkpoints:
             byte_order=sys.byteorder,
             strings=unit.names,
             layouts=packs,
+            ordered=unit.is_ordered,
             variables=describe_layouts(unit.layouts, self.problem),
             labels=labels,
             points=None if self.lacks_hits else points,

@@ -43,7 +43,11 @@ void write_step(Text& text, u64 ordinal, const V* state) {
 static void write_kept_path(Text& text, u64 number) {
     std::vector<u64> way;
     for (u64 at = number; at != NO_STATE; at = links[at].parent) way.push_back(at);
-    for (u64 i = way.size(); i-- > 0;) write_step(text, links[way[i]].ordinal, &kept_states[way[i] * SPECIFICATION.words]);
+    for (u64 i = way.size(); i-- > 0;) {
+        const Link& link = links[way[i]];
+        u64 label = link.parent == NO_STATE ? 0 : link.ordinal;  // an initial state has an ordinal, and no label
+        write_step(text, label, &kept_states[way[i] * SPECIFICATION.words]);
+    }
 }
 
 // The states on the way to the one of that number, found again from an initial one.
@@ -100,7 +104,7 @@ const char* name_of_finding(Found what) {
 
 const char* name_of_fault(FaultKind kind) {
     static const char* const names[FAULT_KINDS] = {"evaluation", "overflow", "memory",     "depth",        "disk",
-                                                   "layout",     "foreign",  "checkpoint", "contradiction"};
+                                                   "layout",     "foreign",  "checkpoint", "contradiction", "string"};
     return names[int(kind)];
 }
 
@@ -194,6 +198,7 @@ static void print_progress() {
 bool goes_on() {
     if (options.pause_at == 0 || distinct < options.pause_at) return true;
     std::lock_guard<std::mutex> held(telling);
+    report_new_strings();
     std::printf("{\"pause\":%llu}\n", (unsigned long long)distinct);
     std::fflush(stdout);
     options.pause_at = serve_graph(options.workers);
@@ -241,6 +246,7 @@ static void* first_worker(void*) {
         std::fill_n(hits, SPECIFICATION.points * 2, 0);  // deriving a counterexample again is not coverage
     });
     end_progress(progress);
+    report_new_strings();
     std::fwrite(answer.bytes, 1, answer.size, stdout);
     std::fflush(stdout);
     if (is_recorded) serve_graph(options.workers);
