@@ -158,7 +158,7 @@ class _Finder:
         definition = called_definition(self.problem, expr)
         if definition is None or definition.is_recursive or definition in self.barren:
             return
-        if definition is self.action:
+        if definition.body is self.action.body:  # an INSTANCE brings a definition under a second identity
             yield self._action(expr, names, chosen)
             return
         is_barren = True

@@ -40,16 +40,19 @@ def enabled_test(walks: type[Walk], emitter: Any, node: ir.Enabled, context: Con
     """`ENABLED A`: whether the walk of A finds any next state."""
     name, program = emitter.fresh("enabled"), emitter.program
     outside = emitter.current, emitter.following, emitter.is_init, emitter.own_variables
-    if context.primed or emitter.is_init:
+    is_in_next_state = context.primed or emitter.is_init
+    if is_in_next_state:
         emitter.current, emitter.is_init = emitter.whole_next_state(), False
     action, within = node.action, context.at_step()
     if node.own or context.primed:
-        action, within = _closed(action, context)
-        action = with_own_variables(action, node.own, program.resolve, program.own_variable)
-        program.verify(action, within.env, own=node.own)
+        closed, values = _closed(action, context)
+        rewritten = with_own_variables(closed, node.own, program.resolve, program.own_variable)
+        program.verify(rewritten, values.env, own=node.own)
+        if context.primed or rewritten is not closed:
+            action, within = rewritten, values
     emitter.following, emitter.own_variables = {}, len(program.own_variables)
     walk = walks(emitter, lambda walk: walk.succeed(), is_test=True, own_variables=emitter.own_variables)
-    with emitter.another_step(), walk.function(name):
+    with emitter.another_step(from_same_state=not is_in_next_state), walk.function(name):
         walk.run(action, within)
     emitter.current, emitter.following, emitter.is_init, emitter.own_variables = outside
     return f"{name}()"

@@ -70,6 +70,8 @@ def written_function(
         elif isinstance(binding := context.env.get(function.target), Deferred):
             function, context = binding.expr, binding.context
         elif (entered := emitter.entered(function, context)) is not None:
+            if emitter.is_evaluated_at_startup(function, context) and getattr(entered[0], "this", None) is None:
+                return None, context  # TLC has expanded it
             function, context = entered
         else:
             return _defined(emitter.program, function, context), context.entering(function, {})

@@ -209,9 +209,20 @@ class Binder(ABC, Generic[T]):
         return text, lines, scope
 
     @contextmanager
-    def another_step(self) -> Iterator[None]:
-        """Text that speaks of another step: what has been evaluated on the way here has other values in it."""
-        scopes, self.writer.scopes = self.writer.scopes, [{}]
+    def another_step(self, *, from_same_state: bool = False) -> Iterator[None]:
+        """Text that speaks of another step: what has been evaluated on the way here has other values in it.
+
+        If the step starts in the same state, recursive operators that read only that state keep their functions. So
+        one may call itself under ENABLED.
+        """
+        kept: dict[object, str] = {}
+        for scope in self.writer.scopes if from_same_state else ():
+            for key, name in scope.items():
+                match key:
+                    case (LocalFunction(definition=definition, context=context), False):
+                        if not self.is_unfinished([definition.body], context):
+                            kept[key] = name
+        scopes, self.writer.scopes = self.writer.scopes, [kept]
         yield
         self.writer.scopes = scopes
 
@@ -463,6 +474,13 @@ class Binder(ABC, Generic[T]):
             return None
         resolved = self.program.resolve(target)
         return resolved if isinstance(resolved, ir.Definition) else None
+
+    def is_evaluated_at_startup(self, node: ir.Call, context: Context) -> bool:
+        """Test whether a call is of a constant that TLC evaluates before the search: an action sees only its value."""
+        definition, module = self._applied(node, context), self.program.problem.module
+        if not isinstance(definition, ir.Definition) or definition.name not in module.startup_values:
+            return False
+        return module.definitions.get(definition.name) is definition and self.analysis.is_closed(node)
 
     def _is_inlined(self, definition: ir.Definition, args: Sequence[ir.Node], context: Context) -> bool:
         facts = self.analysis.body(definition)

@@ -398,7 +398,7 @@ class Walk(ABC):
         if isinstance(binding, Deferred):
             self.deferred(node, binding, context, then)
             return
-        entered = emitter.entered(node, context)
+        entered = None if emitter.is_evaluated_at_startup(node, context) else emitter.entered(node, context)
         if entered is not None:
             target = node.target if isinstance(node.target, ir.Local) else emitter.program.resolve(node.target)
             if isinstance(target, ir.Definition) and target not in context.env:
@@ -408,7 +408,8 @@ class Walk(ABC):
             self.walk(entered[0], entered[1], then)
             return
         recursive = recursive_operator(self.emitter.program, node, context)
-        if recursive is not None and self.branches(node, context):
+        # Where only the existence of a step matters, the number of ways in which a predicate holds does not.
+        if recursive is not None and (self.assigns if self.is_test else self.branches)(node, context):
             definition, outer = recursive
             call_operator(self, node, definition, outer, context, then)
             return

@@ -221,19 +221,17 @@ def _inner_names(module: tree.Module) -> set[str]:
 
 def _instances(module: tree.Module) -> Iterator[tree.Ident]:
     for unit in module.units:
-        if isinstance(unit, tree.Instance):
-            yield unit.module
-        elif isinstance(unit, tree.Module):
+        if isinstance(unit, tree.Module):
             yield from instanced(unit)
-        elif "INSTANCE" in unit.span.text:
-            # Only a LET can hold an INSTANCE then; such definitions are few, so the walk is not felt.
+        elif isinstance(unit, tree.Instance) or "INSTANCE" in unit.span.text:
+            # Few units hold an INSTANCE, so the walk takes little time.
             yield from _instances_in(unit)
 
 
 def _instances_in(value: Any) -> Iterator[tree.Ident]:
     if isinstance(value, tree.Instance):
         yield value.module
-    elif isinstance(value, tree.Node):
+    if isinstance(value, tree.Node):
         for name in value.__match_args__:
             if name != "span":
                 yield from _instances_in(getattr(value, name))

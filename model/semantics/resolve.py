@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import sys
 from collections.abc import Callable, Collection, Iterator, Mapping
+from typing import Any
 
 from ..structs import replace
 from ..syntax import tree
@@ -89,26 +90,29 @@ def resolve(
     def with_stand_ins(keys: Collection[Key]) -> ir.ResolvedModule:
         made = {key: make_stand_in(key, elaborator.instanced_in_let.get(key), root.name.span) for key in keys}
         again = resolve(root, modules, home_of, companions, made)
-        loaded = ("module_names", "sources", "strings", "warnings")
-        return replace(again, **{name: getattr(module, name) for name in loaded})
+        return replace(module, **{name: getattr(again, name) for name in resolved})
 
+    # The fields that hold IR. The others, some of which the loader sets, are the same in each resolution.
+    resolved: dict[str, Any] = {
+        "constants": elaborator.constants,
+        "variables": elaborator.variables,
+        "definitions": Definitions(elaborator, names),
+        "assumptions": names.assumptions,
+        "theorems": names.theorems,
+        "levels": elaborator.levels,
+        "define": define,
+        "copies": copies(elaborator, root, names),
+        "in_module": in_module(elaborator),
+        "stand_ins": elaborator.stand_ins,
+    }
     module = ir.ResolvedModule(
         name=root.name.name,
-        constants=elaborator.constants,
-        variables=elaborator.variables,
-        definitions=Definitions(elaborator, names),
-        assumptions=names.assumptions,
-        theorems=names.theorems,
         module_names=list(modules),
-        levels=elaborator.levels,
         operators={name: symbol for name, symbol in names.scope.names.items() if isinstance(symbol, Operator)},
         warnings=elaborator.warnings,
         exported=frozenset(names.exported),
-        define=define,
-        copies=copies(elaborator, root, names),
-        in_module=in_module(elaborator),
         instanced_in_let=elaborator.instanced_in_let.keys(),
-        stand_ins=elaborator.stand_ins,
         with_stand_ins=with_stand_ins,
+        **resolved,
     )
     return module

@@ -79,6 +79,13 @@ P == <>(x = 1)""",
         "action",
         "Safe == u = 0 /\\ [][u' = 1]_u",
     ),
+    "an instance in a LET in a substitution": Corner(
+        COUNT + "---- MODULE Other ----\nCONSTANT c\nC == c\n====\n"
+        "O == INSTANCE Other WITH c <- LET I == INSTANCE Inner WITH u <- 1, v <- 2 IN I!Sum\nInv == O!C = 3",
+        INVARIANT,
+        "pass 13 9 5",
+        "Sum == u + v",
+    ),
     "a LET in the set of a temporal quantifier": Corner(
         COUNT + r"P == \A p \in 0..2 : LET S == p..2 IN \A q \in S : LET far == q > p IN far => (x = p ~> x = q)",
         PROPERTY,
@@ -117,6 +124,16 @@ ENABLED = {
     ),
     "with UNCHANGED of a LET": Corner(
         SUM, INVARIANT, "pass 13 9 5", "Can == LET rest == <<v>> IN ENABLED (u < 3 /\\ u' = 7 /\\ UNCHANGED rest)"
+    ),
+    "of a recursive call in a LET": Corner(
+        COUNT + "Inv == LET RECURSIVE R(_) R(n) == n = 0 \\/ ENABLED (x < 2 /\\ R(n - 1) /\\ y' = 0) IN R(2) <=> x < 2",
+        INVARIANT,
+        "pass 13 9 5",
+    ),
+    "of a recursive call": Corner(
+        COUNT + "RECURSIVE R(_)\nR(n) == n = 0 \\/ ENABLED (x < 2 /\\ R(n - 1) /\\ y' = 0)\nInv == R(2) <=> x < 2",
+        INVARIANT,
+        "pass 13 9 5",
     ),
     "of an argument of a large definition": Corner(
         COUNT + f"May(A) == {BIG} = 0 /\\ ENABLED A\nInv == May(x < 2 /\\ x' = 5) <=> x < 2", INVARIANT, "pass 13 9 5"
@@ -170,6 +187,12 @@ ASSIGNMENTS = {
     ),
     "a constant disjunction": Corner(
         START + "C == 1 < 2 \\/ TRUE\nNext == C /\\ x' = 1 /\\ y' = 0", SEARCH, "pass 3 2 2"
+    ),
+    "a constant disjunction of an instance": Corner(
+        START + "INSTANCE Inner WITH u <- x, v <- y\nNext == C /\\ x' = 1 /\\ y' = 0",
+        SEARCH,
+        "pass 3 2 2",
+        "C == 1 < 2 \\/ TRUE",
     ),
     "for all of two variables": Corner(
         START + r"Next == \A a \in 1..2, b \in 0..x : x' \in 0..2 /\ (y' = 0 \/ y' = x')", SEARCH, "pass 31 5 2"
