@@ -237,7 +237,7 @@ class _Unfolded(CompiledRun):
     """A run in which constant expressions are evaluated by the compiled search."""
 
     def unit(self) -> Unit:
-        return Unit(self.program, folds=False)
+        return Unit(self.program, folds=False, creates_strings=self.creates_strings)
 
 
 @pytest.mark.parametrize("all_of_tlc", [False, True])
