@@ -103,6 +103,11 @@ class Checkpoints:
         self.creates_strings = header.get("ordered", False)
         return header["layouts"]
 
+    @property
+    def is_of_older_format(self) -> bool:
+        """Return whether the search resumes a checkpoint without names."""
+        return self._header is not None and not has_names(self._header)
+
     def adopt_layouts(self, layouts: Layouts) -> None:
         """Give the variables the layouts of the stored states."""
         if self._header is not None and has_names(self._header):

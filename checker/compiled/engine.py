@@ -287,6 +287,9 @@ class CompiledRun(Run):
         try:
             return self._run_here(search, translation, executable)
         except (process.Misfit, process.UnorderedString) as reason:
+            if self.saved is not None and self.saved.is_of_older_format:
+                self.saved.restart()
+                self.warnings.extend(self.saved.warnings)
             self.begin_anew()
             self.restore()
             return self.searched(*self._recompiled(reason), limits)

@@ -51,6 +51,8 @@ from .runtime import EVALUATION_FAILURES
 from .search import Finding, Search, all_found
 
 SECONDS_PER_MINUTE = 60.0
+AUDITED_STATES = 1_000
+"""How many states of a checkpoint of format 2 or 3 are expanded again, if there is no reason to check all."""
 NOT_BEGUN = "no checkpoint was written: the search ended before all initial states were found"
 PACKAGE = __name__.partition(".checker.")[0]
 READABLE = {
@@ -268,8 +270,13 @@ def _restore_if_valid(
     values = {*literal_strings(search.program), *current[len(problem.strings) :]}
     is_suspect = needs_full_audit(header, problem, has_graph=contents["graph"] is not None)
     is_suspect = is_suspect or not is_in_same_order(values, strings, current)
-    if is_suspect and not _passes_audit(search, contents, states, new_identity()):
-        return False
+    if any(search.program.analysis.facts(expr).impure for expr in searched(problem)):
+        if is_suspect:
+            return False  # an audit would repeat the effects of evaluations
+    elif is_suspect or not has_names(header):
+        expanded = contents["position"][0] if is_suspect else min(contents["position"][0], AUDITED_STATES)
+        if not _passes_audit(search, contents, states, new_identity(), expanded):
+            return False
     _restore(search, contents, components, states)
     return True
 
@@ -285,14 +292,14 @@ def _relabel(contents: dict[str, Any], labels: Sequence[int]) -> None:
         contents["graph"] = origins, targets, array(COLUMN, map(labels.__getitem__, stored)), followings
 
 
-def _passes_audit(search: Search, contents: dict[str, Any], states: Sequence[State], identity: Identity) -> bool:
-    """Return whether the current code finds the stored states, in their order, and no further violation."""
-    program, coverage = search.program, search.program.coverage
-    if any(program.analysis.facts(expr).impure for expr in searched(search.problem)):
-        return False  # a second evaluation would have effects
+def _passes_audit(
+    search: Search, contents: dict[str, Any], states: Sequence[State], identity: Identity, expanded: int
+) -> bool:
+    """Expand the first states again; return whether that finds the stored ones, in order, and no new violation."""
+    coverage = search.program.coverage
     hits = [] if coverage is None else list(coverage.hits)
     try:
-        return _derives(search, contents, states, identity)
+        return _derives(search, contents, states, identity, expanded)
     except EVALUATION_FAILURES:
         return False  # the new search reports the failure
     finally:
@@ -300,13 +307,15 @@ def _passes_audit(search: Search, contents: dict[str, Any], states: Sequence[Sta
             coverage.hits[: len(hits)] = hits
 
 
-def _derives(search: Search, contents: dict[str, Any], states: Sequence[State], identity: Identity) -> bool:
+def _derives(
+    search: Search, contents: dict[str, Any], states: Sequence[State], identity: Identity, expanded: int
+) -> bool:
     program, problem = search.program, search.problem
     assert problem.init is not None and problem.next is not None
     tests = compile_predicates(program, _violated(problem, contents))
     successors = program.compile_next(problem.next)
     count = 0
-    for before in (None, *states[: contents["position"][0]]):
+    for before in (None, *states[:expanded]):
         found = all_found(program.compile_init(problem.init)) if before is None else all_found(successors, before)
         for state, _ in found:
             is_inside = tests.constraints(state) < 0 and (before is None or tests.step_constraints(before, state) < 0)
@@ -318,7 +327,7 @@ def _derives(search: Search, contents: dict[str, Any], states: Sequence[State], 
                 return False
             if (tests.initial(state) if before is None else tests.steps(before, state)) >= 0:
                 return False
-    return count == len(states)
+    return count == len(states) or expanded < contents["position"][0]
 
 
 def registers_kept(registers: Registers) -> dict[str, Any]:

@@ -152,3 +152,16 @@ def test_another_order_of_literals_is_not_adopted(tmp_path: Path, engine: str) -
 def test_a_stored_graph_is_ignored_if_no_longer_needed(tmp_path: Path) -> None:
     shutil.copy(FILES / "format-3-graph.checkpoint", tmp_path / FILE)
     resume("compiled", replace(locks(), temporal_properties=[]), tmp_path)
+
+
+@pytest.mark.parametrize(
+    ("name", "engine", "options"), [("graph", "compiled", GOING_ON), ("interpreted", "interpreted", COUNTING)]
+)
+def test_format_3_starts_again_if_it_missed_a_violation(
+    tmp_path: Path, name: str, engine: str, options: Options
+) -> None:
+    shutil.copy(FILES / f"format-3-{name}.checkpoint", tmp_path / FILE)
+    posed = locks()
+    posed.invariants.append(replace(posed.invariants[-1], name="Missed"))
+    result = resume(engine, posed, tmp_path, options, restarts=True)
+    assert "Missed" in [one.violated for one in result.violations]
