@@ -31,7 +31,7 @@ if TYPE_CHECKING:
 class Instances(NamedTuple):
     """The instances of an `\\A`: the text of their number, and a function that binds the variables of one, by index."""
 
-    count: str
+    size: str
     bind: Callable[[str], dict[object, Binding]]
 
 
@@ -349,7 +349,7 @@ class Walk(ABC):
                 else:
                     self._every_from(node, context, instances, f"{index} + 1", then)
 
-            with self.when(f"{index} == {instances.count}"), self.path():
+            with self.when(f"{index} == {instances.size}"), self.path():
                 then.emit()
                 self.leave()
             may_assign = self.assigns(node.body, context)
@@ -579,7 +579,7 @@ class Walk(ABC):
         if named is None:
             self.check(ir.Unchanged(node.span, expr), context, then)
         else:
-            self.unchanged(node, *named, then)
+            self.unchanged(node, named[0], named[1], then)
 
     def _variable_unchanged(
         self, node: ir.Unchanged, expr: ir.Expr, variable: int, context: Context, then: Continuation
