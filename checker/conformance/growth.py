@@ -71,7 +71,9 @@ class _States(InternTable):
         if type(b) is GrownSet and type(a) is not GrownSet:
             a, b = b, a
         if type(a) is GrownSet and is_reducible(b):
-            return a.with_elements(self[element] for element in b)
+            return a.with_elements(
+                self[element] for element in (iterate(b) if type(b) is frozenset and len(b) > 1 else b)
+            )
         return union(a, b)
 
     def append(self, value: Value, item: Value) -> Value:

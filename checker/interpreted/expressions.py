@@ -537,7 +537,8 @@ class Emitter(Binder[Py]):
             if quantifier is not None and is_narrowed and not bound.is_tuple:
                 domain = quantifier_domain(self, quantifier, context)
             else:
-                domain = loop_domain(self, bound.set, context, None if in_order and quantifier is None else "()")
+                tests = None if in_order and quantifier is None else "()"
+                domain = loop_domain(self, bound.set, context, tests, may_stop=quantifier is not None)
             if bound.is_tuple:
                 plan.append((bound, None, domain))
                 continue

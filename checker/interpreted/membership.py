@@ -18,12 +18,15 @@ PREPARED_LOOP = 100_000
 """Elements up to which a constant set is put in order once, before the search."""
 
 
-def loop_domain(emitter: Emitter, node: ir.Expr, context: Context, tests: str | None = None) -> str:
+def loop_domain(
+    emitter: Emitter, node: ir.Expr, context: Context, tests: str | None = None, *, may_stop: bool = False
+) -> str:
     """Python text of an iterable of the elements of `node`, in TLC's order.
 
     With `tests` (see `narrowing`) the order does not matter, and elements that fail one of them may be left out.
+    A loop that `may_stop` early never runs in hash order, which would decide whether it reaches an element that fails.
     """
-    text = _loop_domain(emitter, node, context, tests if emitter.program.runs_in_any_order else None)
+    text = _loop_domain(emitter, node, context, tests if emitter.program.runs_in_any_order else None, may_stop)
     if not emitter.checked or text.isidentifier():
         return text
     name = emitter.fresh("s")
@@ -32,7 +35,7 @@ def loop_domain(emitter: Emitter, node: ir.Expr, context: Context, tests: str | 
     return f"({name})"  # what it names may be run through once only, and is no identifier for that
 
 
-def _loop_domain(emitter: Emitter, node: ir.Expr, context: Context, tests: str | None) -> str:
+def _loop_domain(emitter: Emitter, node: ir.Expr, context: Context, tests: str | None, may_stop: bool) -> str:
     constant = emitter.program.constant_value(node)
     if constant is not None:
         with suppress(*EVALUATION_FAILURES):  # elements that do not compare are an error where the loop is reached
@@ -47,7 +50,7 @@ def _loop_domain(emitter: Emitter, node: ir.Expr, context: Context, tests: str |
     values = emitter.value(node, context).text
     if tests is None:
         return f"iterate({values})"
-    return f"iterate({values}, {tests}, {is_part_of_state(emitter, node, context)})"
+    return f"iterate({values}, {tests}, {not may_stop and is_part_of_state(emitter, node, context)})"
 
 
 def is_part_of_state(emitter: Emitter, node: ir.Expr, context: Context) -> bool:

@@ -55,7 +55,7 @@ def quantifier_domain(emitter: Emitter, node: ir.Quantifier, context: Context) -
     local = node.bounds[0].locals[0]
     conditions = _conditions(node.body, is_negated=node.is_forall)
     tests = _tests(emitter, conditions, local, None, context)
-    domain = loop_domain(emitter, node.bounds[0].set, context, tests)
+    domain = loop_domain(emitter, node.bounds[0].set, context, tests, may_stop=True)
     sequence = _sequence(emitter, conditions[0].item, local, context) if conditions else None
     if sequence is None:
         return domain

@@ -8,6 +8,7 @@ from collections.abc import Iterable, Sequence
 
 from .core import Bool, Value
 from .kinds import Kinds, held_as
+from .order import display_order
 
 Test = tuple[str, Value, str]
 """A field of the elements that are wanted, and how it relates to a value: `=`, `\\in`, `<`, `>`, `\\leq` or `\\geq`."""
@@ -94,7 +95,7 @@ class Group:
                 if found is None:
                     break
                 return found, paths
-            options = wanted if relation != "=" and type(wanted) is frozenset else (wanted,)
+            options = display_order(wanted) if relation != "=" and type(wanted) is frozenset else (wanted,)
             divisions = [group.divided(field) for group in groups]
             if any(division is None or not all(map(division.compares, options)) for division in divisions):
                 break

@@ -119,7 +119,7 @@ class GrownSet(LazySet):
         mixed = 0
         for element in elements:
             mixed ^= _mixed(element)
-        return cls(_Family(elements), 0, len(elements), mixed)
+        return cls(_Family(ordered(elements)), 0, len(elements), mixed)
 
     def with_elements(self, elements: Iterable[Value]) -> GrownSet:
         """The union. Raises the error where the elements do not compare."""

@@ -16,7 +16,7 @@ from comitia.checker.catalog import find_target
 from comitia.checker.cli import main
 from comitia.checker.loading import load_problem
 
-from .corner_cases import CORNERS, BeyondTlc
+from .corner_cases import CORNERS, BeyondTlc, Corner
 
 FOLDER = Path(__file__).parent.parent / "testdata" / "verdicts"
 ROWS = {
@@ -55,11 +55,16 @@ def test_the_recorded_result_is_that_of_tlc(name, tmp_path):
     assert summary(theirs.verdict, theirs) == ("error" if isinstance(corner.result, BeyondTlc) else corner.result)
 
 
+def command_output(hash_seed, *arguments):
+    command = [Path(sys.executable).with_name("comitia"), *arguments]
+    return subprocess.run(
+        command, env={**os.environ, "PYTHONHASHSEED": hash_seed}, capture_output=True, check=True
+    ).stdout
+
+
 @pytest.mark.parametrize("seed", ["1", "3"])
 def test_counts_do_not_depend_on_the_hash_seed(seed):
-    command = [Path(sys.executable).with_name("comitia"), "check", FOLDER / "MadeJobs.tla", "--json", "-"]
-    done = subprocess.run(command, env={**os.environ, "PYTHONHASHSEED": seed}, capture_output=True, check=True)
-    result = json.loads(done.stdout)
+    result = json.loads(command_output(seed, "check", FOLDER / "MadeJobs.tla", "--json", "-"))
     assert (result["generated"], result["distinct"], result["depth"]) == (13, 10, 7)
 
 
@@ -68,3 +73,16 @@ def test_a_guard_protects_a_field_test_along_a_trace():
     result = CliRunner().invoke(main, ["validate", trace, "--spec", spec])
     assert result.exit_code == 0
     assert "conforms: 3 events" in result.output
+
+
+@pytest.mark.parametrize("seed", ["1", "2", "3"])
+def test_a_quantifier_along_a_trace_does_not_depend_on_the_hash_seed(seed, tmp_path):
+    """The first element is a witness, and the body has no value for any other."""
+    names = ", ".join(f'"n{number}"' for number in range(20))
+    step = r"""(\E n \in x : [n0 |-> TRUE][n]) = TRUE /\ UNCHANGED <<x, y>>"""
+    spec = Corner(f"Init == x = {{{names}}} /\\ y = 0\nNext == {step}", "INIT Init NEXT Next", "").write(tmp_path)
+    trace = tmp_path / "run.ndjson"
+    trace.write_text(
+        '{"kind": "header", "format": 1, "spec": "Corner", "constants": {}}\n{"seq": 1, "obs": {"y": 0}}\n'
+    )
+    assert b"conforms: 1 event" in command_output(seed, "validate", trace, "--spec", spec)
