@@ -37,6 +37,8 @@ class Entry(NamedTuple):
     module: str
     position: int
     is_local: bool = False
+    table: Table | None = None
+    """The table of an inner module, which EXTENDS passes on."""
 
 
 Table = dict[str, Entry]
@@ -124,13 +126,15 @@ class SymbolTables:
     def _of_module(self, module: tree.Module, home: str, outer: Mapping[str, Table]) -> Table:
         inner = dict(outer)
         table = self._inherited((ident.name for ident in module.extends), inner)
+        inner |= {name.removeprefix("MODULE "): one.table for name, one in table.items() if one.table is not None}
         for unit in module.units:
+            own = None
             if isinstance(unit, tree.Module):
-                inner[unit.name.name] = self._of_module(unit, home, inner)
+                own = inner[unit.name.name] = self._of_module(unit, home, inner)
             is_local = getattr(unit, "is_local", False)
             for name, kind, origin in self._entries(unit, inner):
                 place = (home, len(table)) if origin is None else (origin.module, origin.position)
-                table.setdefault(name, Entry(kind, *place, is_local))
+                table.setdefault(name, Entry(kind, *place, is_local, own))
         return table
 
     def _entries(self, unit: tree.Unit, inner: Mapping[str, Table]) -> Iterator[tuple[str, Kind, Entry | None]]:
