@@ -20,7 +20,7 @@ from .semantics.levels import LEVEL_NAMES, LEVELS_UP_TO, Levels
 from .semantics.names import referent
 from .semantics.operators import BUILT_IN_MODULES, LANGUAGE_OPERATORS
 from .semantics.references import count
-from .semantics.stand_ins import as_arguments, as_definition
+from .semantics.stand_ins import BROUGHT, as_arguments, as_definition
 from .source import Span
 from .structs import replace
 from .tables import tabulated
@@ -80,15 +80,21 @@ def build_problem(module: ir.ResolvedModule, config: ModelConfig) -> Problem:
 def _needed_stand_ins(module: ir.ResolvedModule, config: ModelConfig) -> list[tuple[str, str]]:
     """List the keys of what the configuration replaces and no definition of a module stands for."""
     names = [(line.name, line.module) for line in (*config.assignments, *config.replacements)]
-    return [key for name in names if (key := _row_key(module, *name) or _let_key(module, *name)) is not None]
+    rows = [key for name in names if (key := _row_key(module, *name)) is not None]
+    return [*rows, *(key for name in names for key in _let_keys(module, *name))]
 
 
-def _let_key(module: ir.ResolvedModule, name: str, home: str | None) -> tuple[str, str] | None:
-    """Return the key of a replaced definition if an INSTANCE in a LET uses it."""
-    if home is None and module.instanced_in_let and name in module.definitions:
-        definition = module.definitions[name]
-        home = None if definition.is_instanced else definition.module
-    return (home, name) if home is not None and (home, name) in module.instanced_in_let else None
+def _let_keys(module: ir.ResolvedModule, name: str, home: str | None) -> list[tuple[str, str]]:
+    """List the keys under which an INSTANCE in a LET uses a replaced definition.
+
+    As in TLC, `I!Op` itself is replaced only if the configuration names the module.
+    """
+    keys: list[tuple[str, str]] = []
+    if home is not None:
+        keys = [(home, name), (home, BROUGHT + name)]
+    elif module.instanced_in_let and name in module.definitions and not module.definitions[name].is_instanced:
+        keys = [(module.definitions[name].module, name)]
+    return [key for key in keys if key in module.instanced_in_let]
 
 
 def _row_key(module: ir.ResolvedModule, name: str, home: str | None) -> tuple[str, str] | None:
@@ -259,8 +265,7 @@ def _assigned(problem: Problem, assignment: Assignment) -> Iterator[Key]:
 def _keys(problem: Problem, name: str, home: str | None, span: Span) -> Sequence[ir.Definition]:
     """The definitions that a name stands for, in module `home` alone if there is one."""
     found = [_overridden(problem, name, span)] if home is None else _of_module(problem, name, home, span)
-    key = _let_key(problem.module, name, home)
-    return found if key is None else [*found, problem.module.stand_ins[key]]
+    return [*found, *(problem.module.stand_ins[key] for key in _let_keys(problem.module, name, home))]
 
 
 def _is_everywhere(key: Key, home: str | None) -> TypeGuard[ir.Definition]:
@@ -416,19 +421,18 @@ def _replace(problem: Problem, replacement: Replacement, replaced: dict[str, Rep
         definition = _replacing(problem, replacement, _arity(key))
         if definition is key:
             raise ConfigError(f"`{name}` would replace itself", span, hint="leave it out, and it has its own value")
-        if _let_key(module, name, home) is not None and key not in module.stand_ins.values():
-            _check_independent(problem, replacement, definition, key)
+        if _let_keys(module, name, home):
+            _check_independent(problem, replacement, definition)
         _put(problem, key, _fitted(definition, key))
         if _is_everywhere(key, home):
             for copy, read in module.copies(key, replacement.definition):
                 _put(problem, copy, _fitted(read or definition, copy))
 
 
-def _check_independent(problem: Problem, replacement: Replacement, definition: ir.Definition, key: Key) -> None:
+def _check_independent(problem: Problem, replacement: Replacement, definition: ir.Definition) -> None:
     """Refuse a replacement that an INSTANCE in a LET would have to read with its own substitutions."""
-    source = None if key.span is None else key.span.source
     for declared in (*problem.module.variables, *problem.module.constants.values()):
-        if declared.span is not None and declared.span.source is source and _Cycle(problem, declared).path(definition):
+        if declared.span in problem.module.substituted_in_let and _Cycle(problem, declared).path(definition):
             raise UnsupportedModelError(
                 f"`{replacement.definition}` uses `{declared.name}`, for which an INSTANCE in a LET substitutes",
                 replacement.span,
@@ -500,7 +504,7 @@ def _of_module(problem: Problem, name: str, home: str, span: Span) -> list[ir.De
     if (key := _row_key(module, name, home)) is not None:
         return [module.stand_ins[key]]
     found = _defined_in(module, name, home)
-    if not found and (home, name) not in module.instanced_in_let:
+    if not found and not _let_keys(module, name, home):
         raise ConfigError(f"module {home} has no definition `{name}`", span)
     return found
 

@@ -21,7 +21,7 @@ from . import ir
 from .declarations import Declarations
 from .expressions import Resolver, function_definition
 from .levels import Levels
-from .stand_ins import as_arguments
+from .stand_ins import BROUGHT, as_arguments
 from .symbols import Defined, Frame, InnerModule, ModuleNames, Scope, ScopeKind, Substituted, Symbol, Universe
 from .units import elaborate_module, outermost, process_let
 
@@ -46,6 +46,8 @@ class Elaborator:
         """See `ResolvedModule.stand_ins`."""
         self.instanced_in_let: dict[tuple[str, str], tuple[tree.Parameter, ...]] = {}
         """The parameters of the definitions that an INSTANCE in a LET uses, by module and name."""
+        self.substituted_in_let: set[Span | None] = set()
+        """The declarations for which an INSTANCE in a LET substitutes something else."""
         self.root = Universe("", is_checked=True)
         self.shared = Universe("", is_checked=True)
         self.variables: list[ir.Variable] = []
@@ -126,8 +128,9 @@ class Elaborator:
             raise UnsupportedError("this definition is nested too deeply", symbol.span, hint=hint) from None
         if universe.let_definitions is not None:
             universe.let_definitions.append(definition)
-            self.instanced_in_let[symbol.module, symbol.name] = symbol.params
-            if (stand_in := self.stand_ins.get((symbol.module, symbol.name))) is not None:
+            key = symbol.module, (BROUGHT if symbol.is_brought else "") + symbol.name
+            self.instanced_in_let[key] = symbol.params
+            if (stand_in := self.stand_ins.get(key)) is not None:
                 span = definition.body.span
                 definition.body = ir.Call(span, stand_in, as_arguments(definition.params[own:], span))
         else:

@@ -56,13 +56,27 @@ def instance(e: Elaborator, site: Site, unit: tree.Instance) -> InstanceName:
     else:
         names = e.named_module(unit.module.name, universe)
     if universe.let_definitions is not None:
-        return _named(unit, universe, names.definitions())
+        e.substituted_in_let.update(one.span for one in universe.substitutions.values() if not _is_identity(one))
+        return _named(unit, universe, {name: _brought_into_let(one) for name, one in names.definitions().items()})
     e.instances.append(universe)
     brought = {
         name: replace(symbol, original=symbol, definition=None) if isinstance(symbol, Defined) else symbol
         for name, symbol in names.definitions().items()
     }
     return _named(unit, universe, brought)
+
+
+def _brought_into_let(symbol: Symbol) -> Symbol:
+    """Copy a definition of a LET's instance: replacing the one that its module refers to leaves the copy alone."""
+    if not isinstance(symbol, Defined) or symbol.universe.let_definitions is None:
+        return symbol
+    return replace(symbol, definition=None, is_resolved=False, is_brought=True)
+
+
+def _is_identity(one: Substituted) -> bool:
+    """Test whether a declaration is substituted for itself, in a module that extends the instanced one."""
+    found = one.scope.lookup(one.value.name) if isinstance(one.value, tree.Name) and not one.value.path else None
+    return isinstance(found, ir.Variable | ir.Constant) and found.span == one.span
 
 
 def _named(unit: tree.Instance, universe: Universe, exported: dict[str, Symbol]) -> InstanceName:

@@ -405,6 +405,8 @@ class ResolvedModule(Struct, frozen=False):
     """Gives the definitions that a name has in a module, one for each instance of it, LOCAL ones included."""
     instanced_in_let: Collection[tuple[str, str]] = ()
     """The definitions that an INSTANCE in a LET uses, by module and name."""
+    substituted_in_let: Collection[Span | None] = ()
+    """The places of the declarations for which an INSTANCE in a LET substitutes something else."""
     stand_ins: Mapping[tuple[str, str], Definition] = field(default_factory=dict)
     """Definitions that a configuration replaces in place of built-in operators and of `instanced_in_let`, by module and
     name: see `stand_ins`."""

@@ -112,6 +112,7 @@ def resolve(
         warnings=elaborator.warnings,
         exported=frozenset(names.exported),
         instanced_in_let=elaborator.instanced_in_let.keys(),
+        substituted_in_let=elaborator.substituted_in_let,
         with_stand_ins=with_stand_ins,
         **resolved,
     )

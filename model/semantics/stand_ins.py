@@ -17,6 +17,8 @@ from .operators import BUILT_IN_MODULES, Operator
 
 Key = tuple[str, str]
 """The module of an operator, or the one module in which it is replaced, and its name."""
+BROUGHT = "!"
+"""Precedes the name in the key of a definition that an INSTANCE in a LET brings, as opposed to uses within itself."""
 
 
 def as_definition(row: Operator, span: Span) -> ir.Definition:
@@ -36,7 +38,9 @@ def make_stand_in(key: Key, declared: Sequence[tree.Parameter] | None, span: Spa
     if declared is None:
         return as_definition(_row_of(key), span)
     params = tuple(ir.Local(p.name, p.arity, p.span) for p in declared)
-    return ir.Definition(key[1], params, span, key[0], ir.Literal(span, True))  # the body is always replaced
+    return ir.Definition(
+        key[1].removeprefix(BROUGHT), params, span, key[0], ir.Literal(span, True)
+    )  # the body is always replaced
 
 
 def _row_of(key: Key) -> Operator:

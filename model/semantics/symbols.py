@@ -87,6 +87,8 @@ class Defined(Struct, frozen=False):
     """The frame of the enclosing definition, where this one belongs to a LET."""
     original: Defined | None = None
     """What its own module refers to, where this is what an INSTANCE brings to its place."""
+    is_brought: bool = False
+    """Whether it is what an INSTANCE in a LET brings to its place."""
 
 
 class Substituted(Struct, frozen=False):

@@ -260,6 +260,12 @@ REPLACEMENTS = {
         "invariant",
         "Most == 2\nLow == u <= Most",
     ),
+    "a definition that an instance in a LET brings": Corner(
+        COUNT + "One == 1\nInv == LET I == INSTANCE Inner WITH u <- x, v <- y IN x <= I!Most",
+        INVARIANT + " CONSTANT Most <- [Inner]One",
+        BeyondTlc("invariant"),
+        "Most == 2",
+    ),
     "a temporal formula by a value": Corner(
         COUNT + "Extra == <>(x = 3)\nP == <>(x = 2) /\\ Extra", PROPERTY + " CONSTANT Extra = TRUE", "pass 13 9 5"
     ),

@@ -2,10 +2,13 @@
 
 from __future__ import annotations
 
+from pathlib import Path
+
 import pytest
 from comitia.model.build import build_problem
 from comitia.model.config import read_config
 from comitia.model.diagnostics import ConfigError, SpecError, UnsupportedError
+from comitia.model.modules.loader import load_module
 from comitia.model.problem import NamedExpr, Problem
 from comitia.model.semantics.ir import Level
 from comitia.model.source import Source
@@ -402,3 +405,18 @@ def test_properties_that_say_little(config: str, warning: str | None) -> None:
     more = "Live == <>(x = 1)\nAlways == []Small\nBoth == Live /\\ Always\nFair == Spec /\\ Live"
     found = problem(f"SPECIFICATION Fair {config}", more).warnings
     assert [warning in one for one in found] == [True] if warning else found == []
+
+
+def test_a_replacement_is_not_read_with_the_substitutions_of_an_instance_in_a_let(tmp_path: Path) -> None:
+    def built(substitution: str) -> Problem:
+        (tmp_path / "Base.tla").write_text("---- MODULE Base ----\nVARIABLE v\nStep == v' = v\nGo == Step\n====\n")
+        body = f"Init == v = 0\nNext == LET I == INSTANCE Base {substitution} IN I!Go \\/ I!Step\nOther == v' = 1"
+        (tmp_path / "Top.tla").write_text(f"---- MODULE Top ----\nEXTENDS Base\n{body}\n====\n")
+        config = read_config(Source("Top.cfg", "INIT Init NEXT Next CONSTANT Step <- Other"))
+        return build_problem(load_module(tmp_path / "Top.tla"), config)
+
+    found = built("")
+    assert found.module.stand_ins.keys() == {("Base", "Step")}  # `I!Step` itself is not replaced
+    assert found.overrides[found.module.stand_ins["Base", "Step"]] is found.module.definitions["Other"]
+    with pytest.raises(UnsupportedError, match="`Other` uses `v`, for which an INSTANCE in a LET substitutes"):
+        built("WITH v <- <<v>>")
