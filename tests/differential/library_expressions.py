@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from random import Random
 
-from .expressions import Generator, Type
+from .generator.unguarded import Generator, Type
 
 INTS, SETS, TEXTS = ("set", "int"), ("set", ("set", "int")), ("set", "str")
 SEQ, TEXT_SEQ, SEQS = ("seq", "int"), ("seq", "str"), ("seq", ("seq", "int"))

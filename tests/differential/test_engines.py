@@ -23,13 +23,13 @@ from comitia.model.diagnostics import SpecError
 
 from ..checker.interpreted.models import behaviour
 from ..checker.liveness.harness import lasso_of, results
-from .expressions import expressions
 from .filters import filter_use
 from .found_expressions import FOUND
+from .generator.specs import generate
+from .generator.unguarded import expressions
 from .subset_loops import loop
 from .temporal import holds, is_behaviour, is_fair, random_formula, random_system
 from .test_specs import SPECS
-from .whole_specs import whole_spec
 
 pytestmark = pytest.mark.usefixtures("compiler")
 
@@ -95,11 +95,8 @@ def test_a_spec(module: Path) -> None:
 
 @pytest.mark.parametrize("seed", SEEDS)
 def test_a_random_spec(seed: int, tmp_path: Path) -> None:
-    name = f"Whole{seed}"
-    spec = whole_spec(seed, name)
-    (tmp_path / f"{name}.tla").write_text(spec.module, encoding="utf-8")
-    (tmp_path / f"{name}.cfg").write_text(spec.config, encoding="utf-8")
-    compare(str(tmp_path / f"{name}.tla"), workers=1 + seed % 2)
+    spec = generate(seed, ("counts", "invariant", "action")[seed % 3], is_plain=True)
+    compare(str(spec.write(tmp_path)), workers=1 + seed % 2)
 
 
 @pytest.mark.parametrize(

@@ -15,9 +15,9 @@ from comitia.model.diagnostics import InputError, SpecError
 from comitia.model.modules.loader import load_module
 from comitia.model.problem import Problem
 
-from .expressions import expressions
 from .filters import filter_use
 from .found_expressions import FOUND
+from .generator.unguarded import expressions
 
 SEEDS = 5
 SEEDS_FOR_ALL_OF_TLC = 5

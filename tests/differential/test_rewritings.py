@@ -20,9 +20,9 @@ from comitia.checker.export import files_for_tlc
 from comitia.checker.result import Verdict
 
 from .examples import Example, examples
+from .generator.specs import generate
 from .rewriting import Check, difference, engine_check
 from .spec_files import SpecFiles, spec_files
-from .whole_specs import whole_spec
 
 MAX_DISTINCT = 1_300
 """States of the models of the catalog that are rewritten."""
@@ -64,10 +64,8 @@ def catalog_files(name: str) -> SpecFiles:
 
 
 def random_files(seed: int, folder: Path) -> SpecFiles:
-    spec = whole_spec(seed, "Whole")
-    (folder / "Whole.tla").write_text(spec.module, encoding="utf-8")
-    (folder / "Whole.cfg").write_text(spec.config, encoding="utf-8")
-    return spec_files(folder / "Whole.tla", folder / "Whole.cfg")
+    module = generate(seed, "invariant", is_plain=True).write(folder)
+    return spec_files(module, module.with_suffix(".cfg"))
 
 
 def checking(seed: int) -> Check:

@@ -26,9 +26,9 @@ from comitia.model.source import Source
 from comitia.model.types import belongs, infer_types, show
 
 from ...differential.examples import Example, examples
-from ...differential.expressions import expressions
+from ...differential.generator.specs import generate
+from ...differential.generator.unguarded import expressions
 from ...differential.library_expressions import APPLICATIONS, application
-from ...differential.whole_specs import whole_spec
 from .search import contradictions
 
 SPECS = Path(__file__).parent.parent.parent / "testdata" / "specs"
@@ -82,12 +82,9 @@ def test_applications_of_community_operators(module: str, tmp_path: Path) -> Non
 
 @pytest.mark.parametrize("seed", range(60))
 def test_a_random_spec(seed: int, tmp_path: Path) -> None:
-    spec = whole_spec(seed, f"Whole{seed}")
-    file = tmp_path / f"Whole{seed}.tla"
-    file.write_text(spec.module)
-    problem = build_problem(load_module(file), read_config(Source(f"Whole{seed}.cfg", spec.config)))
-    _, _, wrong = contradictions(problem, STATES)
-    assert wrong == [], spec.module
+    file = generate(seed, "trace").write(tmp_path)
+    _, _, wrong = contradictions(load_problem(find_target(str(file))), STATES)
+    assert wrong == [], file.read_text()
 
 
 @pytest.mark.parametrize("config", sorted(SPECS.glob("*.cfg")), ids=lambda path: path.stem)

@@ -1,4 +1,4 @@
-"""Random constant expressions of TLA+, mostly well typed, for evaluating them here and in TLC.
+"""Expressions that may have no value or be ill-typed: rare parts of specs, and batches of constant expressions.
 
 A type is `"int"`, `"bool"`, `"str"`, `("set", t)`, `("seq", t)`, `("fun", key, value)`, `("rec", ((field, t), …))` or
 `("tup", (t, …))`. Everything is small: TLC has 32-bit integers and must enumerate what it prints.

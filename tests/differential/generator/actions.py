@@ -1,0 +1,145 @@
+"""Productions for initial predicates and actions, and for ENABLED."""
+
+from __future__ import annotations
+
+from .core import Generator, Grammar
+from .kinds import ALIASES, ASSIGNING, Type, kind_of, size_of
+from .phrases import AND, OR, binders, call, domain, guard, part_of, updated, variable
+from .scopes import ENABLED, Scope
+from .values import condition
+
+GRAMMAR = Grammar()
+rule = GRAMMAR.rule
+
+
+def _after(scope: Scope, kind: str, indices: tuple[int, ...]) -> Scope:
+    """Allow reading the values that were just assigned."""
+    return scope.allowing(*(f"{index}'" if kind == "act" else str(index) for index in indices))
+
+
+@rule(*ALIASES, is_leaf=True)
+def target(g: Generator, want: Type, scope: Scope, depth: int) -> str:
+    """Name a variable or its next value, through a parameter or LET definition if there is one."""
+    kind, index = want
+    alias = g.choose([one for one in scope.visible() if one.type == want], scope)
+    if alias is not None:
+        return alias.name
+    return scope.module.variables[index] if kind == "var" else g.expr(("var", index), scope, 0) + "'"
+
+
+def assignment(g: Generator, kind: str, index: int, scope: Scope, depth: int) -> str:
+    """Give one variable a value."""
+    type_, name = g.variables[index], scope.module.variables[index]
+    if kind == "act" and g.chance(0.2):
+        return f"UNCHANGED {g.pick('{}', '{}', '<<{}>>').format(g.expr(('var', index), scope, 0))}"
+    left = g.expr(("next" if kind == "act" else "var", index), scope, 0)
+    if g.chance(0.15 if kind == "act" else 0.3) and size_of(type_) <= 30:
+        return f"{left} \\in {domain(g, type_, scope, depth, is_inhabited=True)}"
+    if kind == "act" and kind_of(type_) == "set" and g.chance(0.05):
+        return f"{left} \\subseteq {g.expr(type_, scope, 0)}"
+    if kind == "act" and g.chance(0.55):
+        return f"{left} = {updated(g, name, type_, scope, depth)}"
+    return f"{left} = {g.expr(type_, scope, depth)}"
+
+
+@rule(*ASSIGNING, weight=8, is_leaf=True)
+def assignments(g: Generator, want: Type, scope: Scope, depth: int) -> str:
+    """Assign each variable in turn. Later conjuncts may read the values of earlier ones."""
+    kind, indices = want
+    parts = [g.expr("bool", scope, g.pick(0, 0, 1, 2))] if kind == "act" and g.chance(0.35) else []
+    order = g.random.sample(indices, len(indices))
+    if kind == "act" and len(order) > 1 and g.chance(0.25):
+        order, kept = order[:1], tuple(order[1:])
+        parts.append(g.simplest((kind, kept), scope.module))
+        scope = _after(scope, kind, kept)
+    for index in order:
+        text = assignment(g, kind, index, scope, g.pick(0, 0, 1, 2))
+        parts.append(g.marked(text, (kind, (index,)), scope))
+        scope = _after(scope, kind, (index,))
+    if g.chance(0.1):
+        parts.append(f"({g.expr('bool', scope, 1)}{OR}{g.expr('bool', scope, 0)})")
+    return f"({AND.join(parts)})"
+
+
+@rule(*ASSIGNING, weight=3)
+def sequence(g: Generator, want: Type, scope: Scope, depth: int) -> str | None:
+    kind, indices = want
+    if len(indices) < 2:
+        return None
+    first = (g.pick(*indices),)
+    rest = tuple(index for index in indices if index not in first)
+    return f"({g.expr((kind, first), scope, depth)}{AND}{g.expr((kind, rest), _after(scope, kind, first), depth)})"
+
+
+@rule("act", weight=2)
+def precondition(g: Generator, want: Type, scope: Scope, depth: int) -> str:
+    return f"({g.expr('bool', scope, depth + 1)}{AND}{g.expr(want, scope, depth)})"
+
+
+@rule(*ASSIGNING, weight=1.5)
+def disjunction(g: Generator, want: Type, scope: Scope, depth: int) -> str:
+    return f"({g.expr(want, scope, depth)}{OR}{g.expr(want, scope, depth)})"
+
+
+@rule(*ASSIGNING, weight=5)
+def existential(g: Generator, want: Type, scope: Scope, depth: int) -> str:
+    is_initial = want[0] == "init"
+    bounds, inside = binders(g, want, scope, depth, is_inhabited=is_initial)
+    tests: list[str] = []
+    if not is_initial and g.chance(0.3):
+        test, inside = guard(g, inside)
+        tests = [test, g.expr("bool", inside, 0)]
+    elif not is_initial and g.chance(0.3):
+        tests = [f"({condition(g, inside, 0)})"]
+    return f"(\\E {bounds} : {AND.join([*tests, g.expr(want, inside, depth)])})"
+
+
+@rule(*ASSIGNING, weight=0.7)
+def universal(g: Generator, want: Type, scope: Scope, depth: int) -> str:
+    """Assign under \\A: the first element assigns, and the others test."""
+    bounds, inside = binders(g, want, scope, depth, is_inhabited=True)
+    return f"(\\A {bounds} : {g.expr(want, inside, min(depth, 1))})"
+
+
+@rule(*ASSIGNING, weight=0.5)
+def implications(g: Generator, want: Type, scope: Scope, depth: int) -> str:
+    test = g.expr("bool", scope, 0)
+    return f"(({test} => {g.expr(want, scope, depth)}){AND}(~{test} => {g.expr(want, scope, 0)}))"
+
+
+def subscript(g: Generator, scope: Scope) -> str:
+    """Draw a state function for `[A]_v`, `<<A>>_v` or fairness."""
+    scope = scope.reading(scope.reads & (g.state - {ENABLED}))
+    if g.chance(0.2 if g.unused(scope) else 0.5):
+        return f"<<{', '.join(scope.module.variables)}>>"
+    text, type_ = part_of(g, *variable(g, scope), scope, 0)
+    form = g.random.randrange(4)
+    if form == 0:
+        return f"<<{text}, {g.expr(g.scalar(), scope, 1)}>>"
+    return f"({text} = {g.expr(type_, scope, 0)})" if form == 1 else f"({text})"
+
+
+def whole_action(g: Generator, scope: Scope, depth: int) -> str:
+    """Draw an action on all variables, most often one that is defined already."""
+    want = ("act", g.indices)
+    symbol = g.choose([one for one in scope.visible() if one.type == want], scope) if g.chance(0.7) else None
+    return g.marked(call(g, symbol, scope, 0), want, scope) if symbol else g.expr(want, scope, depth)
+
+
+@rule("act", weight=0.4)
+def subscripted(g: Generator, want: Type, scope: Scope, depth: int) -> str | None:
+    if want[1] != g.indices:
+        return None
+    action = g.expr(want, scope, depth)
+    return g.pick(f"[{action}]_<<{', '.join(scope.module.variables)}>>", f"<<{action}>>_{subscript(g, scope)}")
+
+
+@rule("bool", weight=3)
+def enabled(g: Generator, want: Type, scope: Scope, depth: int) -> str | None:
+    if not g.state <= scope.reads:
+        return None
+    inside = scope.reading(scope.unprimed)
+    if g.chance(0.4):
+        return f"(ENABLED {g.expr(('act', (g.pick(*g.indices),)), inside, depth + 1)})"
+    action = whole_action(g, inside, depth + 1)
+    return f"(ENABLED {action})" if g.chance(0.6) else f"(ENABLED <<{action}>>_{subscript(g, inside)})"

@@ -1,0 +1,275 @@
+"""Productions that apply to every type: conditionals, LET, operators, recursion, selectors and replacements."""
+
+from __future__ import annotations
+
+from dataclasses import replace
+
+from .core import Generator, Grammar
+from .kinds import ALIASES, ALL, ASSIGNING, TEMPORAL, VALUES, Type, is_subtype, kind_of
+from .names import INFIX, POSTFIX
+from .phrases import call, guard, state_test
+from .scopes import CONSTANT, Reads, Scope, Symbol
+
+GRAMMAR = Grammar()
+rule = GRAMMAR.rule
+SELECTORS = (
+    ("<<0, {}>>", "!2"),
+    ("{{{}}}", "!1"),
+    ("IF TRUE THEN {} ELSE 0", "!2"),
+    ("{} = 0", "!<<"),
+    ("0 = {}", "!>>"),
+    ("<<0, lab :: {}>>", "!lab"),
+    ("<<outer :: <<lab :: {}>>>>", "!outer!lab"),
+    ("[a |-> {}]", "!1!2"),
+    ("CASE TRUE -> {} [] OTHER -> 0", "!1!2"),
+    ("CASE FALSE -> 0 [] OTHER -> {}", "!2!2"),
+    ("<<1>>[{}]", "!2"),
+    ("<<LET inside == {} IN 0>>", "!1!inside"),
+    ("LET inside == 0 IN {}", "!1"),
+    ("\\A BOUND \\in {{}} : {}", "!(ARGUMENT)"),
+    ("{{{} : BOUND \\in {{}}}}", "!(ARGUMENT)"),
+    ("[BOUND \\in {{}} |-> {}]", "!(ARGUMENT)"),
+    ("CHOOSE BOUND \\in {{}} : {}", "!(ARGUMENT)"),
+    ("\\E BOUND \\in {{}} : lab(BOUND) :: {}", "!lab(ARGUMENT)"),
+    ("\\E inside \\in {} : TRUE", "!1"),
+)
+"""A context for an expression, and the subexpression selector that finds it there."""
+STANDARD = (
+    ("IsFiniteSet", "bool", (("set", "idx"),)),
+    ("IsABag", "bool", ("idx",)),
+    ("BagIn", "bool", ("idx", "bool")),
+    ("SubBag", ("set", "idx"), ("idx",)),
+)
+"""Standard operators that no other production uses, with the signatures of their replacements."""
+
+
+def some_level(g: Generator, type_: Type, scope: Scope) -> Reads:
+    """Draw the permissions of a new symbol."""
+    if kind_of(type_) not in VALUES:
+        return scope.reads
+    return g.pick(CONSTANT, scope.unprimed, scope.reads, scope.reads)
+
+
+def bound_type(g: Generator, want: Type, *, is_formula_allowed: bool = True) -> Type:
+    """Draw the type of a parameter or a LET definition in an expression of the wanted type."""
+    kind = kind_of(want)
+    if kind in ASSIGNING and is_formula_allowed and g.chance(0.35):
+        index = g.pick(*want[1])
+        return g.pick(("var", index), ("next", index), want) if kind == "act" else ("var", index)
+    if kind in VALUES and g.chance(0.3):
+        return want
+    return g.pick("idx", "idx", g.scalar(), g.scalar(), g.value_type(), g.pick("bool", "lazy", *g.variables))
+
+
+def parameters(g: Generator, want: Type, scope: Scope, *, is_higher_order: bool) -> tuple[Symbol, ...]:
+    """Draw the parameters of an operator whose body has this scope."""
+    made: list[Symbol] = []
+    if is_higher_order:
+        result = want if g.chance(0.75) else "bool"
+        types = [g.pick("idx", g.scalar()) for _ in range(g.pick(1, 1, 1, 2))]
+        if kind_of(result) == "act" and g.chance(0.3):
+            types[0] = (g.pick(*ALIASES), g.pick(*result[1]))
+        inner = tuple(Symbol("_", type_, some_level(g, type_, scope)) for type_ in types)
+        made.append(g.local(result, scope, scope.reads, inner))
+    for _ in range(g.pick(0, 0, 1) if is_higher_order else g.pick(0, 1, 1, 2)):
+        type_ = bound_type(g, want)
+        made.append(g.local(type_, scope.binding(*made), some_level(g, type_, scope)))
+    return tuple(g.random.sample(made, len(made)))
+
+
+def define(g: Generator, want: Type, scope: Scope, depth: int, *, is_higher_order: bool = False) -> Symbol:
+    """Add an operator to the scope's module."""
+    top = Scope(scope.module, scope.reads)
+    given = parameters(g, want, top, is_higher_order=is_higher_order)
+    body = g.expr(want, top.binding(*given), depth)
+    symbol = Symbol(g.names.defined(), want, scope.reads, given)
+    scope.module.lines.append(f"{symbol.head} == {body}")
+    scope.module.symbols.append(symbol)
+    return symbol
+
+
+@rule(*ALL, weight=2)
+def new_operator(g: Generator, want: Type, scope: Scope, depth: int) -> str:
+    return call(g, define(g, want, scope.reading(some_level(g, want, scope)), depth), scope, depth)
+
+
+@rule(*ALL, weight=1.5)
+def higher_order(g: Generator, want: Type, scope: Scope, depth: int) -> str:
+    """Define an operator with an operator parameter. Its arguments see it as a local symbol, and so tend to call it."""
+    symbol = define(g, want, scope, g.pick(1, 1, 2), is_higher_order=True)
+    return call(g, symbol, scope.binding(symbol), g.pick(0, depth))
+
+
+@rule(*ALL, weight=40, is_leaf=True)
+def pending(g: Generator, want: Type, scope: Scope, depth: int) -> str | None:
+    """Use a local symbol that nothing uses yet. Operators wait for a leaf, so that binders come around their calls."""
+    known = [one for one in g.unused(scope) if is_subtype(one.type, want)]
+    symbol = g.choose(known, scope) if depth < 0 else None
+    return symbol and call(g, symbol, scope, depth)
+
+
+@rule(*ASSIGNING, *TEMPORAL, weight=4, is_leaf=True)
+def known_formula(g: Generator, want: Type, scope: Scope, depth: int) -> str | None:
+    symbol = g.choose([one for one in scope.visible() if is_subtype(one.type, want)], scope) if depth >= -1 else None
+    return symbol and call(g, symbol, scope, depth)
+
+
+@rule(*ALL, weight=2.5)
+def let(g: Generator, want: Type, scope: Scope, depth: int) -> str:
+    texts: list[str] = []
+    for _ in range(g.pick(1, 1, 1, 2)):
+        is_operator = g.chance(0.4)
+        type_ = want if g.chance(0.5 if is_operator else 0.15) else bound_type(g, want)
+        inside = scope.reading(some_level(g, type_, scope))
+        given: tuple[Symbol, ...] = ()
+        if is_operator and kind_of(type_) not in ALIASES:
+            given = parameters(g, type_, inside, is_higher_order=g.chance(0.25))
+        symbol = g.local(type_, scope, inside.reads, given)
+        body = g.expr(type_, inside.binding(*given, replace(symbol, reads=frozenset(["never"]))), depth)
+        texts.append(f"{symbol.head} == {body}")
+        scope = scope.binding(symbol)
+    return f"(LET {' '.join(texts)} IN {g.expr(want, scope, depth)})"
+
+
+@rule(*VALUES, *ASSIGNING, "ltl", "live", weight=1.5)
+def conditional(g: Generator, want: Type, scope: Scope, depth: int) -> str:
+    is_temporal = kind_of(want) in TEMPORAL
+    test = state_test(g, scope, 0) if is_temporal else g.expr("bool", scope, min(depth, 2))
+    first, last = g.expr(want, scope, depth), g.expr(want, scope, min(depth, 1))
+    if is_temporal or g.chance(0.65):
+        return f"(IF {test} THEN {first} ELSE {last})"
+    middle = f" [] {g.expr('bool', scope, 0)} -> {g.expr(want, scope, 0)}" if g.chance(0.3) else ""
+    return f"(CASE {test} -> {first}{middle} [] {g.pick('OTHER', 'OTHER', f'~{test}')} -> {last})"
+
+
+@rule(*VALUES, *ASSIGNING, weight=1)
+def guarded(g: Generator, want: Type, scope: Scope, depth: int) -> str:
+    test, inside = guard(g, scope)
+    body = g.expr(want, inside, depth)
+    if want == "bool" and g.chance(0.7):
+        return g.pick(f"({test} /\\ {body})", f"({test} => {body})", f"(~{test} \\/ {body})")
+    return f"(IF {test} THEN {body} ELSE {g.expr(want, scope, 0)})"
+
+
+@rule(*VALUES, *ASSIGNING, weight=0.7)
+def recursion(g: Generator, want: Type, scope: Scope, depth: int) -> str:
+    """Define a recursive operator or function, in a LET or in the module, that counts down from at most 2."""
+    is_local, is_function = g.chance(0.5), g.chance(0.4) and kind_of(want) != "init"
+    name, permission = g.names.defined(), g.permission()
+    inside = (scope if is_local else Scope(scope.module, scope.reads)).allowing(permission)
+    counter = g.local("idx", inside, inside.reads)  # SANY does not allow priming it
+    inside, n = inside.binding(counter), counter.name
+    form = f"{name}[{{}}]" if is_function else f"{name}({{}})"
+    again = Symbol(form.format(f"{n} - 1"), want, inside.reads)
+    body = f"IF {n} <= 0 THEN {g.expr(want, inside, 0)} ELSE {g.expr(want, inside.binding(again), max(depth, 1))}"
+    if is_function:
+        text = f"{name}[{n} \\in {g.pick('0..2', '0..2', 'Int')}] == {body}"
+    else:
+        text = f"RECURSIVE {name}(_) {name}({n}) == {body}"
+    use = form.format(g.expr("idx", scope.reading(scope.unprimed), 0))
+    if is_local:
+        return f"(LET {text} IN {use})"
+    scope.module.lines.append(text)
+    return use
+
+
+@rule(*VALUES, "act", weight=0.25)
+def sign_operator(g: Generator, want: Type, scope: Scope, depth: int) -> str | None:
+    """Define an infix or postfix operator."""
+    is_infix = g.chance(0.8)
+    sign = g.names.sign(INFIX if is_infix else POSTFIX)
+    if sign is None:
+        return None
+    top = Scope(scope.module, scope.reads)
+    for _ in range(1 + is_infix):
+        top = top.binding(g.local(bound_type(g, want, is_formula_allowed=False), top, scope.reads))
+    symbol = Symbol(sign, want, scope.reads, top.locals, f"({{}} {sign} {{}})" if is_infix else f"({{}}{sign})")
+    body = g.expr(want, top, depth)
+    scope.module.lines.append(f"{symbol.head} == {body}")
+    scope.module.symbols.append(symbol)
+    return call(g, symbol, scope, 0)
+
+
+@rule("idx", "bool", "set", "fun", weight=0.4)
+def subexpression(g: Generator, want: Type, scope: Scope, depth: int) -> str:
+    """Refer to a part of a definition by position or label."""
+    context, path = g.pick(*SELECTORS)
+    top = Scope(scope.module, scope.reads)
+    given = (g.local("idx", top),) if g.chance(0.4) else ()
+    top = top.binding(*given)
+    if "BOUND" in context:
+        top = top.binding(g.local("idx", top))
+        context = context.replace("BOUND", top.locals[-1].name)
+        path = path.replace("ARGUMENT", g.expr("idx", scope.reading(CONSTANT), 0))
+    body = context.format(f"({g.expr(want, top, min(depth, 1))})" if "lab" in path else g.expr(want, top, 0))
+    symbol = Symbol(g.names.defined(), want, scope.reads, given)
+    scope.module.lines.append(f"{symbol.head} == {body}")
+    return call(g, symbol, scope, 0) + path
+
+
+@rule("bool", weight=0.15)
+def theorem(g: Generator, want: Type, scope: Scope, depth: int) -> str:
+    """Use a named theorem or assumption as a formula."""
+    is_assumed = g.chance(0.3)
+    body = g.expr(want, Scope(scope.module, CONSTANT if is_assumed else scope.unprimed), depth)
+    name = g.names.defined()
+    if is_assumed:
+        scope.module.lines.append(f"{g.pick('ASSUME', 'AXIOM')} {name} == {body} \\in BOOLEAN")
+    else:
+        proof = g.pick("", " OBVIOUS", " PROOF OMITTED", " <1>1. TRUE OBVIOUS <1> QED BY <1>1")
+        scope.module.lines.append(f"{g.pick('THEOREM', 'LEMMA')} {name} == {body}{proof}")
+    return name + g.pick("", "!:")
+
+
+@rule(*VALUES, "act", weight=1)
+def replaced(g: Generator, want: Type, scope: Scope, depth: int) -> str | None:
+    """Use a constant or a definition that the configuration replaces, possibly by one of a higher level."""
+    module = scope.module
+    if g.is_plain or module is not g.root:
+        return None
+    target = define(g, want, scope.reading(some_level(g, want, scope)), depth)
+    symbol = replace(target, name=g.names.defined())
+    if not target.reads and g.chance(0.6):
+        module.lines.append(f"CONSTANT {symbol.declaration}")
+    else:
+        is_lower = kind_of(want) in VALUES and g.chance(0.7)
+        body = g.expr(want, Scope(module, CONSTANT if is_lower else target.reads), 0)
+        module.lines.append(f"{symbol.head} == {body}")
+    g.config.append(f"CONSTANT {symbol.name} <- {target.name}")
+    module.symbols[-1] = symbol
+    if g.chance(0.5):
+        return call(g, symbol, scope, 0)
+    text = call(g, symbol, Scope(module, target.reads), 0)
+    user = Symbol(g.names.defined(), want, target.reads)
+    module.lines.append(f"{user.name} == {text}")
+    module.symbols.append(user)
+    return user.name
+
+
+@rule("idx", "bool", "key", "set", weight=0.3)
+def configured(g: Generator, want: Type, scope: Scope, depth: int) -> str | None:
+    """Use a constant or a definition whose value is in the configuration."""
+    values = {"idx": "012", "bool": ("TRUE", "FALSE"), ("set", "idx"): ("{}", "{2, 0}"), "node": g.nodes}
+    if g.is_plain or scope.module is not g.root or want not in values:
+        return None
+    name = g.names.defined()
+    g.root.lines.append(g.pick(f"CONSTANT {name}", f"{name} == CHOOSE z0 : z0 \\notin {{}}"))
+    g.root.symbols.append(Symbol(name, want))
+    g.config.append(f"CONSTANT {name} = {g.pick(*values[want])}")
+    return name
+
+
+@rule("bool", "set", weight=0.5)
+def replaced_standard(g: Generator, want: Type, scope: Scope, depth: int) -> str | None:
+    name, result, types = g.pick(*STANDARD)
+    if g.is_plain or scope.module is not g.root or result != want or g.names.sign((name,)) is None:
+        return None
+    top = Scope(g.root, some_level(g, want, scope))
+    for type_ in types:
+        top = top.binding(g.local(type_, top, top.reads))
+    body = g.expr(want, top, depth)
+    target = Symbol(g.names.defined(), want, top.reads, top.locals)
+    g.root.lines.append(f"{target.head} == {body}")
+    g.config.append(f"CONSTANT {name} <- {target.name}")
+    g.root.symbols.append(replace(target, name=name))
+    return call(g, g.root.symbols[-1], scope, 0)

@@ -1,0 +1,93 @@
+"""Productions that move an expression of any type into another module, and instantiate that."""
+
+from __future__ import annotations
+
+from .core import Generator, Grammar
+from .definitions import define
+from .kinds import ALL, Type
+from .phrases import argument, call, part_of, variable
+from .scopes import CONSTANT, ENABLED, Module, Scope, Symbol
+
+GRAMMAR = Grammar()
+MOST_MODULES = 3
+MOST_NESTING = 2
+
+
+def _new_module(g: Generator, scope: Scope, *, is_inner: bool) -> tuple[Module, list[str]]:
+    """Make a module with the spec's variables and some constants, and the substitutions for them."""
+    parent = scope.module
+    keeps_names = not is_inner and g.chance(0.4)
+    names = list(parent.variables) if keeps_names else [g.names.declared() for _ in g.variables]
+    module = Module(f"M{len(g.modules) + 1}", names, nesting=parent.nesting + 1, is_inner=is_inner)
+    g.modules.append(module)
+    if g.nodes and not is_inner:
+        module.lines.append("CONSTANT Node")
+    g.declare_variables(module)
+    substitutions = [f"{new} <- {old}" for new, old in zip(names, parent.variables, strict=True) if new != old]
+    for _ in range(g.pick(0, 1, 1, 2)):
+        given = (Symbol("_", "idx"),) if g.chance(0.2) else ()
+        constant = Symbol(g.names.declared(), g.pick("idx", g.scalar(), g.value_type(9)), CONSTANT, given)
+        substitutions.append(f"{constant.name} <- {argument(g, constant, scope, 0)}")
+        module.lines.append(f"CONSTANT {constant.declaration}")
+        module.symbols.append(constant)
+    if g.chance(0.5):
+        reads = g.state - {ENABLED}
+        text, type_ = part_of(g, *variable(g, scope), scope.reading(reads), 0)
+        if g.chance(0.3):
+            text, type_ = f"<<{g.expr('idx', scope.reading(reads), 1)}, {text}>>", ("tup", ("idx", type_))
+        mapped = Symbol(g.names.declared(), type_, reads)
+        substitutions.append(f"{mapped.name} <- {text}")
+        module.lines.append(f"VARIABLE {mapped.name}")
+        module.symbols += [mapped] * 3
+    return module, substitutions
+
+
+def _use(g: Generator, instance: Symbol, module: Module, want: Type, scope: Scope, depth: int) -> str:
+    """Define an operator in the instantiated module, and call it."""
+    symbol = define(g, want, Scope(module, scope.reads), depth + 1, is_higher_order=g.chance(0.15))
+    prefix = f"{call(g, instance, scope, 0)}!" if instance.name else ""
+    return prefix + call(g, symbol, scope, 0)
+
+
+@GRAMMAR.rule(*ALL, weight=0.8)
+def new_instance(g: Generator, want: Type, scope: Scope, depth: int) -> str | None:
+    parent = scope.module
+    if len(g.modules) >= MOST_MODULES or parent.nesting >= MOST_NESTING:
+        return None
+    form = g.pick("named", "parameters", "parameters", "unnamed", "let")
+    outer = scope if form == "let" else Scope(parent)
+    given = (g.local(g.pick("idx", g.scalar()), outer),) if form == "parameters" else ()
+    is_inner = form != "let" and g.chance(0.3)  # SANY does not find an inner module from a LET
+    module, substitutions = _new_module(g, outer.binding(*given), is_inner=is_inner)
+    instance = Symbol("" if form == "unnamed" else g.names.declared(("I", "J")), "instance", CONSTANT, given)
+    text = f"INSTANCE {module.name}" + (f" WITH {', '.join(substitutions)}" if substitutions else "")
+    text = f"{instance.head} == {text}" if instance.name else text
+    if module.is_inner:
+        parent.lines.append(module)
+    if form == "let":
+        return f"(LET {text} IN {_use(g, instance, module, want, scope, depth)})"
+    parent.lines.append(f"LOCAL {text}" if parent is not g.root and g.chance(0.2) else text)
+    parent.instances.append((instance, module))
+    return _use(g, instance, module, want, scope, depth)
+
+
+@GRAMMAR.rule(*ALL, weight=2)
+def known_instance(g: Generator, want: Type, scope: Scope, depth: int) -> str | None:
+    if not scope.module.instances:
+        return None
+    return _use(g, *g.pick(*scope.module.instances), want, scope, depth)
+
+
+@GRAMMAR.rule("idx", "bool", "set", weight=0.4)
+def replaced_in_module(g: Generator, want: Type, scope: Scope, depth: int) -> str | None:
+    """Use a definition of an instantiated module that the configuration replaces."""
+    module = scope.module
+    if g.is_plain or module is g.root or module.is_inner:
+        return None
+    name, target = g.names.defined(), g.names.defined()
+    module.lines.append(f"{name} == {g.simplest(want, module)}")
+    # A module without symbols keeps the replacement from using the definition that it replaces.
+    empty = Module(g.root.name, g.root.variables, nesting=MOST_NESTING)
+    g.root.lines.append(f"{target} == {g.expr(want, Scope(empty), 0)}")
+    g.config.append(f"CONSTANT {name} <- [{module.name}] {target}")
+    return name

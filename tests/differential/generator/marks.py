@@ -1,0 +1,41 @@
+"""Invisible marks that record the typed subexpressions of a generated text, for shrinking and mutation."""
+
+from __future__ import annotations
+
+import re
+from dataclasses import dataclass
+
+OPEN, BODY, CLOSE = "\x01", "\x02", "\x03"
+MARK = re.compile(f"{OPEN}([^{BODY}]*){BODY}|{CLOSE}")
+
+
+@dataclass(frozen=True, slots=True)
+class Marked:
+    """The position of a subexpression. `simplest` is the simplest expression of its type, or empty if there is none."""
+
+    start: int
+    end: int
+    simplest: str
+
+
+def mark(text: str, simplest: str) -> str:
+    """Mark the text as a subexpression that `simplest` can replace."""
+    return f"{OPEN}{simplest}{BODY}{text}{CLOSE}"
+
+
+def unmarked(text: str) -> str:
+    """Remove all marks."""
+    return MARK.sub("", text)
+
+
+def subexpressions(text: str) -> list[Marked]:
+    """List the marked subexpressions, each before those that it contains."""
+    found: list[Marked] = []
+    opened: list[re.Match[str]] = []
+    for match in MARK.finditer(text):
+        if match[0] == CLOSE:
+            first = opened.pop()
+            found.append(Marked(first.start(), match.end(), first[1]))
+        else:
+            opened.append(match)
+    return sorted(found, key=lambda one: one.start)

@@ -1,0 +1,211 @@
+"""Building blocks of several productions: calls, selections, binders, tests, updates and guards."""
+
+from __future__ import annotations
+
+from .core import Generator
+from .kinds import TEMPORAL, VALUES, Type, components, contains, is_subtype, kind_of, size_of
+from .scopes import CONSTANT, Scope, Symbol
+
+AND, OR = " /\\ ", " \\/ "
+
+
+def call(g: Generator, symbol: Symbol, scope: Scope, depth: int) -> str:
+    """Apply a symbol to drawn arguments."""
+    return symbol.applied([argument(g, one, scope, depth) for one in symbol.parameters])
+
+
+def argument(g: Generator, parameter: Symbol, scope: Scope, depth: int) -> str:
+    """Draw a value for a parameter; for an operator parameter a LAMBDA, or the name of a new definition."""
+    scope = scope.reading(parameter.reads)
+    if not parameter.parameters:
+        return g.expr(parameter.type, scope, min(depth, 1))
+    is_named = g.chance(0.15)
+    if is_named:
+        scope = Scope(scope.module, scope.reads)
+    names: list[str] = []
+    for inner in parameter.parameters:
+        scope = scope.binding(g.local(inner.type, scope, inner.reads))
+        names.append(scope.locals[-1].name)
+    body = g.expr(parameter.type, scope, depth)
+    if not is_named:
+        return f"LAMBDA {', '.join(names)} : {body}"
+    name = g.names.defined()
+    scope.module.lines.append(f"{name}({', '.join(names)}) == {body}")
+    return name
+
+
+def key_for(g: Generator, type_: Type, scope: Scope, depth: int) -> str:
+    """Draw a function argument. Below the leaves it is a plain name or a literal, which ends the recursion."""
+    if depth >= -2:
+        return g.expr(type_, scope, min(depth, 1))
+    symbol = g.choose([one for one in scope.visible() if one.type == type_ and not one.parameters], scope)
+    return symbol.name if symbol else g.simplest(type_, scope.module)
+
+
+def selector(g: Generator, type_: Type, index: int, scope: Scope, depth: int) -> str:
+    """Write the selection of one of the type's components."""
+    match type_:
+        case ("fun", key, _):
+            return f"[{key_for(g, key, scope, depth)}]"
+        case ("rec", fields):
+            return f".{fields[index][0]}" if g.chance(0.85) else f'["{fields[index][0]}"]'
+        case "msg":
+            return ".tag"
+    return f"[{index + 1}]"
+
+
+def select(g: Generator, text: str, type_: Type, want: Type, scope: Scope, depth: int) -> str:
+    """Select from a value until it has the wanted type."""
+    while not is_subtype(type_, want):
+        index = g.pick(*(index for index, inner in enumerate(components(type_)) if contains(inner, want)))
+        text, type_ = text + selector(g, type_, index, scope, depth), components(type_)[index]
+    return text
+
+
+def part_of(g: Generator, text: str, type_: Type, scope: Scope, depth: int) -> tuple[str, Type]:
+    """Select from a value a random number of times."""
+    while components(type_) and g.chance(0.85):
+        index = g.random.randrange(len(components(type_)))
+        text, type_ = text + selector(g, type_, index, scope, depth), components(type_)[index]
+    return text, type_
+
+
+def values_in(scope: Scope) -> list[Symbol]:
+    """List the visible symbols that denote comparable values."""
+    return [one for one in scope.visible() if kind_of(one.type) in VALUES and one.type != "lazy" and not one.parameters]
+
+
+def variable(g: Generator, scope: Scope, prime: str = "") -> tuple[str, Type]:
+    """Choose a variable."""
+    index = g.pick(*g.indices)
+    return scope.module.variables[index] + prime, g.variables[index]
+
+
+def comparison(g: Generator, text: str, type_: Type, scope: Scope, depth: int) -> str:
+    """Write a predicate about a value or a part of it."""
+    text, type_ = part_of(g, text, type_, scope, depth)
+    kind = kind_of(type_)
+    if kind == "bool" and g.chance(0.6):
+        return g.pick(text, f"(~{text})")
+    if kind in ("idx", "int") and g.chance(0.3):
+        return f"({text} {g.pick('<', '<=', '>', '>=')} {g.expr('idx', scope, depth)})"
+    if kind == "set" and g.chance(0.6):
+        return f"({g.expr(type_[1], scope, depth)} " + g.pick("\\in", "\\notin") + f" {text})"
+    if kind in ("set", "seq", "bag") and g.chance(0.5):
+        size = {"set": "Cardinality", "seq": "Len", "bag": "BagCardinality"}[kind]
+        return f"({size}({text}) {g.pick('=', '#', '<=', '>')} {g.expr('idx', scope, depth)})"
+    other = g.expr(type_, scope, depth)
+    sides = (text, other) if g.chance(0.85) else (other, text)
+    return f"({sides[0]} {g.pick('=', '=', '=', '#', '/=')} {sides[1]})"
+
+
+def state_test(g: Generator, scope: Scope, depth: int) -> str:
+    """Write a predicate that mentions a variable, since TLC mishandles constants in temporal formulas."""
+    text = comparison(g, *variable(g, scope), scope, min(depth, 0))
+    if g.chance(0.8 if g.unused(scope) else 0.3):
+        return f"({text}{g.pick(AND, OR, OR, ' => ', ' <=> ')}{g.expr('bool', scope, depth)})"
+    return text
+
+
+def updated(g: Generator, text: str, type_: Type, scope: Scope, depth: int) -> str:
+    """Write a value of the same type that is derived from the given one, as actions do."""
+    match type_:
+        case "idx":
+            return f"(({text} + {g.pick('1', '1', '2', g.expr('idx', scope, depth))}) % 3)"
+        case "bool":
+            return f"(~{text})"
+        case ("set", inner):
+            return f"({text} " + g.pick("\\cup", "\\cup", "\\") + f" {{{g.expr(inner, scope, depth)}}})"
+        case ("seq", inner):
+            return f"(IF Len({text}) < 2 THEN Append({text}, {g.expr(inner, scope, depth)}) ELSE Tail({text}))"
+        case ("bag", inner):
+            one = f"SetToBag({{{g.expr(inner, scope, depth)}}})"
+            return f"(IF BagCardinality({text}) < 2 THEN {text} (+) {one} ELSE {text} (-) {one})"
+        case ("fun" | "rec" | "tup", *_):
+            return f"[{text} EXCEPT {', '.join(_change(g, type_, scope, depth) for _ in range(g.pick(1, 1, 1, 2)))}]"
+        case "key" | "node":
+            other = g.names.declared()
+            return f"(CHOOSE {other} \\in {g.universe(type_)} : {other} # {text})" if text != "@" else text
+    return g.expr(type_, scope, depth)
+
+
+def _change(g: Generator, type_: Type, scope: Scope, depth: int) -> str:
+    path = "!"
+    while path == "!" or (kind_of(type_) in ("fun", "rec", "tup") and g.chance(0.7)):
+        index = g.random.randrange(len(components(type_)))
+        path, type_ = path + selector(g, type_, index, scope, depth), components(type_)[index]
+    value = updated(g, "@", type_, scope, depth) if g.chance(0.6) else g.expr(type_, scope, depth)
+    return f"{path} = {value}"
+
+
+def element_type(g: Generator, scope: Scope) -> Type:
+    """Draw the type of a bound variable, often that of the elements of a visible set."""
+    known = [one.type[1] for one in values_in(scope) if kind_of(one.type) == "set"]
+    if known and g.chance(0.5):
+        return g.pick(*known)
+    return g.scalar() if g.chance(0.7) else g.value_type(9)
+
+
+def domain(g: Generator, type_: Type, scope: Scope, depth: int, *, is_inhabited: bool = False) -> str:
+    """Draw a set to bind a variable in."""
+    if size_of(type_) <= 9 and g.chance(0.35):
+        return g.universe(type_)
+    text = g.expr(("set", type_), scope, min(depth, 2))
+    return f"({text} \\cup {{{g.expr(type_, scope, 0)}}})" if is_inhabited else text
+
+
+def binders(g: Generator, want: Type, scope: Scope, depth: int, *, is_inhabited: bool = False) -> tuple[str, Scope]:
+    """Write the bounds of a quantifier: `x \\in S`, `x, y \\in S`, `<<x, y>> \\in S` or several of these."""
+    if kind_of(want) in TEMPORAL:
+        return _temporal_binder(g, scope)
+    parts: list[str] = []
+    inside = scope
+    for _ in range(g.pick(1, 1, 1, 1, 2)):
+        type_ = element_type(g, scope)
+        text = domain(g, type_, scope, depth - 1, is_inhabited=is_inhabited)
+        is_pattern = kind_of(type_) == "tup" and g.chance(0.7)
+        names: list[str] = []
+        for inner in type_[1] if is_pattern else [type_] * (2 if size_of(type_) < 4 and g.chance(0.12) else 1):
+            inside = inside.binding(g.local(inner, inside))
+            names.append(inside.locals[-1].name)
+        parts.append((f"<<{', '.join(names)}>>" if is_pattern else ", ".join(names)) + f" \\in {text}")
+    return ", ".join(parts), inside
+
+
+def _temporal_binder(g: Generator, scope: Scope) -> tuple[str, Scope]:
+    """Bind over a constant set of one or two elements, since a tableau grows exponentially with their number."""
+    type_ = g.pick("idx", g.scalar(), *(one[1] for one in g.variables if kind_of(one) == "fun"))
+    text = g.pick("{0, 1}", "(1..2)", "{2, 0}") if type_ == "idx" else g.universe(type_)
+    if g.chance(0.2):
+        text = "{" + ", ".join(g.expr(type_, scope.reading(CONSTANT), 0) for _ in range(2)) + "}"
+    first = g.local(type_, scope)
+    inside = scope.binding(first)
+    if g.chance(0.9):
+        return f"{first.name} \\in {text}", inside
+    second = g.local("idx", inside)
+    pattern = f"<<{first.name}, {second.name}>> \\in {text} \\X {{1}}"
+    return g.pick(pattern, f"{first.name} \\in {text}, {second.name} \\in {{2}}"), inside.binding(second)
+
+
+def guard(g: Generator, scope: Scope) -> tuple[str, Scope]:
+    """Write a condition, and add to the scope an expression that has a value only where the condition holds."""
+    partial = [one for one in values_in(scope) if kind_of(one.type) in ("msg", "seq", "set", "bag", "idx")]
+    messages = [one for one in partial if one.type == "msg"]
+    symbol = g.choose(messages if messages and g.chance(0.8) else partial, scope)
+    text, type_ = (symbol.name, symbol.type) if symbol else (g.expr("msg", scope, 0), "msg")
+    match type_:
+        case "msg":
+            tag, field, inner = g.pick((g.keys[0], "val", "idx"), (g.keys[1], "ok", "bool"))
+            condition, value = g.pick(f"{text}.tag = {tag}", f'"{field}" \\in DOMAIN {text}'), f"{text}.{field}"
+        case ("seq", inner):
+            condition = g.pick(f"{text} # <<>>", f"Len({text}) > 0", f"1 \\in DOMAIN {text}")
+            value = g.pick(f"Head({text})", f"{text}[1]", f"{text}[Len({text})]")
+        case ("set" | "bag" as kind, inner):
+            text = text if kind == "set" else f"BagToSet({text})"
+            name = g.names.declared()
+            condition, value = f"{text} # {{}}", f"(CHOOSE {name} \\in {text} : TRUE)"
+        case _:
+            condition, value, inner = f"{text} > 0", g.pick(f"(2 \\div {text})", f"<<2, 0>>[{text}]"), "idx"
+    permission = g.permission()
+    protected = Symbol(value, inner, scope.reads | {permission})
+    return f"({condition})", scope.allowing(permission).binding(protected)

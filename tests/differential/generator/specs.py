@@ -1,0 +1,190 @@
+"""Whole specs: variables, Init and Next, and the formulas that the configuration names."""
+
+from __future__ import annotations
+
+from dataclasses import dataclass
+from hashlib import blake2b
+from pathlib import Path
+from random import Random
+
+from . import actions, definitions, instances, temporal, values
+from .core import Generator
+from .kinds import contains, kind_of, size_of
+from .malformed import mutate
+from .marks import unmarked
+from .phrases import AND, OR, binders, call, part_of, updated, variable
+from .scopes import Module, Scope, Symbol
+
+PRODUCTIONS = (*values.GRAMMAR, *definitions.GRAMMAR, *instances.GRAMMAR, *actions.GRAMMAR, *temporal.GRAMMAR)
+STANDARD_MODULES = "Integers, Sequences, FiniteSets, Bags, TLC"
+FOCUSES = {"counts": 18, "invariant": 20, "action": 17, "liveness": 30, "trace": 10, "malformed": 5}
+"""The main subject of a spec, and its share in percent."""
+MOST_STATES = 400
+"""Bounds the product of the sizes of the variables' types."""
+
+
+@dataclass(frozen=True, slots=True)
+class Spec:
+    """The files of a model, with the marks that shrinking needs. The root module is Main."""
+
+    marked: dict[str, str]
+    focus: str
+
+    @property
+    def files(self) -> dict[str, str]:
+        """The text of each file, by name."""
+        return {name: unmarked(text) for name, text in self.marked.items()}
+
+    @property
+    def digest(self) -> str:
+        """A short hash of the files."""
+        return blake2b(repr(sorted(self.files.items())).encode(), digest_size=8).hexdigest()
+
+    def write(self, folder: Path) -> Path:
+        """Write the files into the folder, and return the root module."""
+        folder.mkdir(parents=True, exist_ok=True)
+        for name, text in self.files.items():
+            (folder / name).write_text(text, encoding="utf-8")
+        return folder / "Main.tla"
+
+
+def generate(seed: int, focus: str | None = None, *, is_plain: bool = False) -> Spec:
+    """Generate the spec of a seed. A focus that is given replaces the one that the seed would choose.
+
+    A plain spec has no constants in its configuration and computes no strings.
+    """
+    random = Random(seed)
+    (drawn,) = random.choices(list(FOCUSES), list(FOCUSES.values()))
+    focus = focus or drawn
+    g = Generator(random, PRODUCTIONS, is_plain=is_plain or focus == "trace")
+    # TLC and Comitia evaluate fairness on different steps, so they would meet different errors.
+    g.is_total = focus not in ("counts", "invariant") or g.chance(0.85)
+    _declare(g, MOST_STATES // 4 if focus == "liveness" else MOST_STATES)
+    _behaviours(g, focus)
+    _checks(g, focus)
+    if focus != "trace":
+        _restrictions(g, focus)
+    files = _files(g)
+    return Spec(mutate(files, g.root.variables[0], random) if focus == "malformed" else files, focus)
+
+
+def _declare(g: Generator, most: int) -> None:
+    if g.nodes:
+        g.root.lines.append("CONSTANT Node")
+        g.config.append(f"CONSTANT Node = {{{', '.join(g.random.sample(g.nodes, len(g.nodes)))}}}")
+    for remaining in reversed(range(g.pick(1, 2, 2, 2, 3))):
+        g.variables.append(g.value_type(min(most // 3**remaining, 70)))
+        most //= size_of(g.variables[-1])
+    if not any(contains(type_, "idx") for type_ in g.variables) and len(g.variables) < 3:
+        g.variables.append("idx")
+    g.random.shuffle(g.variables)
+    g.root.variables += [g.names.declared() for _ in g.variables]
+    g.declare_variables(g.root)
+
+
+def _add(g: Generator, statement: str, name: str, body: str) -> None:
+    """Define a formula, and name it in the configuration."""
+    g.root.lines.append(f"{name} == {body}")
+    if statement:
+        g.config.append(f"{statement} {name}")
+
+
+def _behaviours(g: Generator, focus: str) -> None:
+    state, action = Scope(g.root, g.state), ("act", g.indices)
+    is_rich = focus in ("counts", "trace")
+    init = g.formula(("init", g.indices), Scope(g.root), g.pick(0, 0, 1, 2), 3)
+    disjuncts: list[str] = []
+    for _ in range(g.pick(1, 2, 2) if is_rich else g.pick(1, 1, 2)):
+        g.fuel = g.pick(3, 5, 8) if is_rich else g.pick(0, 2, 4)
+        symbol = definitions.define(g, action, state, g.pick(1, 2, 3))
+        if symbol.parameters and g.chance(0.7):
+            bounds, inside = binders(g, "fair", state, 0)
+            disjuncts.append(g.marked(f"(\\E {bounds} : {call(g, symbol, inside, 0)})", action, state))
+        else:
+            disjuncts.append(g.marked(call(g, symbol, state, 0), action, state))
+    disjuncts += [_simple_action(g, index) for index in g.indices if g.chance(0.65)]
+    g.random.shuffle(disjuncts)
+    uses_specification = focus == "liveness" or g.chance(0.3)
+    _add(g, "" if uses_specification else "INIT", "Init", init)
+    _add(g, "" if uses_specification else "NEXT", "Next", OR.join(disjuncts))
+    if uses_specification:
+        _add(g, "", "vars", f"<<{', '.join(g.root.variables)}>>")
+        parts = ["Init", "[][Next]_vars"]
+        if focus == "liveness" and g.chance(0.6):
+            parts.append(g.pick("WF_vars(Next)", "WF_vars(Next)", "SF_vars(Next)"))
+        if focus == "liveness" and g.chance(0.65):
+            parts.append(g.formula("fair", state, g.pick(0, 1, 2, 3), 4))
+        _add(g, "SPECIFICATION", "Spec", AND.join(parts))
+    if focus == "trace" or g.chance(0.9):
+        g.config.append("CHECK_DEADLOCK FALSE")
+
+
+def _simple_action(g: Generator, index: int) -> str:
+    """Define an action that changes one variable. Without these, most specs would reach only a few states."""
+    state, type_, name = Scope(g.root, g.state), g.variables[index], g.root.variables[index]
+    g.fuel = 0
+    inner = type_[1] if kind_of(type_) in ("set", "seq", "bag", "fun") else None
+    if inner is not None and size_of(inner) <= 9:
+        bound = g.local(inner, state)
+        change = (
+            f"\\E {bound.name} \\in {g.universe(inner)} : {name}' = {updated(g, name, type_, state.binding(bound), 0)}"
+        )
+    elif g.chance(0.3):
+        change = f"{name}' \\in {g.universe(type_)}"
+    else:
+        change = f"{name}' = {updated(g, name, type_, state, 0)}"
+    others = tuple(other for other in g.indices if other != index)
+    parts = [f"({change})", *([g.simplest(("act", others), g.root)] if others else [])]
+    symbol = Symbol(g.names.defined(), ("act", g.indices), g.state)
+    _add(g, "", symbol.name, AND.join(parts))
+    g.root.symbols.append(symbol)
+    return g.marked(symbol.name, symbol.type, state)
+
+
+def _checks(g: Generator, focus: str) -> None:
+    state = Scope(g.root, g.state)
+    if focus in ("invariant", "malformed"):
+        g.fuel = 8
+        _add(g, "INVARIANT", "Inv", temporal.likely(g, state, g.pick(2, 3)))
+    if focus != "trace" and g.chance(0.12):
+        g.fuel = 2
+        names = zip(g.root.variables, g.variables, strict=True)
+        parts = [f"{name} \\in {values.bounds_of(g, type_, state, 0.03)}" for name, type_ in names if type_[0] != "bag"]
+        _add(g, "INVARIANT", "TypeOK", AND.join(parts) or temporal.likely(g, state, 0))
+    if focus == "action":
+        _add(g, "PROPERTY", "Prop", g.formula("prop", state, g.pick(1, 2, 3), 6))
+    if focus == "liveness":
+        _add(g, "PROPERTY", "Prop", g.formula("live", state, g.pick(0, 1, 2, 3), 5))
+    if focus == "counts" and g.chance(0.1):
+        g.root.lines.append(f"ASSUME {g.formula('bool', Scope(g.root), 3, 5)}{OR}{g.expr('bool', Scope(g.root), 0)}")
+
+
+def _restrictions(g: Generator, focus: str) -> None:
+    state = Scope(g.root, g.state)
+    g.fuel = 3
+    if g.chance(0.12):
+        _add(g, "CONSTRAINT", "Bound", temporal.likely(g, state, 2))
+    if g.chance(0.08):
+        _add(g, "ACTION_CONSTRAINT", "Allowed", temporal.step_test(g, state, 2))
+    if focus == "liveness":  # unsound under SYMMETRY and VIEW
+        return
+    is_symmetric = bool(g.nodes) and g.chance(0.5)
+    if is_symmetric:
+        _add(g, "SYMMETRY", "Symmetry", "Permutations(Node)")
+    if g.chance(0.5 if is_symmetric else 0.12):
+        plain = state.reading(g.state - {"enabled"})
+        parts = [part_of(g, *variable(g, plain), plain, 0)[0], *(name for name in g.root.variables if g.chance(0.6))]
+        parts += [g.expr(g.value_type(), plain, 2)] * g.chance(0.4)
+        _add(g, "VIEW", "View", f"<<{', '.join(g.random.sample(parts, len(parts)))}>>")
+
+
+def _files(g: Generator) -> dict[str, str]:
+    """Write the modules. Now and then the first part of the root module becomes a module that it extends."""
+    files = {f"{one.name}.tla": one.text(STANDARD_MODULES) + "\n" for one in g.modules if not one.is_inner}
+    extends = STANDARD_MODULES
+    if g.chance(0.12) and not any(isinstance(line, Module) for line in g.root.lines):
+        count = g.random.randint(1, len(g.root.lines) - 2)
+        files["Base.tla"] = Module("Base", [], g.root.lines[:count]).text(extends) + "\n"
+        del g.root.lines[:count]
+        extends = g.pick("Base", "Base, Naturals")
+    return {"Main.tla": g.root.text(extends) + "\n", "Main.cfg": "\n".join(g.config) + "\n", **files}

@@ -1,0 +1,89 @@
+"""Productions for temporal properties and fairness, in the forms that TLC checks."""
+
+from __future__ import annotations
+
+from .actions import subscript, whole_action
+from .core import Generator, Grammar
+from .kinds import TEMPORAL, Type
+from .phrases import AND, OR, binders, comparison, part_of, state_test, variable
+from .scopes import Scope
+
+GRAMMAR = Grammar()
+rule = GRAMMAR.rule
+
+
+def step_test(g: Generator, scope: Scope, depth: int) -> str:
+    """Draw a predicate on steps."""
+    inside = g.stepping(scope)
+    if g.chance(0.25):
+        return whole_action(g, scope, depth)
+    text, type_ = part_of(g, *variable(g, scope), scope.reading(scope.reads & g.state - {"enabled"}), 0)
+    first = g.pick(f"({text})' = {text}", f"({text})' # {text}", comparison(g, f"({text})'", type_, inside, 0))
+    return f"({first}{OR}{g.expr('bool', inside, depth)})" if g.chance(0.7) else f"({first})"
+
+
+def likely(g: Generator, scope: Scope, depth: int) -> str:
+    """Draw a state predicate that holds in all reachable states about half of the time."""
+    parts = [state_test(g, scope, 0), *(g.expr("bool", scope, depth) for _ in range(g.pick(1, 1, 2)))]
+    return f"({OR.join(g.random.sample(parts, len(parts)))})"
+
+
+@rule("ltl", "live", weight=8, is_leaf=True)
+def modality(g: Generator, want: Type, scope: Scope, depth: int) -> str:
+    test = state_test(g, scope, g.pick(0, 0, 1, 2))
+    if g.chance(0.25):
+        return f"({state_test(g, scope, 0)} ~> {test})"
+    return f"({g.pick('<>', '<>', '[]<>', '[]<>', '<>[]', '[]', '~[]', '~<>[]')}{test})"
+
+
+@rule("ltl", "live", weight=1.5)
+def nested_modality(g: Generator, want: Type, scope: Scope, depth: int) -> str:
+    inner = g.expr("ltl", scope, min(depth, 1))
+    test = state_test(g, scope, 0)
+    return g.pick(f"([]({test} => {inner}))", f"(<>({test}{AND}{inner}))", f"({test} ~> {inner})", f"(<>{inner})")
+
+
+@rule("ltl", "live", weight=2)
+def temporal_connective(g: Generator, want: Type, scope: Scope, depth: int) -> str:
+    left = state_test(g, scope, 0) if g.chance(0.2) else g.expr(want, scope, 0)
+    return f"({left}{g.pick(AND, OR, OR, ' => ')}{g.expr(want, scope, depth)})"
+
+
+@rule("live", weight=2, is_leaf=True)
+def recurring_step(g: Generator, want: Type, scope: Scope, depth: int) -> str:
+    step, changed = step_test(g, scope, 0), subscript(g, scope)
+    return g.pick(f"([]<><<{step}>>_{changed})", f"(<>[][{step}]_{changed})")
+
+
+@rule("fair", weight=8, is_leaf=True)
+def fairness(g: Generator, want: Type, scope: Scope, depth: int) -> str:
+    action = whole_action(g, scope, g.pick(0, 1, 2))
+    if g.chance(0.7 if g.unused(scope) else 0.1):
+        action = f"{g.expr('bool', scope, 0)}{AND}{action}"
+    return f"{g.pick('WF', 'WF', 'SF')}_{subscript(g, scope)}({action})"
+
+
+@rule("live", weight=1.5, is_leaf=True)
+def fairness_as_property(g: Generator, want: Type, scope: Scope, depth: int) -> str | None:
+    return fairness(g, "fair", scope, depth)
+
+
+@rule(*TEMPORAL, weight=6)
+def temporal_quantifier(g: Generator, want: Type, scope: Scope, depth: int) -> str:
+    bounds, inside = binders(g, want, scope, depth)
+    sign = "\\E" if want in ("ltl", "live") and g.chance(0.35) else "\\A"
+    return f"({sign} {bounds} : {g.expr(want, inside, depth)})"
+
+
+@rule("prop", "fair", weight=1.5)
+def temporal_conjunction(g: Generator, want: Type, scope: Scope, depth: int) -> str:
+    return f"({g.expr(want, scope, depth)}{AND}{g.expr(want, scope, min(depth, 1))})"
+
+
+@rule("prop", weight=8, is_leaf=True)
+def safety(g: Generator, want: Type, scope: Scope, depth: int) -> str:
+    """Write an invariant, an action property, or the safety part of a specification."""
+    if g.chance(0.2):
+        return f"([]{likely(g, scope, 1)})"
+    always = f"[][{step_test(g, scope, g.pick(0, 1, 2))}]_{subscript(g, scope)}"
+    return f"({likely(g, scope, 0)}{AND}{always})" if g.chance(0.25) else f"({always})"

@@ -1,0 +1,99 @@
+"""One set of servers, which runs a spec in all the ways that a campaign compares."""
+
+from __future__ import annotations
+
+import json
+import sys
+import tempfile
+import time
+from collections import Counter
+from collections.abc import Collection
+from dataclasses import asdict, dataclass
+from pathlib import Path
+
+from comitia.checker.compiled.build import FLAGS_VARIABLE
+from comitia.checker.compiled.kept import PROGRAM
+from comitia.model.caching import CACHE_VARIABLE
+
+from ..generator.specs import Spec
+from .comparison import TLC
+from .outcome import TIMEOUT, Outcome
+from .servers import Comitia, Tlc
+
+HASH_SEEDS = {"": 1, "#2": 2}
+RUNS = (TLC, "interpreted", "interpreted#2", "compiled", "compiled#2", "traces")
+UNCOMPILED = ("translated", "translated#2")
+"""Runs that generate C++ without compiling it."""
+STALE_SECONDS = 120
+
+
+@dataclass(frozen=True, slots=True)
+class Setup:
+    """`python` is the command that runs a script. `flags` replace the compiler flags that users get."""
+
+    scratch: Path
+    python: tuple[str, ...] = (sys.executable,)
+    flags: str | None = None
+    answers: Path | None = None
+    """A folder that caches TLC's outcomes by the text of the spec."""
+
+
+class Bench:
+    """Starts each server when it is first needed. `seconds` sums the CPU time of each run; for TLC the wall time."""
+
+    def __init__(self, setup: Setup) -> None:
+        self._setup = setup
+        self._cache = setup.scratch / "cache"
+        self._cache.mkdir(parents=True, exist_ok=True)
+        environment = {CACHE_VARIABLE: str(self._cache), FLAGS_VARIABLE: setup.flags}
+        self._workers = {end: Comitia(list(setup.python), seed, environment) for end, seed in HASH_SEEDS.items()}
+        self._tlc: Tlc | None = None
+        self.seconds: Counter[str] = Counter()
+
+    def run(self, spec: Spec, runs: Collection[str], *, is_tlc_alone: bool = False) -> dict[str, Outcome]:
+        """Run the spec in these ways. Only a spec whose focus is `trace` has its traces validated."""
+        outcomes: dict[str, Outcome] = {}
+        with tempfile.TemporaryDirectory(dir=self._setup.scratch) as name:
+            folder = spec.write(Path(name)).parent
+            if TLC in runs:
+                start = time.monotonic()
+                outcomes[TLC] = self.tlc.check_alone(folder) if is_tlc_alone else self._cached_tlc(spec, folder)
+                self.seconds[TLC] += time.monotonic() - start
+            for end, worker in self._workers.items():
+                wanted = [run for run in (*RUNS[1:], *UNCOMPILED) if "#" not in run and run + end in runs]
+                wanted = [run for run in wanted if run != "traces" or spec.focus == "trace"]
+                for run, (outcome, seconds) in worker.check(folder, wanted).items() if wanted else ():
+                    outcomes[run + end] = outcome
+                    self.seconds[run + end] += seconds
+        return outcomes
+
+    @property
+    def tlc(self) -> Tlc:
+        """The TLC server. Raises InputError where there is no current TLC."""
+        self._tlc = self._tlc or Tlc(Path(tempfile.mkdtemp(dir=self._setup.scratch)))
+        return self._tlc
+
+    def _cached_tlc(self, spec: Spec, folder: Path) -> Outcome:
+        if self._setup.answers is None:
+            return self.tlc.check(folder)
+        file = self._setup.answers / f"{spec.digest}.json"
+        if file.exists():
+            return Outcome(**json.loads(file.read_text(encoding="utf-8")))
+        outcome = self.tlc.check(folder)
+        if outcome.verdict != TIMEOUT:
+            file.parent.mkdir(parents=True, exist_ok=True)
+            draft = file.with_suffix(f".{folder.name}")
+            draft.write_text(json.dumps(asdict(outcome)), encoding="utf-8")
+            draft.replace(file)
+        return outcome
+
+    def prune(self) -> None:
+        """Delete the programs of earlier specs from the cache."""
+        for file in self._cache.rglob(f"*{PROGRAM}"):
+            if file.stat().st_mtime < time.time() - STALE_SECONDS:
+                file.unlink()
+
+    def close(self) -> None:
+        """Stop the servers."""
+        for server in (*self._workers.values(), *filter(None, [self._tlc])):
+            server.close()

@@ -1,0 +1,96 @@
+"""Decides whether two outcomes differ, and names the documented differences that are tolerated."""
+
+from __future__ import annotations
+
+from collections.abc import Callable
+from dataclasses import dataclass
+
+from ..generator.specs import Spec
+from .outcome import INTERNAL, TIMEOUT, Outcome
+
+TLC = "TLC"
+REFUSED = 150
+"""The exit code for a module that is ill-formed."""
+SAFETY_VIOLATIONS = ("invariant", "action", "deadlock")
+
+
+@dataclass(frozen=True, slots=True)
+class Difference:
+    """Two runs that disagree. Shrinking keeps the kind. `rule` names the tolerance that covers it, if any."""
+
+    run: str
+    reference: str
+    kind: str
+    rule: str | None = None
+
+
+def _violates_both(spec: Spec, ours: Outcome, theirs: Outcome) -> bool:
+    verdicts = {ours.verdict, theirs.verdict}
+    is_mixed = "property" in verdicts and not verdicts.isdisjoint(SAFETY_VIOLATIONS)
+    config = spec.files["Main.cfg"]
+    can_differ = "INVARIANT" in config or "deadlock" in verdicts
+    return spec.focus == "liveness" and is_mixed and can_differ
+
+
+def _fails_in_assert(spec: Spec, ours: Outcome, theirs: Outcome) -> bool:
+    return {ours.verdict, theirs.verdict} == {"assert", "error"} and "Assert" in ours.message + theirs.message
+
+
+def _has_action_elsewhere(spec: Spec, ours: Outcome, theirs: Outcome) -> bool:
+    return ours.verdict != "error" and "Temporal formulas containing actions must be of forms" in theirs.message
+
+
+def _hides_temporal_level(spec: Spec, ours: Outcome, theirs: Outcome) -> bool:
+    has_operator_parameter = any("(_" in text for text in spec.files.values())
+    is_refused = theirs.message.startswith("TLC encountered a temporal formula")
+    return spec.focus in ("liveness", "action") and has_operator_parameter and is_refused and ours.verdict != "error"
+
+
+TOLERANCES: dict[str, Callable[[Spec, Outcome, Outcome], bool]] = {
+    "an invariant and a temporal property are both violated": _violates_both,
+    "`[A]_v` in a property, where TLC does not take it": _has_action_elsewhere,
+    "a temporal formula behind an operator argument, which TLC takes for a predicate": _hides_temporal_level,
+    "the exit code of an Assert that fails outside Next": _fails_in_assert,
+}
+"""The rows of docs/differences-from-tlc.md that generated specs can meet. The generator avoids the others."""
+
+
+def disagreement(ours: Outcome, theirs: Outcome) -> str | None:
+    """Describe how two outcomes differ, in words that do not depend on the spec's size."""
+    if ours.verdict != theirs.verdict:
+        return f"{ours.verdict} instead of {theirs.verdict}"
+    if ours.verdict == "error" and theirs.exit_code == REFUSED and ours.exit_code != REFUSED:
+        return "an ill-formed module is accepted"
+    if ours.verdict == "pass":
+        counts = [(one.generated, one.distinct, one.depth) for one in (ours, theirs)]
+        return "other counts" if counts[0] != counts[1] else None
+    if ours.verdict in SAFETY_VIOLATIONS and ours.steps != theirs.steps:
+        return "a counterexample of another length"
+    return None
+
+
+def differences(spec: Spec, outcomes: dict[str, Outcome]) -> list[Difference]:
+    """Compare each run with TLC, and each run under the second hash seed with that under the first.
+
+    A run is named `interpreted`, `compiled`, `translated` or `traces`, with `#2` for the second hash seed.
+    """
+    found: list[Difference] = []
+    theirs = outcomes.get(TLC)
+    for run, ours in outcomes.items():
+        first = outcomes.get(run.removesuffix("#2"), ours)
+        summary = ours.message.partition("\n")[0][:60]
+        if run == TLC or TIMEOUT in (ours.verdict, first.verdict):
+            continue
+        if run.endswith("#2"):
+            if disagreement(ours, first) or ours.program != first.program:
+                subject = "the result" if disagreement(ours, first) else "the C++"
+                found.append(Difference(run, run.removesuffix("#2"), f"{subject} depends on the hash seed"))
+        elif ours.verdict == INTERNAL:
+            found.append(Difference(run, run, f"internal error: {summary}"))
+        elif run == "traces":
+            if ours.verdict != "pass" and outcomes.get("interpreted", ours).verdict != "error":
+                found.append(Difference(run, "interpreted", f"trace validation: {summary}"))
+        elif run != "translated" and theirs and theirs.verdict != TIMEOUT and (kind := disagreement(ours, theirs)):
+            rule = next((name for name, applies in TOLERANCES.items() if applies(spec, ours, theirs)), None)
+            found.append(Difference(run, TLC, kind, rule))
+    return found

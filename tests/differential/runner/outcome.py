@@ -1,0 +1,27 @@
+"""The result of one tool on one spec, in a form that is the same for all tools."""
+
+from __future__ import annotations
+
+from dataclasses import dataclass
+
+INTERNAL, TIMEOUT = "internal", "timeout"
+
+
+@dataclass(frozen=True, slots=True)
+class Outcome:
+    """`verdict` is one of the checker's, INTERNAL or TIMEOUT. `steps` is the length of a finite counterexample."""
+
+    verdict: str
+    exit_code: int = 0
+    generated: int | None = None
+    distinct: int | None = None
+    depth: int | None = None
+    steps: int | None = None
+    violated: str | None = None
+    message: str = ""
+    program: str = ""
+    """The hash of the generated C++."""
+
+    def __str__(self) -> str:
+        counts = f"{self.generated} generated, {self.distinct} distinct, depth {self.depth}, {self.steps} steps"
+        return f"{self.verdict} {self.violated or ''} (exit code {self.exit_code}; {counts})\n{self.message}".strip()

@@ -1,0 +1,146 @@
+"""Long-lived processes that check one spec after another: TLC in a JVM, and Comitia under a fixed hash seed."""
+
+from __future__ import annotations
+
+import json
+import os
+import select
+import shutil
+import signal
+import subprocess
+import time
+from pathlib import Path
+
+from comitia.checker import tlc
+from comitia.model.diagnostics import InputError
+
+from .outcome import INTERNAL, TIMEOUT, Outcome
+
+HERE = Path(__file__).parent
+END = b"\n@@EXIT "
+TLC_SECONDS = 30
+GRACE_SECONDS = 10
+WORKER_SECONDS = 600
+"""A worker limits each run itself. This only catches one that hangs, and leaves time to compile the runtime."""
+JAVA_OPTIONS = (
+    "-XX:+UseSerialGC",
+    "-XX:TieredStopAtLevel=1",
+    "-XX:+DisableExplicitGC",
+    "-Xms256m",
+    "-Xmx1g",
+    "-Xss8m",
+    "-Djava.awt.headless=true",
+)
+IN_MEMORY = ("-Dtlc2.tool.fp.FPSet.impl=tlc2.tool.fp.MemFPSet", "-Dtlc2.tool.queue.IStateQueue=MemStateQueue")
+RUNS_PER_PROCESS = 1000
+"""Bounds what a server leaks, as TLC does with files and threads where a run ends in an error."""
+
+
+class Server:
+    """A process that answers each line of input with some text, END and a number."""
+
+    def __init__(self, command: list[str], environment: dict[str, str | None]) -> None:
+        self._command = command
+        self._environment = {name: value for name, value in (os.environ | environment).items() if value is not None}
+        self._process: subprocess.Popen[bytes] | None = None
+        self._runs = 0
+
+    def ask(self, line: str, seconds: float) -> tuple[str, int] | None:
+        """Return the answer, or None after a timeout. The exit of the process also ends an answer."""
+        self._runs += 1
+        if self._runs % RUNS_PER_PROCESS == 0:
+            self.close()
+        if self._process is None:
+            pipes = {"stdin": subprocess.PIPE, "stdout": subprocess.PIPE, "stderr": subprocess.STDOUT}
+            self._process = subprocess.Popen(
+                self._command, env=self._environment, bufsize=0, start_new_session=True, **pipes
+            )
+        process = self._process
+        assert process.stdin is not None and process.stdout is not None
+        process.stdin.write(f"{line}\n".encode())
+        deadline, received = time.monotonic() + seconds, b""
+        while not (END in received and received.endswith(b"\n") and received.rpartition(END)[2].strip()):
+            if not select.select([process.stdout], [], [], max(deadline - time.monotonic(), 0))[0]:
+                os.killpg(process.pid, signal.SIGKILL)
+                self.close()
+                return None
+            chunk = process.stdout.read(1 << 16)
+            if not chunk:
+                status = process.wait()
+                self.close()
+                return received.decode(errors="replace"), status
+            received += chunk
+        text, _, code = received.rpartition(END)
+        return text.decode(errors="replace"), int(code)
+
+    def close(self) -> None:
+        """Stop the process and its children. The next question starts another."""
+        if self._process is not None:
+            with self._process as process:
+                try:
+                    process.communicate(timeout=GRACE_SECONDS)  # the end of its input ends it
+                except subprocess.TimeoutExpired:
+                    os.killpg(process.pid, signal.SIGKILL)
+            self._process = None
+
+
+class Tlc:
+    """A TLC of 2025 or later, which $TLA2TOOLS_JAR names. The server needs a JDK, since it runs from its source."""
+
+    def __init__(self, scratch: Path) -> None:
+        installed, java = tlc.installation(), shutil.which("java")
+        if installed.is_old or java is None or shutil.which("javac") is None:
+            raise InputError("this needs a JDK on the PATH, and a current tla2tools.jar in $TLA2TOOLS_JAR")
+        self._java = [java, *JAVA_OPTIONS, f"-Djava.io.tmpdir={scratch}", "-cp", str(installed.jar)]
+        self._server = Server([*self._java, *IN_MEMORY, str(HERE / "TlcServer.java")], {})
+
+    def check(self, folder: Path) -> Outcome:
+        """Check a spec in the shared JVM."""
+        answer = self._server.ask(str(folder), TLC_SECONDS)
+        return Outcome(TIMEOUT) if answer is None else _tlc_outcome(*answer)
+
+    def check_alone(self, folder: Path) -> Outcome:
+        """Check a spec with TLC's own main class in a new JVM."""
+        options = ["-tool", "-workers", "1", "-fp", "0", "-fpmem", "0.01", "-noGenerateSpecTE", "-metadir", "alone"]
+        command = [*self._java, "tlc2.TLC", *options, "Main"]
+        try:
+            done = subprocess.run(command, cwd=folder, capture_output=True, text=True, timeout=TLC_SECONDS, check=False)
+        except subprocess.TimeoutExpired:
+            return Outcome(TIMEOUT)
+        return _tlc_outcome(done.stdout + done.stderr, done.returncode)
+
+    def close(self) -> None:
+        """Stop the JVM."""
+        self._server.close()
+
+
+def _tlc_outcome(output: str, code: int) -> Outcome:
+    result = tlc.parse_output(output, code, 0.0)
+    message = result.message
+    if code == 150:
+        message = output[max(output.find("*** Error"), output.find("***Parse"), 0) :]
+    counts = (result.generated, result.distinct, result.depth)
+    return Outcome(str(result.verdict), code, *counts, len(result.states) or 1, result.violated, message[:600])
+
+
+class Comitia:
+    """The installation of Comitia that a Python interpreter has, under one hash seed."""
+
+    def __init__(self, command: list[str], hash_seed: int, environment: dict[str, str | None]) -> None:
+        self._server = Server([*command, str(HERE / "worker.py")], environment | {"PYTHONHASHSEED": str(hash_seed)})
+
+    def check(self, folder: Path, runs: list[str]) -> dict[str, tuple[Outcome, float]]:
+        """Check a spec in these ways of `worker.RUNS`. Each outcome comes with the CPU seconds that it took."""
+        answer = self._server.ask(json.dumps([str(folder), runs]), WORKER_SECONDS)
+        if answer is None:
+            return dict.fromkeys(runs, (Outcome(TIMEOUT), 0.0))
+        text, status = answer
+        lines = [json.loads(line.removeprefix("@@")) for line in text.splitlines() if line.startswith("@@")]
+        found = {run: (Outcome(**fields), seconds) for run, fields, seconds in lines}
+        crashed = Outcome(INTERNAL, status, message=f"crash: status {status}\n{text[-600:]}")
+        missing = Outcome(TIMEOUT) if status == -signal.SIGPROF else crashed
+        return {run: found.get(run, (missing, 0.0)) for run in runs}
+
+    def close(self) -> None:
+        """Stop the worker."""
+        self._server.close()

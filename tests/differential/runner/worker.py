@@ -1,0 +1,191 @@
+"""A script that checks specs with the Comitia of its interpreter, one after another.
+
+It imports nothing from the tests, so that any installation can run it. See `servers.Comitia` for the protocol.
+"""
+
+from __future__ import annotations
+
+import functools
+import gc
+import hashlib
+import json
+import resource
+import signal
+import sys
+import traceback
+from collections.abc import Callable
+from pathlib import Path
+from random import Random
+from typing import Any
+
+from comitia.checker.catalog import find_target
+from comitia.checker.compiled import build, translation
+from comitia.checker.compiled.engine import CompiledRun
+from comitia.checker.compiled.engine import translation as translate
+from comitia.checker.conformance.trace import read_trace
+from comitia.checker.conformance.validation import Validator
+from comitia.checker.engine import Limits, Options
+from comitia.checker.interpreted.engine import InterpretedEngine, concluded
+from comitia.checker.loading import load_problem
+from comitia.checker.result import CheckResult, StateGraph, Verdict
+from comitia.model.diagnostics import SpecError
+from comitia.model.modules.loader import load_module
+from comitia.model.problem import Problem
+from comitia.model.values.itf import to_itf
+
+Fields = dict[str, Any]
+CPU_SECONDS = 20
+LIMITS = Limits(max_states=20_000)
+INTERNAL_EXIT_CODE = 255
+TRACE_EVENTS = 6
+
+
+@functools.cache
+def problem_in(folder: Path) -> Problem:
+    """Load the spec of a folder."""
+    return load_problem(find_target(str(folder / "Main.tla")))
+
+
+def fields_of(result: CheckResult) -> Fields:
+    """Convert a result to the fields of an Outcome."""
+    if result.error is not None:
+        return error_fields(result.error)
+    stats, example = result.stats, result.counterexample
+    is_finite = example is not None and example.loop is None
+    return {
+        "verdict": "timeout" if result.verdict is Verdict.INCOMPLETE else str(result.verdict),
+        "exit_code": result.exit_code,
+        "generated": stats.generated,
+        "distinct": stats.distinct,
+        "depth": stats.depth,
+        "steps": len(example.steps) if example is not None and is_finite else None,
+        "violated": result.violated,
+    }
+
+
+def error_fields(error: SpecError) -> Fields:
+    """Convert an error to the fields of an Outcome."""
+    verdict = "internal" if error.exit_code == INTERNAL_EXIT_CODE else "error"
+    return {"verdict": verdict, "exit_code": error.exit_code, "message": f"{error.message}\n{error}"[:900]}
+
+
+def interpreted(folder: Path) -> Fields:
+    """Check the spec with the interpreter."""
+    return fields_of(InterpretedEngine().check(problem_in(folder), LIMITS))
+
+
+class HashingRun(CompiledRun):
+    """A compiled check that remembers the hash of the first program that it builds."""
+
+    program_hash = ""
+
+    def built(self, translation: translation.Translation) -> Path:
+        self.program_hash = self.program_hash or hash_of(translation.text)
+        return super().built(translation)
+
+
+def hash_of(text: str) -> str:
+    """Hash generated code."""
+    return hashlib.blake2b(text.encode(), digest_size=8).hexdigest()
+
+
+def compiled(folder: Path) -> Fields:
+    """Check the spec with the compiled engine."""
+    run = HashingRun(problem_in(folder), None, Options(), 1)
+    return fields_of(concluded(run, lambda run: run.check(LIMITS))) | {"program": run.program_hash}
+
+
+def translated(folder: Path) -> Fields:
+    """Generate the C++ without compiling it."""
+    text = translate(problem_in(folder), Options())
+    return {"verdict": "pass", "program": hash_of(text)}
+
+
+def traces(folder: Path) -> Fields:
+    """Validate a path of the state graph in several forms, and the same path with a step that the graph lacks."""
+    graph = InterpretedEngine().check(problem_in(folder), LIMITS, options=Options(record_graph=True)).graph
+    if graph is None or not graph.initial:
+        return {"verdict": "pass", "steps": 0}
+    validator, file = Validator(load_module(folder / "Main.tla")), folder / "trace.ndjson"
+    cases = trace_cases(graph, Random(len(graph.origins)))
+    for name, events, expected in cases:
+        header = {"kind": "header", "format": 1, "spec": "Main", "constants": {}}
+        lines = [header, *({"seq": number, **event} for number, event in enumerate(events, 1))]
+        file.write_text("".join(f"{json.dumps(line)}\n" for line in lines), encoding="utf-8")
+        result = validator.validate(read_trace(file), hinted=False)
+        if result.verdict != expected:
+            message = f"{name}: {result.verdict}\n{result.error or ''}\n{file.read_text(encoding='utf-8')}"
+            return {"verdict": "wrong", "message": message}
+    return {"verdict": "pass", "steps": len(cases)}
+
+
+def trace_cases(graph: StateGraph, random: Random) -> list[tuple[str, list[Fields], str]]:
+    """List the name, the events and the expected verdict of each trace."""
+
+    def observed(state: int, share: float = 1.0) -> Fields:
+        pairs = list(zip(graph.variables, graph.states[state], strict=True))
+        return {name: to_itf(value) for name, value in random.sample(pairs, max(1, int(share * len(pairs))))}
+
+    steps = list(graph.steps())
+    first = here = random.choice(list(graph.initial))
+    path: list[tuple[int, str]] = []
+    while len(path) < TRACE_EVENTS and (onward := [(to, action) for start, to, action in steps if start == here]):
+        path.append(random.choice(onward))
+        here = path[-1][0]
+    full = [{"obs": observed(state)} for state, _ in path]
+    cases: list[tuple[str, list[Fields], str]] = []
+    if path:
+        named = [{"obs": observed(state), "action": action} for state, action in path]
+        partial = [{"obs": observed(state, 0.5)} for state, _ in path]
+        cases = [("full", full, "conforms"), ("named", named, "conforms"), ("partial", partial, "conforms")]
+    reachable = {here, *(to for start, to, _ in steps if start == here)}
+    if others := [state for state in range(len(graph.states)) if state not in reachable]:
+        wrong = [*full, {"obs": observed(random.choice(others))}]
+        cases.append(("missing step", [wrong[0] | {"pre": observed(first)}, *wrong[1:]], "does not conform"))
+    return cases
+
+
+RUNS: dict[str, Callable[[Path], Fields]] = {one.__name__: one for one in (interpreted, compiled, translated, traces)}
+
+
+def cpu_seconds() -> float:
+    """Return the CPU time of this process and its children."""
+    return sum(sum(resource.getrusage(who)[:2]) for who in (resource.RUSAGE_SELF, resource.RUSAGE_CHILDREN))
+
+
+def answer(folder: Path, runs: list[str]) -> None:
+    """Print the result of each run. An exception is a result too."""
+    for run in runs:
+        start = cpu_seconds()
+        try:
+            fields = RUNS[run](folder)
+        except SpecError as error:
+            fields = error_fields(error)
+        except Exception as error:
+            place = traceback.extract_tb(error.__traceback__)[-1].name.rstrip("0123456789")
+            message = f"{type(error).__name__} in {place}\n{traceback.format_exc(limit=-5)}"
+            fields = {"verdict": "internal", "exit_code": INTERNAL_EXIT_CODE, "message": message}
+        print(f"\n@@{json.dumps([run, fields, cpu_seconds() - start])}", flush=True)
+
+
+def economise() -> None:
+    """Cut the fixed costs of a check."""
+    build.find_compiler = functools.cache(build.find_compiler)
+    translation.PART_CHARACTERS = sys.maxsize  # each further compiler process costs more than it saves
+    gc.freeze()
+
+
+def main() -> None:
+    """Answer each request. SIGPROF ends the process where a spec takes too long."""
+    economise()
+    for line in sys.stdin:
+        folder, runs = json.loads(line)
+        signal.setitimer(signal.ITIMER_PROF, CPU_SECONDS)
+        answer(Path(folder), runs)
+        signal.setitimer(signal.ITIMER_PROF, 0)
+        problem_in.cache_clear()
+        print("\n@@EXIT 0", flush=True)
+
+
+if __name__ == "__main__":
+    main()

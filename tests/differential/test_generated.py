@@ -1,0 +1,117 @@
+"""A sample of generated specs against the recorded answers of a current TLC, and the parts of the runner.
+
+After a change to the generator: `TLA2TOOLS_JAR=… pytest tests/differential/test_generated.py --regenerate`.
+"""
+
+from __future__ import annotations
+
+import json
+import os
+import subprocess
+import sys
+from collections.abc import Iterator
+from dataclasses import asdict, replace
+from pathlib import Path
+
+import pytest
+from comitia.model.diagnostics import InputError
+
+from . import campaign
+from .generator.specs import Spec, generate
+from .runner.bench import RUNS, Bench, Setup
+from .runner.comparison import TLC, differences
+from .runner.outcome import INTERNAL, Outcome
+from .runner.shrinking import shrink
+
+pytestmark = pytest.mark.usefixtures("compiler")
+
+ROOT = Path(__file__).parents[2]
+ANSWERS = ROOT / "tests" / "testdata" / "generated.jsonl"
+SEEDS = range(60)
+COMPILED_ONE_IN = 5
+PASSED = Outcome("pass", 0, 5, 3, 2)
+
+
+@pytest.fixture
+def bench(tmp_path: Path) -> Iterator[Bench]:
+    """Start servers that compile with the flags that users get."""
+    made = Bench(Setup(tmp_path))
+    yield made
+    made.close()
+
+
+def record(bench: Bench) -> None:
+    """Write TLC's answer for each seed."""
+    with ANSWERS.open("w", encoding="utf-8") as file:
+        for seed in SEEDS:
+            spec = generate(seed)
+            outcome = bench.run(spec, [TLC])[TLC]
+            message = outcome.message.partition("\n")[0] if outcome.verdict in ("error", "assert") else ""
+            fields = asdict(replace(outcome, violated=None, message=message))
+            known = {name: value for name, value in fields.items() if value not in (None, "")}
+            file.write(json.dumps([seed, spec.digest, known]) + "\n")
+
+
+def test_a_sample_has_the_results_of_tlc(bench: Bench, regenerate: bool, request: pytest.FixtureRequest) -> None:
+    if regenerate:
+        record(bench)
+    answers = [json.loads(line) for line in ANSWERS.read_text(encoding="utf-8").splitlines()]
+    assert [(seed, digest) for seed, digest, _ in answers] == [(seed, generate(seed).digest) for seed in SEEDS]
+    found: list[str] = []
+    for seed, _, fields in answers:
+        spec = generate(seed)
+        is_compiled = seed % COMPILED_ONE_IN == 0 or request.config.getoption("--all-cases")
+        outcomes = {TLC: Outcome(**fields)} | bench.run(spec, RUNS[1:] if is_compiled else ["interpreted", "traces"])
+        found += [f"seed {seed}, {one.run}: {one.kind}" for one in differences(spec, outcomes) if one.rule is None]
+    assert found == []
+
+
+def test_the_shared_jvm_answers_like_a_new_one(bench: Bench) -> None:
+    try:
+        assert bench.tlc
+    except InputError as error:
+        pytest.skip(error.message)
+    for seed in SEEDS[:8]:
+        shared, alone = (bench.run(generate(seed), [TLC], is_tlc_alone=one)[TLC] for one in (False, True))
+        assert replace(shared, message="") == replace(alone, message="")
+
+
+def test_a_spec_depends_on_its_seed_alone() -> None:
+    script = "from tests.differential.generator.specs import generate; print(*(generate(n).digest for n in range(40)))"
+    environment = os.environ | {"PYTHONHASHSEED": "7"}
+    printed = subprocess.check_output([sys.executable, "-c", script], cwd=ROOT, env=environment, text=True)
+    assert printed.split() == [generate(seed).digest for seed in range(40)]
+
+
+@pytest.mark.parametrize(
+    ("run", "outcome", "kinds"),
+    [
+        ("compiled", PASSED, []),
+        ("compiled", replace(PASSED, generated=6), ["other counts"]),
+        ("compiled", Outcome("invariant", 12), ["invariant instead of pass"]),
+        ("compiled", Outcome(INTERNAL, 255, message="KeyError in walk\n…"), ["internal error: KeyError in walk"]),
+        ("interpreted#2", replace(PASSED, depth=3), ["the result depends on the hash seed"]),
+        ("traces", Outcome("wrong", message="full: does not conform"), ["trace validation: full: does not conform"]),
+    ],
+)
+def test_a_difference_is_reported(run: str, outcome: Outcome, kinds: list[str]) -> None:
+    found = differences(generate(0), {TLC: PASSED, "interpreted": PASSED, run: outcome})
+    assert [(one.kind, one.rule) for one in found] == [(kind, None) for kind in kinds]
+
+
+def test_shrinking_keeps_the_failure_and_drops_the_rest() -> None:
+    def fails(spec: Spec) -> bool:
+        return "ENABLED" in spec.files["Main.tla"]
+
+    spec = next(one for one in map(generate, SEEDS) if fails(one) and len(one.files["Main.tla"]) > 1500)
+    small = shrink(spec, fails, 1000)
+    assert fails(small)
+    assert len(small.files["Main.tla"]) < len(spec.files["Main.tla"]) / 2
+
+
+def test_a_campaign_resumes(tmp_path: Path, capsys: pytest.CaptureFixture[str]) -> None:
+    for count in ("1", "2"):
+        campaign.main(["--out", str(tmp_path), "--count", count, "--runs", "interpreted"])
+    lines = (tmp_path / "results.jsonl").read_text(encoding="utf-8").splitlines()
+    assert [json.loads(line)["seed"] for line in lines] == [0, 1]
+    assert "2 specs" in capsys.readouterr().out
