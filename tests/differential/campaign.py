@@ -88,7 +88,8 @@ class Campaign:
         self._lock = Lock()
         self._seeds: SimpleQueue[int | None] = SimpleQueue()
         done = {record["seed"] for record in self.records}
-        left = [seed for seed in range(options.first, options.first + options.count) if seed not in done]
+        wanted = options.seeds or range(options.first, options.first + options.count)
+        left = [seed for seed in wanted if seed not in done]
         for seed in (*left, *[None] * options.jobs):
             self._seeds.put(seed)
 
@@ -204,6 +205,7 @@ def parsed(arguments: list[str]) -> argparse.Namespace:
     add("--out", type=Path, required=True, help="the output folder")
     add("--first", type=int, default=0, help="the first seed")
     add("--count", type=int, default=1000, help="the number of seeds")
+    add("--seeds", type=int, nargs="+", help="check these seeds instead")
     add("--jobs", type=int, default=1, help="the number of specs that are checked at the same time")
     add("--focus", choices=list(FOCUSES), help="generate only specs of this kind")
     add(

@@ -4,9 +4,9 @@ from __future__ import annotations
 
 from .core import Generator, Grammar
 from .kinds import ALIASES, ASSIGNING, Type, kind_of, size_of
-from .phrases import AND, OR, binders, call, domain, guard, part_of, updated, variable
+from .phrases import AND, OR, binders, call, domain, part_of, updated, variable
 from .scopes import ENABLED, Scope
-from .values import condition
+from .values import element_tests
 
 GRAMMAR = Grammar()
 rule = GRAMMAR.rule
@@ -86,15 +86,12 @@ def existential(g: Generator, want: Type, scope: Scope, depth: int) -> str:
     is_initial = want[0] == "init"
     bounds, inside = binders(g, want, scope, depth, is_inhabited=is_initial)
     tests: list[str] = []
-    if not is_initial and g.chance(0.3):
-        test, inside = guard(g, inside)
-        tests = [test, g.expr("bool", inside, 0)]
-    elif not is_initial and g.chance(0.3):
-        tests = [f"({condition(g, inside, 0)})"]
+    if not is_initial and g.chance(0.5):
+        tests, inside = element_tests(g, inside)
     return f"(\\E {bounds} : {AND.join([*tests, g.expr(want, inside, depth)])})"
 
 
-@rule(*ASSIGNING, weight=0.7)
+@rule(*ASSIGNING, weight=0.4)
 def universal(g: Generator, want: Type, scope: Scope, depth: int) -> str:
     """Assign under \\A: the first element assigns, and the others test."""
     bounds, inside = binders(g, want, scope, depth, is_inhabited=True)

@@ -67,6 +67,8 @@ class Generator:
             self.keys = list(dict.fromkeys([*self.keys, self.names.string()]))
         self.nodes = [] if is_plain or self.chance(0.5) else ["n1", "n2", "n3"][: random.randint(2, 3)]
         self.scalars = ["idx"] * 4 + ["bool", "key"] + ["node"] * (3 if self.nodes else 0)
+        self.favourite: Type = self.pick("str", "msg", ("set", "idx"), ("set", self.scalar()), self._record("idx"))
+        """A type that this spec uses often, so that its values meet each other."""
         self._used: set[Symbol] = set()
         self._guards = 0
         self._weighted = [(one, one.weight * (1.0 if one.is_leaf else random.choice(EMPHASES))) for one in productions]
@@ -160,7 +162,8 @@ class Generator:
     def value_type(self, most: int = 30, depth: int = 2) -> Type:
         """Draw a finite type with at most about `most` values."""
         while True:
-            type_ = self._any_type(depth)
+            is_favourite = self.chance(0.3)
+            type_ = self.pick(self.favourite, ("set", self.favourite)) if is_favourite else self._any_type(depth)
             if size_of(type_) <= max(most, 3):
                 return type_
 
@@ -174,8 +177,11 @@ class Generator:
         if kind == "fun":
             return ("fun", self.scalar(), inner)
         if kind == "rec":
-            return ("rec", tuple(zip(self.random.sample(FIELDS, 2), (inner, self.scalar()), strict=True)))
+            return self._record(inner)
         return ("tup", (self.scalar(), inner)) if kind == "tup" else (kind, inner)
+
+    def _record(self, first: Type) -> Type:
+        return ("rec", tuple(zip(self.random.sample(FIELDS, 2), (first, self.scalar()), strict=True)))
 
     def universe(self, type_: Any) -> str:
         """Write a finite set of values of the type. It holds all of them, except for int, str, seq and bag."""
@@ -195,6 +201,8 @@ class Generator:
                 return "(" + " \\X ".join(map(self.universe, items)) + ")"
             case "msg":
                 return f"([tag : {{{first}}}, val : 0..2] \\cup [tag : {{{second}}}, ok : BOOLEAN])"
+            case "str" if not self.is_plain:
+                return f"{{{second} \\o ToString(z0) : z0 \\in 0..2}}"
             case "key" | "str":
                 return f"{{{second}, {first}}}"
         return {"idx": "(0..2)", "int": "(-1..1)", "bool": "BOOLEAN", "node": "Node"}[type_]

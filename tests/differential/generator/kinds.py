@@ -29,7 +29,7 @@ TEMPORAL = ("ltl", "live", "prop", "fair")
 ALIASES = ("var", "next")
 ALL = (*VALUES, *ASSIGNING, *TEMPORAL)
 SUPERTYPES = {"idx": "int", "key": "str", "ltl": "live"}
-SIZES = {"idx": 3, "int": 9, "bool": 2, "key": 2, "str": 8, "node": 3, "msg": 5}
+SIZES = {"idx": 3, "int": 9, "bool": 2, "key": 2, "str": 6, "node": 3, "msg": 5}
 
 
 def kind_of(type_: Type) -> str:

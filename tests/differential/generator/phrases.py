@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from .core import Generator
 from .kinds import TEMPORAL, VALUES, Type, components, contains, is_subtype, kind_of, size_of
+from .marks import unmarked
 from .scopes import CONSTANT, Scope, Symbol
 
 AND, OR = " /\\ ", " \\/ "
@@ -95,6 +96,10 @@ def comparison(g: Generator, text: str, type_: Type, scope: Scope, depth: int) -
         size = {"set": "Cardinality", "seq": "Len", "bag": "BagCardinality"}[kind]
         return f"({size}({text}) {g.pick('=', '#', '<=', '>')} {g.expr('idx', scope, depth)})"
     other = g.expr(type_, scope, depth)
+    if unmarked(other) == unmarked(text):
+        other = g.simplest(type_, scope.module)
+    if kind == "set" and g.chance(0.5):
+        return g.pick(f"({text} \\subseteq {other})", f"({other} \\subseteq {text})", f"({text} # {{}})")
     sides = (text, other) if g.chance(0.85) else (other, text)
     return f"({sides[0]} {g.pick('=', '=', '=', '#', '/=')} {sides[1]})"
 
@@ -143,14 +148,18 @@ def element_type(g: Generator, scope: Scope) -> Type:
     known = [one.type[1] for one in values_in(scope) if kind_of(one.type) == "set"]
     if known and g.chance(0.5):
         return g.pick(*known)
-    return g.scalar() if g.chance(0.7) else g.value_type(9)
+    return g.pick(g.scalar(), g.scalar(), g.scalar(), g.favourite, g.value_type(9))
 
 
 def domain(g: Generator, type_: Type, scope: Scope, depth: int, *, is_inhabited: bool = False) -> str:
     """Draw a set to bind a variable in."""
-    if size_of(type_) <= 9 and g.chance(0.35):
+    form = g.random.random()
+    if size_of(type_) <= 9 and form < 0.35:
         return g.universe(type_)
-    text = g.expr(("set", type_), scope, min(depth, 2))
+    if kind_of(type_) == "set" and size_of(type_) <= 9 and form < 0.7:
+        return f"(SUBSET {domain(g, type_[1], scope, 0)})"
+    known = [one for one in values_in(scope) if one.type == ("set", type_)]
+    text = g.pick(*known).name if known and g.chance(0.6) else g.expr(("set", type_), scope, min(depth, 2))
     return f"({text} \\cup {{{g.expr(type_, scope, 0)}}})" if is_inhabited else text
 
 
@@ -205,7 +214,8 @@ def guard(g: Generator, scope: Scope) -> tuple[str, Scope]:
             name = g.names.declared()
             condition, value = f"{text} # {{}}", f"(CHOOSE {name} \\in {text} : TRUE)"
         case _:
-            condition, value, inner = f"{text} > 0", g.pick(f"(2 \\div {text})", f"<<2, 0>>[{text}]"), "idx"
+            condition = g.pick(f"{text} > 0", f"{text} # 0", f"{text} \\in {{1, 2}}", f"{text} = 1")
+            value, inner = g.pick(f"(2 \\div {text})", f"<<2, 0>>[{text}]"), "idx"
     permission = g.permission()
     protected = Symbol(value, inner, scope.reads | {permission})
     return f"({condition})", scope.allowing(permission).binding(protected)

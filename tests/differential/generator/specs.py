@@ -12,12 +12,12 @@ from .core import Generator
 from .kinds import contains, kind_of, size_of
 from .malformed import mutate
 from .marks import unmarked
-from .phrases import AND, OR, binders, call, part_of, updated, variable
+from .phrases import AND, OR, binders, call, comparison, part_of, updated, variable
 from .scopes import Module, Scope, Symbol
 
 PRODUCTIONS = (*values.GRAMMAR, *definitions.GRAMMAR, *instances.GRAMMAR, *actions.GRAMMAR, *temporal.GRAMMAR)
 STANDARD_MODULES = "Integers, Sequences, FiniteSets, Bags, TLC"
-FOCUSES = {"counts": 18, "invariant": 20, "action": 17, "liveness": 30, "trace": 10, "malformed": 5}
+FOCUSES = {"counts": 25, "invariant": 17, "action": 15, "liveness": 28, "trace": 10, "malformed": 5}
 """The main subject of a spec, and its share in percent."""
 MOST_STATES = 400
 """Bounds the product of the sizes of the variables' types."""
@@ -94,8 +94,8 @@ def _behaviours(g: Generator, focus: str) -> None:
     is_rich = focus in ("counts", "trace")
     init = g.formula(("init", g.indices), Scope(g.root), g.pick(0, 0, 1, 2), 3)
     disjuncts: list[str] = []
-    for _ in range(g.pick(1, 2, 2) if is_rich else g.pick(1, 1, 2)):
-        g.fuel = g.pick(3, 5, 8) if is_rich else g.pick(0, 2, 4)
+    for _ in range(g.pick(1, 1, 2) if is_rich else g.pick(1, 1, 2)):
+        g.fuel = g.pick(2, 4, 6) if is_rich else g.pick(0, 2, 4)
         symbol = definitions.define(g, action, state, g.pick(1, 2, 3))
         if symbol.parameters and g.chance(0.7):
             bounds, inside = binders(g, "fair", state, 0)
@@ -103,6 +103,7 @@ def _behaviours(g: Generator, focus: str) -> None:
         else:
             disjuncts.append(g.marked(call(g, symbol, state, 0), action, state))
     disjuncts += [_simple_action(g, index) for index in g.indices if g.chance(0.65)]
+    disjuncts += [_probe(g) for _ in range({"counts": 2, "trace": 1}.get(focus, g.chance(0.25)))]
     g.random.shuffle(disjuncts)
     uses_specification = focus == "liveness" or g.chance(0.3)
     _add(g, "" if uses_specification else "INIT", "Init", init)
@@ -139,6 +140,21 @@ def _simple_action(g: Generator, index: int) -> str:
     _add(g, "", symbol.name, AND.join(parts))
     g.root.symbols.append(symbol)
     return g.marked(symbol.name, symbol.type, state)
+
+
+def _probe(g: Generator) -> str:
+    """Write stuttering steps whose number depends on a deep expression. The count of generated states sums it up."""
+    state, action = Scope(g.root, g.state), ("act", g.indices)
+    inner = g.pick(g.favourite, g.favourite, g.value_type(9))
+    type_ = g.pick("bool", "bool", inner, ("set", inner), ("set", ("set", inner)), ("fun", "idx", ("set", inner)))
+    text = g.formula(type_, state, g.pick(2, 3), 5)
+    if kind_of(type_) == "set" and g.chance(0.7):
+        element = g.local(type_[1], state)
+        tests, _ = values.element_tests(g, state.binding(element))
+        test = f"\\E {element.name} \\in {text} : {AND.join(tests)}"
+    else:
+        test = text if type_ == "bool" else comparison(g, text, type_, state, 0)
+    return g.marked(f"({test}{AND}{g.simplest(action, g.root)})", action, state)
 
 
 def _checks(g: Generator, focus: str) -> None:

@@ -91,7 +91,7 @@ def binary_function(g: Generator, want: Type, scope: Scope, depth: int) -> str:
     return f"{text}[{g.expr('idx', scope, 0)}, {g.expr('idx', scope, 0)}]"
 
 
-@rule(*FINITE, weight=0.8)
+@rule(*FINITE, weight=1.5)
 def choice(g: Generator, want: Type, scope: Scope, depth: int) -> str:
     bound = g.local(want, scope)
     source = domain(g, want, scope, depth, is_inhabited=True)
@@ -151,7 +151,7 @@ def predicate(g: Generator, want: Type, scope: Scope, depth: int) -> str | None:
 
 @rule("bool", weight=3)
 def relation(g: Generator, want: Type, scope: Scope, depth: int) -> str:
-    type_ = g.pick("int", "str", g.value_type())
+    type_ = g.pick("int", "str", g.favourite, g.value_type())
     return comparison(g, g.expr(type_, scope, depth), type_, scope, depth)
 
 
@@ -164,15 +164,27 @@ def connective(g: Generator, want: Type, scope: Scope, depth: int) -> str:
     return f"({left}{sign}{g.expr('bool', scope, depth)})"
 
 
+def element_tests(g: Generator, scope: Scope) -> tuple[list[str], Scope]:
+    """Draw the conjuncts with which the body of a loop begins: perhaps a guard, then tests of the bound variable."""
+    element, tests = scope.locals[-1], []
+    if g.chance(0.5):
+        test, scope = guard(g, scope)
+        tests.append(test)
+    tests.append(g.marked(comparison(g, element.name, element.type, scope, 0), "bool", scope))
+    if g.chance(0.4):
+        tests.append(g.expr("bool", scope, 0))
+    return tests, scope
+
+
 def condition(g: Generator, scope: Scope, depth: int) -> str:
     """Draw the body of a quantifier or filter: often a conjunction of tests, some of them behind a guard."""
-    if g.chance(0.5):
+    if g.chance(0.4):
         return g.expr("bool", scope, depth)
-    first, inside = guard(g, scope) if g.chance(0.5) else (g.expr("bool", scope, 0), scope)
-    return f"{first}{g.pick(AND, AND, AND, ' => ')}{g.expr('bool', inside, 0)}"
+    (first, *rest), _ = element_tests(g, scope)
+    return g.pick(AND, AND, AND, " => ").join([first, AND.join(rest)]) if rest else first
 
 
-@rule("bool", weight=4)
+@rule("bool", weight=7)
 def quantifier(g: Generator, want: Type, scope: Scope, depth: int) -> str:
     bounds, inside = binders(g, want, scope, depth)
     return "(" + g.pick("\\A", "\\E") + f" {bounds} : {condition(g, inside, depth)})"
@@ -224,7 +236,7 @@ def set_operation(g: Generator, want: Type, scope: Scope, depth: int) -> str:
     return f"({g.expr(want, scope, depth)} {sign} {g.expr(want, scope, depth)})"
 
 
-@rule("set", weight=3)
+@rule("set", weight=7)
 def set_filter(g: Generator, want: Type, scope: Scope, depth: int) -> str:
     source = domain(g, want[1], scope, depth)
     names: list[str] = []
@@ -236,7 +248,7 @@ def set_filter(g: Generator, want: Type, scope: Scope, depth: int) -> str:
     return f"{{{pattern} \\in {source} : {condition(g, scope, depth)}}}"
 
 
-@rule("set", weight=3)
+@rule("set", weight=6)
 def set_image(g: Generator, want: Type, scope: Scope, depth: int) -> str:
     bounds, inside = binders(g, want, scope, depth)
     if g.chance(0.3):

@@ -64,6 +64,8 @@ def disagreement(ours: Outcome, theirs: Outcome) -> str | None:
     if ours.verdict == "pass":
         counts = [(one.generated, one.distinct, one.depth) for one in (ours, theirs)]
         return "other counts" if counts[0] != counts[1] else None
+    if ours.verdict == "property" and ours.exit_code != theirs.exit_code:
+        return f"exit code {ours.exit_code} instead of {theirs.exit_code}"
     if ours.verdict in SAFETY_VIOLATIONS and ours.steps != theirs.steps:
         return "a counterexample of another length"
     return None

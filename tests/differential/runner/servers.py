@@ -119,8 +119,11 @@ def _tlc_outcome(output: str, code: int) -> Outcome:
     message = result.message
     if code == 150:
         message = output[max(output.find("*** Error"), output.find("***Parse"), 0) :]
+    # TLC has one kind of message for action properties and for the initial predicate of a property.
+    is_initial = result.verdict == "action" and "by the initial state" in message
+    verdict = "property" if is_initial else str(result.verdict)
     counts = (result.generated, result.distinct, result.depth)
-    return Outcome(str(result.verdict), code, *counts, len(result.states) or 1, result.violated, message[:600])
+    return Outcome(verdict, code, *counts, len(result.states) or 1, result.violated, message[:600])
 
 
 class Comitia:
