@@ -131,6 +131,16 @@ def subscripted(g: Generator, want: Type, scope: Scope, depth: int) -> str | Non
     return g.pick(f"[{action}]_<<{', '.join(scope.module.variables)}>>", f"<<{action}>>_{subscript(g, scope)}")
 
 
+@rule("act", weight=0.3)
+def unchanged_definition(g: Generator, want: Type, scope: Scope, depth: int) -> str:
+    """Leave the variables unchanged through a name for their tuple."""
+    name, variables = g.names.defined(), ", ".join(scope.module.variables[index] for index in want[1])
+    if g.chance(0.3):
+        return f"(LET {name} == <<{variables}>> IN UNCHANGED {name})"
+    scope.module.lines.append(f"{name} == <<{variables}>>")
+    return f"(UNCHANGED {g.pick(name, f'<<{name}>>')})"
+
+
 @rule("bool", weight=3)
 def enabled(g: Generator, want: Type, scope: Scope, depth: int) -> str | None:
     if not g.state <= scope.reads:

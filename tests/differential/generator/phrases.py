@@ -20,6 +20,9 @@ def argument(g: Generator, parameter: Symbol, scope: Scope, depth: int) -> str:
     scope = scope.reading(parameter.reads)
     if not parameter.parameters:
         return g.expr(parameter.type, scope, min(depth, 1))
+    passed = [one for one in scope.visible() if _has_signature(one, parameter)]
+    if passed and g.chance(0.5):
+        return g.pick(*passed).name
     is_named = g.chance(0.15)
     if is_named:
         scope = Scope(scope.module, scope.reads)
@@ -33,6 +36,15 @@ def argument(g: Generator, parameter: Symbol, scope: Scope, depth: int) -> str:
     name = g.names.defined()
     scope.module.lines.append(f"{name}({', '.join(names)}) == {body}")
     return name
+
+
+def _has_signature(operator: Symbol, parameter: Symbol) -> bool:
+    """Check that an operator can be passed for an operator parameter."""
+    given, wanted = operator.parameters, parameter.parameters
+    if operator.type != parameter.type or len(given) != len(wanted):
+        return False
+    pairs = zip(given, wanted, strict=True)
+    return all(one.type == other.type and other.reads <= one.reads and not one.parameters for one, other in pairs)
 
 
 def key_for(g: Generator, type_: Type, scope: Scope, depth: int) -> str:

@@ -7,7 +7,7 @@ from hashlib import blake2b
 from pathlib import Path
 from random import Random
 
-from . import actions, definitions, instances, temporal, values
+from . import actions, definitions, instances, rare, temporal, values
 from .core import Generator
 from .kinds import contains, kind_of, size_of
 from .malformed import mutate
@@ -15,9 +15,9 @@ from .marks import unmarked
 from .phrases import AND, OR, binders, call, comparison, part_of, updated, variable
 from .scopes import Module, Scope, Symbol
 
-PRODUCTIONS = (*values.GRAMMAR, *definitions.GRAMMAR, *instances.GRAMMAR, *actions.GRAMMAR, *temporal.GRAMMAR)
+PRODUCTIONS = tuple(one for file in (values, definitions, instances, actions, temporal, rare) for one in file.GRAMMAR)
 STANDARD_MODULES = "Integers, Sequences, FiniteSets, Bags, TLC"
-FOCUSES = {"counts": 25, "invariant": 17, "action": 15, "liveness": 28, "trace": 10, "malformed": 5}
+FOCUSES = {"counts": 23, "invariant": 17, "action": 15, "liveness": 28, "trace": 10, "malformed": 7}
 """The main subject of a spec, and its share in percent."""
 MOST_STATES = 400
 """Bounds the product of the sizes of the variables' types."""
@@ -110,7 +110,10 @@ def _behaviours(g: Generator, focus: str) -> None:
     _add(g, "" if uses_specification else "NEXT", "Next", OR.join(disjuncts))
     if uses_specification:
         _add(g, "", "vars", f"<<{', '.join(g.root.variables)}>>")
-        parts = ["Init", "[][Next]_vars"]
+        changed = g.pick(*["vars"] * 6, f"<<{', '.join(g.root.variables)}>>", "(LET z1 == 0 IN vars)", "<<vars, 0>>")
+        parts = ["Init", f"[][Next]_{changed}"]
+        if g.chance(0.1):
+            parts.insert(1, temporal.likely(g, state.reading(g.state - {"enabled"}), 0))
         if focus == "liveness" and g.chance(0.6):
             parts.append(g.pick("WF_vars(Next)", "WF_vars(Next)", "SF_vars(Next)"))
         if focus == "liveness" and g.chance(0.65):
@@ -202,5 +205,7 @@ def _files(g: Generator) -> dict[str, str]:
         count = g.random.randint(1, len(g.root.lines) - 2)
         files["Base.tla"] = Module("Base", [], g.root.lines[:count]).text(extends) + "\n"
         del g.root.lines[:count]
-        extends = g.pick("Base", "Base, Naturals")
+        extends = g.pick("Base", "Base, Naturals", "Base, Side")
+        if extends.endswith("Side"):
+            files["Side.tla"] = Module("Side", []).text("Base") + "\n"
     return {"Main.tla": g.root.text(extends) + "\n", "Main.cfg": "\n".join(g.config) + "\n", **files}

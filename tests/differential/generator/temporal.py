@@ -40,7 +40,10 @@ def modality(g: Generator, want: Type, scope: Scope, depth: int) -> str:
 def nested_modality(g: Generator, want: Type, scope: Scope, depth: int) -> str:
     inner = g.expr("ltl", scope, min(depth, 1))
     test = state_test(g, scope, 0)
-    return g.pick(f"([]({test} => {inner}))", f"(<>({test}{AND}{inner}))", f"({test} ~> {inner})", f"(<>{inner})")
+    if g.chance(0.2):
+        return f"({test} ~> {inner})"
+    body = g.pick(inner, *(f"({test}{sign}{inner})" for sign in (AND, OR, " => ")))
+    return f"({g.pick('[]', '[]', '<>', '<>', '[]<>', '<>[]')}{body})"
 
 
 @rule("ltl", "live", weight=2)
@@ -61,6 +64,15 @@ def fairness(g: Generator, want: Type, scope: Scope, depth: int) -> str:
     if g.chance(0.7 if g.unused(scope) else 0.1):
         action = f"{g.expr('bool', scope, 0)}{AND}{action}"
     return f"{g.pick('WF', 'WF', 'SF')}_{subscript(g, scope)}({action})"
+
+
+@rule("fair", weight=1)
+def conditional_fairness(g: Generator, want: Type, scope: Scope, depth: int) -> str:
+    """Write fairness with `[]<>` and `<>[]`, or under a condition."""
+    condition = f"{g.pick('[]<>', '<>[]')}{state_test(g, scope, 0)}"
+    if g.chance(0.3):
+        return f"({condition})"
+    return f"({condition}{g.pick(OR, ' => ')}{g.expr(want, scope, depth)})"
 
 
 @rule("live", weight=1.5, is_leaf=True)
@@ -85,5 +97,10 @@ def safety(g: Generator, want: Type, scope: Scope, depth: int) -> str:
     """Write an invariant, an action property, or the safety part of a specification."""
     if g.chance(0.2):
         return f"([]{likely(g, scope, 1)})"
+    if g.chance(0.05):
+        name = g.names.defined()
+        body = likely(g, Scope(scope.module, g.state), 1)
+        scope.module.lines.append(f"{name} == {body}")
+        return f"([]{name})"
     always = f"[][{step_test(g, scope, g.pick(0, 1, 2))}]_{subscript(g, scope)}"
     return f"({likely(g, scope, 0)}{AND}{always})" if g.chance(0.25) else f"({always})"

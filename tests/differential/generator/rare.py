@@ -1,0 +1,137 @@
+"""Productions for syntax and sizes that specs seldom have.
+
+In the tables, N1 to N5 stand for new names, and $T, $I, $B, $S and $P for an expression of the wanted type, an idx, a
+bool, a set of idx and a state predicate. A form has the value of its $T. Its definitions go into the module.
+"""
+
+from __future__ import annotations
+
+import re
+
+from .core import Generator, Grammar
+from .kinds import VALUES, Type
+from .phrases import AND, OR, call, state_test
+from .scopes import CONSTANT, Module, Scope, Symbol
+
+GRAMMAR = Grammar()
+rule = GRAMMAR.rule
+APPLY, APPLY_TWO = "N1(N2(_), N3) == N2(N3)", "N1(N2(_, _), N3, N4) == N2(N3, N4)"
+ANY_VALUE = (
+    ("N1 == INSTANCE Sequences", "N1!Head(<<$T>>)"),
+    ("N1(N2) == INSTANCE Sequences", "N1(0)!Head(<<$T>>)"),
+    ("LOCAL INSTANCE FiniteSets", "$T"),
+    ("", "(LET N1 == INSTANCE Sequences IN N1!Head(<<$T>>))"),
+    ("LOCAL N1(N2) == N2", "N1($T)"),
+    (APPLY, "N1(Head, <<$T>>)"),
+    (f"{APPLY}\nN4(N2(_), N3) == N1(N2, N3)", "N4(Head, <<$T>>)"),
+    (f"{APPLY}\nN4 == INSTANCE Sequences", "N1(N4!Head, <<$T>>)"),
+    (APPLY, "(LET N4(N5) == N5 IN N1(N4, $T))"),
+    (f"{APPLY}\nN4 == {{N5 : N5 \\in {{}}}}", "N1(N4!@, $T)"),
+    (f"{APPLY}\nN4(N5) == <<N5>>", "N1(N4!1, $T)"),
+    ("N1[N2 \\in 0..2, N3 \\in 0..2] == IF N2 = 0 THEN N3 ELSE N1[N2 - 1, N3]", "<<$T>>[1 + N1[$I, 0]]"),
+    (
+        "RECURSIVE N1(_, _), N2(_, _) N1(N3, N4) == IF N3 = 0 THEN N4 ELSE N2(N3 - 1, N4) N2(N3, N4) == N1(N3, N4)",
+        "N1($I, $T)",
+    ),
+    (
+        f"{APPLY}\nRECURSIVE N4(_) N4(N5) == IF N5 = 0 THEN 1 ELSE N1(N4, N5 - 1)",
+        "<<$T>>[N4($I)]",
+    ),
+    ("THEOREM ASSUME NEW N1 PROVE N1 = N1", "$T"),
+    ("THEOREM N2 == ASSUME NEW N1 \\in Nat, N1 > 0 PROVE N1 # 0", "$T"),
+    ("THEOREM TRUE\nN1 == 1.5", "$T"),
+    ("N1 == \\A N2 : \\E N3 : N2 = N3\nN4 == \\EE N5 : [](N5 = N5)", "$T"),
+    ("N1 == \\A N2 \\in {} : N3(N2) :: <<N4 :: N2>>", "$T"),
+    ("", "[N1 \\in {1} |-> $T][\\b1]"),
+    ("", "(LET N1[<<N2, N3>> \\in {0} \\X (0..2)] == $T IN N1[0, $I])"),
+)
+TYPED = {
+    "bool": (
+        (APPLY_TWO, "N1(/\\, $B, $B)"),
+        (APPLY_TWO, "N1(\\/, $B, $B)"),
+        (APPLY_TWO, "N1(=>, $B, $B)"),
+        (APPLY_TWO, "N1(\\in, $I, $S)"),
+        (APPLY_TWO, "N1(<, $I, $I)"),
+        (APPLY, "N1(~, $B)"),
+        ("N1(_ \\sim _, N3) == N3 \\sim 1", "N1(=, $I)"),
+        ("", "($I \\in ($I..$I))"),
+        ("", "($I \\in (Nat \\ $S))"),
+        ("", "($I \\in (Nat \\cap $S))"),
+        ("", "($S \\in (SUBSET $S \\cup {$S}))"),
+        ("", "($S \\in (SUBSET Nat) \\ {$S})"),
+        ("", "(<<$I, $I>> \\in {<<N1, N2>> \\in $S \\X $S : N1 <= N2})"),
+        ("", "($S \\in {N1 \\in SUBSET (0..20) : $I \\in N1})"),
+        ("", "(<<$I>> \\in [1..1 -> 0..70000])"),
+        ("", "(\\A N1 \\in SUBSET $S : N1 \\subseteq $S /\\ $I \\in N1 => Cardinality(N1) > $I)"),
+        ("", "(\\E N1 \\in SUBSET $S : $S \\subseteq N1 /\\ N1 # {} /\\ $I \\notin N1)"),
+        ("", "(LET N1 == <<[a |-> $I], [a |-> $I]>> IN \\E N2 \\in 1..Len(N1) : N1[N2].a = $I)"),
+    ),
+    "int": ((APPLY_TWO, "N1(+, $I, $I)"), (APPLY, "N1(Cardinality, $S)"), (APPLY, "N1(-., $I)"), ("", "\\h1")),
+    "live": (
+        (APPLY_TWO, "N1(~>, $P, $P)"),
+        ("", "((<>$P) <=> ([]<>$P))"),
+        ("", "([](<>$P \\/ <>$P))"),
+        ("", "(<>([]$P /\\ []$P))"),
+        ("", "([]<>($P /\\ <>[]$P))"),
+        ("", "([]<>($P \\/ []$P))"),
+        ("", "(<>[]($P \\/ <>$P))"),
+        ("", "(<>[]($P /\\ <>$P))"),
+    ),
+}
+SUBSTITUTED_OPERATORS = ("+", "*", "LAMBDA z1, z2 : z1")
+
+
+def _filled(g: Generator, form: tuple[str, str], want: Type, scope: Scope, depth: int) -> str:
+    names = {f"N{number}": g.names.declared() for number in range(1, 6)}
+    lines, text = (re.sub(r"\bN\d\b", lambda found: names[found[0]], part) for part in form)
+    scope.module.lines += lines.splitlines()
+    types = {"$T": want, "$I": "idx", "$B": "bool", "$S": ("set", "idx")}
+
+    def hole(found: re.Match[str]) -> str:
+        if found[0] == "$P":
+            return state_test(g, scope, 0)
+        return g.expr(types[found[0]], scope, depth if found[0] == "$T" else 0)
+
+    return re.sub(r"\$[A-Z]", hole, text)
+
+
+@rule(*(kind for kind in VALUES if kind != "lazy"), weight=0.5)
+def detour(g: Generator, want: Type, scope: Scope, depth: int) -> str:
+    return _filled(g, g.pick(*ANY_VALUE), want, scope, depth)
+
+
+@rule(*TYPED, weight=2)
+def rare_form(g: Generator, want: Type, scope: Scope, depth: int) -> str:
+    return _filled(g, g.pick(*TYPED[want]), want, scope, depth)
+
+
+@rule("idx", weight=0.3)
+def constant_module(g: Generator, want: Type, scope: Scope, depth: int) -> str | None:
+    """Instantiate a module without variables, whose constants may therefore be replaced by expressions of any level."""
+    if len(g.modules) >= 3:
+        return None
+    module = Module(f"M{len(g.modules) + 1}", [])
+    g.modules.append(module)
+    value, operator, result, instance, parameter = (g.names.declared() for _ in range(5))
+    if g.chance(0.3):
+        module.lines.append(f"{result}({value}) == ({value} + 1) % 3")
+        scope.module.lines.append(g.pick(f"{instance} == INSTANCE {module.name}", f"INSTANCE {module.name}"))
+        prefix = f"{instance}!" if " == " in str(scope.module.lines[-1]) else ""
+        return f"{prefix}{result}({g.expr('idx', scope, depth)})"
+    module.lines += [f"CONSTANTS {value}, {operator}(_, _)", f"{result} == {operator}({value}, 2) % 3"]
+    substitutions = f"{value} <- {parameter}, {operator} <- {g.pick(*SUBSTITUTED_OPERATORS)}"
+    scope.module.lines.append(f"{instance}({parameter}) == INSTANCE {module.name} WITH {substitutions}")
+    return f"{call(g, Symbol(instance, 'instance', CONSTANT, (Symbol('_', 'idx', scope.reads),)), scope, depth)}!{result}"
+
+
+@rule("idx", "bool", "act", weight=0.06)
+def long_chain(g: Generator, want: Type, scope: Scope, depth: int) -> str:
+    """Write more cases or conjuncts than the engines inline, or nest deeper than Python's parser allows."""
+    test, last = g.expr("idx", scope, 0), g.expr(want, scope, depth)
+    name, count = g.names.declared(), g.pick(14, 14, 30, 100)
+    if want == "idx":
+        chain = "".join(f"IF {name} = {number + 2} THEN {number % 3} ELSE " for number in range(count)) + last
+    else:
+        tests = [f"({name} # {number + 3}{OR}{name} < 0)" for number in range(min(count, 30))]
+        chain = AND.join([*tests, last])
+    return f"(LET {name} == {test} IN {chain})"
