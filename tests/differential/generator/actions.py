@@ -141,6 +141,12 @@ def unchanged_definition(g: Generator, want: Type, scope: Scope, depth: int) -> 
     return f"(UNCHANGED {g.pick(name, f'<<{name}>>')})"
 
 
+@rule("bool", weight=12)
+def enabled_in_instance(g: Generator, want: Type, scope: Scope, depth: int) -> str | None:
+    """Prefer ENABLED where a substitution changes its meaning."""
+    return enabled(g, want, scope, depth) if scope.module.is_mapped else None
+
+
 @rule("bool", weight=3)
 def enabled(g: Generator, want: Type, scope: Scope, depth: int) -> str | None:
     if not g.state <= scope.reads:

@@ -67,7 +67,7 @@ class Generator:
             self.keys = list(dict.fromkeys([*self.keys, self.names.string()]))
         self.nodes = [] if is_plain or self.chance(0.5) else ["n1", "n2", "n3"][: random.randint(2, 3)]
         self.scalars = ["idx"] * 4 + ["bool", "key"] + ["node"] * (3 if self.nodes else 0)
-        self.favourite: Type = self.pick("str", "msg", ("set", "idx"), ("set", self.scalar()), self._record("idx"))
+        self.favourite: Type = self.pick("str", "msg", ("set", "idx"), self._record("idx"), self._record("idx"))
         """A type that this spec uses often, so that its values meet each other."""
         self._used: set[Symbol] = set()
         self._guards = 0

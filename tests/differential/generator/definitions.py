@@ -7,7 +7,7 @@ from dataclasses import replace
 from .core import Generator, Grammar
 from .kinds import ALIASES, ALL, ASSIGNING, TEMPORAL, VALUES, Type, is_subtype, kind_of
 from .names import INFIX, POSTFIX
-from .phrases import call, guard, state_test
+from .phrases import call, guard, state_test, using
 from .scopes import CONSTANT, Reads, Scope, Symbol
 
 GRAMMAR = Grammar()
@@ -88,8 +88,10 @@ def parameters(g: Generator, want: Type, scope: Scope, *, is_higher_order: bool)
 def define(g: Generator, want: Type, scope: Scope, depth: int, *, is_higher_order: bool = False) -> Symbol:
     """Add an operator to the scope's module."""
     top = Scope(scope.module, scope.reads)
-    given = parameters(g, want, top, is_higher_order=is_higher_order)
-    body = g.expr(want, top.binding(*given), depth)
+    # TLC does not take apart a property in an instance through a call with arguments.
+    is_bare = want == "prop" and scope.module is not g.root and g.chance(0.9)
+    given = () if is_bare else parameters(g, want, top, is_higher_order=is_higher_order)
+    body = using(g, given, want, top.binding(*given), depth)
     symbol = Symbol(g.names.defined(), want, scope.reads, given)
     scope.module.lines.append(f"{symbol.head} == {body}")
     scope.module.symbols.append(symbol)
@@ -101,6 +103,7 @@ def new_operator(g: Generator, want: Type, scope: Scope, depth: int) -> str:
     return call(g, define(g, want, scope.reading(some_level(g, want, scope)), depth), scope, depth)
 
 
+@rule(*TEMPORAL, weight=1.5)
 @rule(*ALL, weight=1.5)
 def higher_order(g: Generator, want: Type, scope: Scope, depth: int) -> str:
     """Define an operator with an operator parameter. Its arguments see it as a local symbol, and so tend to call it."""
@@ -122,27 +125,34 @@ def known_formula(g: Generator, want: Type, scope: Scope, depth: int) -> str | N
     return symbol and call(g, symbol, scope, depth)
 
 
+@rule(*TEMPORAL, weight=1.5)
 @rule(*ALL, weight=2.5)
 def let(g: Generator, want: Type, scope: Scope, depth: int) -> str:
     texts: list[str] = []
     for _ in range(g.pick(1, 1, 1, 2)):
         is_operator = g.chance(0.4)
         type_ = want if g.chance(0.5 if is_operator else 0.15) else bound_type(g, want)
-        inside = scope.reading(some_level(g, type_, scope))
+        is_constant = kind_of(want) in TEMPORAL and kind_of(type_) in VALUES and g.chance(0.5)
+        inside = scope.reading(CONSTANT if is_constant else some_level(g, type_, scope))
         given: tuple[Symbol, ...] = ()
         if is_operator and kind_of(type_) not in ALIASES:
             given = parameters(g, type_, inside, is_higher_order=g.chance(0.25))
         symbol = g.local(type_, scope, inside.reads, given)
-        body = g.expr(type_, inside.binding(*given, replace(symbol, reads=frozenset(["never"]))), depth)
+        inside = inside.binding(*given, replace(symbol, reads=frozenset(["never"])))
+        body = using(g, [*given, *g.unused(inside)[:1]], type_, inside, depth)
         texts.append(f"{symbol.head} == {body}")
         scope = scope.binding(symbol)
-    return f"(LET {' '.join(texts)} IN {g.expr(want, scope, depth)})"
+    return f"(LET {' '.join(texts)} IN {using(g, scope.locals[-len(texts) :], want, scope, depth)})"
 
 
-@rule(*VALUES, *ASSIGNING, "ltl", "live", weight=1.5)
+@rule("ltl", "live", "fair", weight=2.5)
+@rule(*VALUES, *ASSIGNING, weight=1.5)
 def conditional(g: Generator, want: Type, scope: Scope, depth: int) -> str:
     is_temporal = kind_of(want) in TEMPORAL
-    test = state_test(g, scope, 0) if is_temporal else g.expr("bool", scope, min(depth, 2))
+    if not is_temporal:
+        test = g.expr("bool", scope, min(depth, 2))
+    else:
+        test = state_test(g, scope, 0) if g.chance(0.4) else g.expr("bool", scope.reading(CONSTANT), 0)
     first, last = g.expr(want, scope, depth), g.expr(want, scope, min(depth, 1))
     if is_temporal or g.chance(0.65):
         return f"(IF {test} THEN {first} ELSE {last})"
@@ -153,7 +163,7 @@ def conditional(g: Generator, want: Type, scope: Scope, depth: int) -> str:
 @rule(*VALUES, *ASSIGNING, weight=1)
 def guarded(g: Generator, want: Type, scope: Scope, depth: int) -> str:
     test, inside = guard(g, scope)
-    body = g.expr(want, inside, depth)
+    body = using(g, inside.locals[-1:], want, inside, depth)
     if want == "bool" and g.chance(0.7):
         return g.pick(f"({test} /\\ {body})", f"({test} => {body})", f"(~{test} \\/ {body})")
     return f"(IF {test} THEN {body} ELSE {g.expr(want, scope, 0)})"
@@ -229,7 +239,7 @@ def theorem(g: Generator, want: Type, scope: Scope, depth: int) -> str:
     return name + g.pick("", "!:")
 
 
-@rule(*VALUES, "act", weight=1)
+@rule(*VALUES, "act", weight=1.5)
 def replaced(g: Generator, want: Type, scope: Scope, depth: int) -> str | None:
     """Use a constant or a definition that the configuration replaces, possibly by one of a higher level."""
     module = scope.module

@@ -4,8 +4,8 @@ from __future__ import annotations
 
 from .core import Generator, Grammar
 from .definitions import define
-from .kinds import ALL, Type
-from .phrases import argument, call, part_of, variable
+from .kinds import ALL, ASSIGNING, TEMPORAL, Type, kind_of
+from .phrases import argument, call, part_of, updated, variable
 from .scopes import CONSTANT, ENABLED, Module, Scope, Symbol
 
 GRAMMAR = Grammar()
@@ -13,17 +13,22 @@ MOST_MODULES = 3
 MOST_NESTING = 2
 
 
-def _new_module(g: Generator, scope: Scope, *, is_inner: bool) -> tuple[Module, list[str]]:
+def _new_module(g: Generator, scope: Scope, *, is_inner: bool, is_mapped: bool) -> tuple[Module, list[str]]:
     """Make a module with the spec's variables and some constants, and the substitutions for them."""
     parent = scope.module
     keeps_names = not is_inner and g.chance(0.4)
     names = list(parent.variables) if keeps_names else [g.names.declared() for _ in g.variables]
-    module = Module(f"M{len(g.modules) + 1}", names, nesting=parent.nesting + 1, is_inner=is_inner)
+    module = Module(f"M{len(g.modules) + 1}", names, nesting=parent.nesting + 1, is_inner=is_inner, is_mapped=is_mapped)
     g.modules.append(module)
     if g.nodes and not is_inner:
         module.lines.append("CONSTANT Node")
     g.declare_variables(module)
-    substitutions = [f"{new} <- {old}" for new, old in zip(names, parent.variables, strict=True) if new != old]
+    substitutions: list[str] = []
+    for index, (new, old) in enumerate(zip(names, parent.variables, strict=True)):
+        if is_mapped and g.chance(0.7):
+            old = updated(g, old, g.variables[index], scope.reading(frozenset([str(index)])), 0)
+        if new != old:
+            substitutions.append(f"{new} <- {old}")
     for _ in range(g.pick(0, 1, 1, 2)):
         given = (Symbol("_", "idx"),) if g.chance(0.2) else ()
         constant = Symbol(g.names.declared(), g.pick("idx", g.scalar(), g.value_type(9)), CONSTANT, given)
@@ -44,11 +49,12 @@ def _new_module(g: Generator, scope: Scope, *, is_inner: bool) -> tuple[Module, 
 
 def _use(g: Generator, instance: Symbol, module: Module, want: Type, scope: Scope, depth: int) -> str:
     """Define an operator in the instantiated module, and call it."""
-    symbol = define(g, want, Scope(module, scope.reads), depth + 1, is_higher_order=g.chance(0.15))
+    symbol = define(g, want, Scope(module, scope.reads), depth + 1, is_higher_order=g.chance(0.1))
     prefix = f"{call(g, instance, scope, 0)}!" if instance.name else ""
     return prefix + call(g, symbol, scope, 0)
 
 
+@GRAMMAR.rule("bool", *TEMPORAL, weight=1)
 @GRAMMAR.rule(*ALL, weight=0.8)
 def new_instance(g: Generator, want: Type, scope: Scope, depth: int) -> str | None:
     parent = scope.module
@@ -58,7 +64,8 @@ def new_instance(g: Generator, want: Type, scope: Scope, depth: int) -> str | No
     outer = scope if form == "let" else Scope(parent)
     given = (g.local(g.pick("idx", g.scalar()), outer),) if form == "parameters" else ()
     is_inner = form != "let" and g.chance(0.3)  # SANY does not find an inner module from a LET
-    module, substitutions = _new_module(g, outer.binding(*given), is_inner=is_inner)
+    is_mapped = kind_of(want) not in ASSIGNING and g.chance(0.5)
+    module, substitutions = _new_module(g, outer.binding(*given), is_inner=is_inner, is_mapped=is_mapped)
     instance = Symbol("" if form == "unnamed" else g.names.declared(("I", "J")), "instance", CONSTANT, given)
     text = f"INSTANCE {module.name}" + (f" WITH {', '.join(substitutions)}" if substitutions else "")
     text = f"{instance.head} == {text}" if instance.name else text
@@ -73,9 +80,8 @@ def new_instance(g: Generator, want: Type, scope: Scope, depth: int) -> str | No
 
 @GRAMMAR.rule(*ALL, weight=2)
 def known_instance(g: Generator, want: Type, scope: Scope, depth: int) -> str | None:
-    if not scope.module.instances:
-        return None
-    return _use(g, *g.pick(*scope.module.instances), want, scope, depth)
+    known = [one for one in scope.module.instances if not (one[1].is_mapped and kind_of(want) in ASSIGNING)]
+    return _use(g, *g.pick(*known), want, scope, depth) if known else None
 
 
 @GRAMMAR.rule("idx", "bool", "set", weight=0.4)

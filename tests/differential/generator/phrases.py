@@ -2,6 +2,8 @@
 
 from __future__ import annotations
 
+from collections.abc import Sequence
+
 from .core import Generator
 from .kinds import TEMPORAL, VALUES, Type, components, contains, is_subtype, kind_of, size_of
 from .marks import unmarked
@@ -30,12 +32,33 @@ def argument(g: Generator, parameter: Symbol, scope: Scope, depth: int) -> str:
     for inner in parameter.parameters:
         scope = scope.binding(g.local(inner.type, scope, inner.reads))
         names.append(scope.locals[-1].name)
-    body = g.expr(parameter.type, scope, depth)
+    body = using(g, scope.locals[-len(names) :], parameter.type, scope, depth)
     if not is_named:
         return f"LAMBDA {', '.join(names)} : {body}"
     name = g.names.defined()
     scope.module.lines.append(f"{name}({', '.join(names)}) == {body}")
     return name
+
+
+def using(g: Generator, symbols: Sequence[Symbol], want: Type, scope: Scope, depth: int) -> str:
+    """Draw an expression that depends on the symbols. A construct whose parts are dead code would test little."""
+    text = g.expr(want, scope, depth)
+    for symbol in symbols:
+        is_testable = kind_of(symbol.type) in VALUES and symbol.type != "lazy"
+        if depth < -1 or not is_testable or symbol not in g.unused(scope) or g.chance(0.1):
+            continue
+        g.choose([symbol], scope)
+        test = g.marked(comparison(g, call(g, symbol, scope, -1), symbol.type, scope, -1), "bool", scope)
+        if want == "bool":
+            text = f"({test}{g.pick(AND, OR, ' <=> ')}{text})"
+        elif kind_of(want) == "act":
+            text = f"({test}{AND}{text})"
+        elif kind_of(want) in VALUES:
+            text = f"(IF {test} THEN {text} ELSE {g.expr(want, scope, -2)})"
+        else:
+            break
+        text = g.marked(text, want, scope)
+    return text
 
 
 def _has_signature(operator: Symbol, parameter: Symbol) -> bool:
@@ -119,8 +142,9 @@ def comparison(g: Generator, text: str, type_: Type, scope: Scope, depth: int) -
 def state_test(g: Generator, scope: Scope, depth: int) -> str:
     """Write a predicate that mentions a variable, since TLC mishandles constants in temporal formulas."""
     text = comparison(g, *variable(g, scope), scope, min(depth, 0))
-    if g.chance(0.8 if g.unused(scope) else 0.3):
-        return f"({text}{g.pick(AND, OR, OR, ' => ', ' <=> ')}{g.expr('bool', scope, depth)})"
+    pending = [one for one in g.unused(scope) if kind_of(one.type) in VALUES]
+    if pending or g.chance(0.3):
+        return f"({text}{g.pick(AND, OR, OR, ' => ', ' <=> ')}{using(g, pending, 'bool', scope, depth)})"
     return text
 
 

@@ -121,7 +121,9 @@ def constant_module(g: Generator, want: Type, scope: Scope, depth: int) -> str |
     module.lines += [f"CONSTANTS {value}, {operator}(_, _)", f"{result} == {operator}({value}, 2) % 3"]
     substitutions = f"{value} <- {parameter}, {operator} <- {g.pick(*SUBSTITUTED_OPERATORS)}"
     scope.module.lines.append(f"{instance}({parameter}) == INSTANCE {module.name} WITH {substitutions}")
-    return f"{call(g, Symbol(instance, 'instance', CONSTANT, (Symbol('_', 'idx', scope.reads),)), scope, depth)}!{result}"
+    return (
+        f"{call(g, Symbol(instance, 'instance', CONSTANT, (Symbol('_', 'idx', scope.reads),)), scope, depth)}!{result}"
+    )
 
 
 @rule("idx", "bool", "act", weight=0.06)

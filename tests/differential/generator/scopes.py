@@ -55,6 +55,8 @@ class Module:
     instances: list[tuple[Symbol, Module]] = field(default_factory=list)
     nesting: int = 0
     is_inner: bool = False
+    is_mapped: bool = False
+    """True if expressions stand for its variables, so that its actions assign only under its own ENABLED."""
 
     def text(self, extends: str) -> str:
         """Write the module, with its inner modules."""

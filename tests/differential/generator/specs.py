@@ -77,6 +77,11 @@ def _declare(g: Generator, most: int) -> None:
         most //= size_of(g.variables[-1])
     if not any(contains(type_, "idx") for type_ in g.variables) and len(g.variables) < 3:
         g.variables.append("idx")
+    if g.nodes and "node" not in str(g.variables):
+        g.variables[0] = g.pick("node", ("set", "node"), ("fun", "node", "bool"))
+    g.scalars += [
+        scalar for scalar in ("idx", "bool", "key", "node") for one in g.variables if contains(one, scalar)
+    ] * 2
     g.random.shuffle(g.variables)
     g.root.variables += [g.names.declared() for _ in g.variables]
     g.declare_variables(g.root)
@@ -149,9 +154,11 @@ def _probe(g: Generator) -> str:
     """Write stuttering steps whose number depends on a deep expression. The count of generated states sums it up."""
     state, action = Scope(g.root, g.state), ("act", g.indices)
     inner = g.pick(g.favourite, g.favourite, g.value_type(9))
-    type_ = g.pick("bool", "bool", inner, ("set", inner), ("set", ("set", inner)), ("fun", "idx", ("set", inner)))
-    text = g.formula(type_, state, g.pick(2, 3), 5)
-    if kind_of(type_) == "set" and g.chance(0.7):
+    type_ = g.pick("bool", "bool", "idx", inner, ("set", inner), ("set", inner), ("fun", "idx", ("set", inner)))
+    text = g.formula(type_, state, g.pick(2, 3), 4)
+    if type_ == "idx":
+        test = f"\\E {g.names.declared()} \\in 0..{text} : TRUE"
+    elif kind_of(type_) == "set" and g.chance(0.7):
         element = g.local(type_[1], state)
         tests, _ = values.element_tests(g, state.binding(element))
         test = f"\\E {element.name} \\in {text} : {AND.join(tests)}"
@@ -173,7 +180,7 @@ def _checks(g: Generator, focus: str) -> None:
     if focus == "action":
         _add(g, "PROPERTY", "Prop", g.formula("prop", state, g.pick(1, 2, 3), 6))
     if focus == "liveness":
-        _add(g, "PROPERTY", "Prop", g.formula("live", state, g.pick(0, 1, 2, 3), 5))
+        _add(g, "PROPERTY", "Prop", g.formula("live", state, g.pick(0, 1, 2, 3, 3, 4), 6))
     if focus == "counts" and g.chance(0.1):
         g.root.lines.append(f"ASSUME {g.formula('bool', Scope(g.root), 3, 5)}{OR}{g.expr('bool', Scope(g.root), 0)}")
 

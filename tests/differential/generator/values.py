@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from .core import Generator, Grammar
 from .kinds import SCALARS, VALUES, Type, contains, kind_of, size_of
-from .phrases import AND, OR, binders, call, comparison, domain, element_type, guard, select, updated, values_in
+from .phrases import AND, OR, binders, call, comparison, domain, element_type, guard, select, updated, using, values_in
 from .scopes import Scope
 
 GRAMMAR = Grammar()
@@ -101,11 +101,11 @@ def choice(g: Generator, want: Type, scope: Scope, depth: int) -> str:
     return f"(IF \\E {body} THEN CHOOSE {body} ELSE {g.expr(want, scope, 0)})"
 
 
-@rule("idx", weight=1.5)
+@rule("idx", weight=3)
 def least_image(g: Generator, want: Type, scope: Scope, depth: int) -> str:
     """Find the argument with the least image, which turns the order of any type into a number."""
     bound = g.local("idx", scope)
-    image = g.expr(g.pick("str", g.value_type()), scope.binding(bound), max(depth, 1))
+    image = using(g, [bound], g.pick("str", g.value_type()), scope.binding(bound), g.pick(0, depth))
     i, j, least, table = bound.name, g.names.declared(), g.names.declared(), g.names.declared()
     images = f"(CHOOSE {least} \\in {{{table}[{j}] : {j} \\in 0..2}} : TRUE)"
     return f"(LET {table} == [{i} \\in 0..2 |-> {image}] IN CHOOSE {i} \\in 0..2 : {table}[{i}] = {images})"
@@ -170,7 +170,12 @@ def element_tests(g: Generator, scope: Scope) -> tuple[list[str], Scope]:
     if g.chance(0.5):
         test, scope = guard(g, scope)
         tests.append(test)
-    tests.append(g.marked(comparison(g, element.name, element.type, scope, 0), "bool", scope))
+    last = scope.locals[-1]
+    if last is not element and contains(element.type, last.type) and g.chance(0.7):
+        test = f"({select(g, element.name, element.type, last.type, scope, 0)} = {last.name})"
+    else:
+        test = comparison(g, element.name, element.type, scope, 0)
+    tests.append(g.marked(test, "bool", scope))
     if g.chance(0.4):
         tests.append(g.expr("bool", scope, 0))
     return tests, scope
@@ -218,6 +223,21 @@ def bounds_of(g: Generator, type_: Type, scope: Scope, narrowing: float) -> str:
     return g.universe(type_)
 
 
+@rule("bool", weight=2)
+def lazy_family(g: Generator, want: Type, scope: Scope, depth: int) -> str:
+    """Build a filter for each element of a loop, and look at the filters after the loop has ended."""
+    key = g.scalar()
+    inner = g.pick(("set", key), ("set", key), ("tup", (key, "bool")), ("rec", (("a", key),)), ("fun", "bool", key))
+    index = g.local(key, scope)
+    element = g.local(inner, scope.binding(index))
+    source = domain(g, inner, scope, 1) if g.chance(0.5) else g.universe(inner)
+    test = comparison(g, element.name, inner, scope.binding(index, element), 0)
+    member, bounds = f"{{{element.name} \\in {source} : {test}}}", f"{index.name} \\in {g.universe(key)}"
+    if g.chance(0.5):
+        return comparison(g, f"{{{member} : {bounds}}}", ("set", ("set", inner)), scope, 0)
+    return comparison(g, f"[{bounds} |-> {member}]", ("fun", key, ("set", inner)), scope, 0)
+
+
 @rule("bool", weight=1)
 def inclusion(g: Generator, want: Type, scope: Scope, depth: int) -> str:
     kind, sign = g.pick(*[("set", "\\subseteq")] * 4, ("bag", "\\sqsubseteq"))
@@ -253,7 +273,7 @@ def set_image(g: Generator, want: Type, scope: Scope, depth: int) -> str:
     bounds, inside = binders(g, want, scope, depth)
     if g.chance(0.3):
         return f"(UNION {{{g.expr(want, inside, depth)} : {bounds}}})"
-    return f"{{{g.expr(want[1], inside, depth)} : {bounds}}}"
+    return f"{{{using(g, inside.locals[-1:], want[1], inside, depth)} : {bounds}}}"
 
 
 @rule("set", weight=3)

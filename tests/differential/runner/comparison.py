@@ -90,7 +90,9 @@ def differences(spec: Spec, outcomes: dict[str, Outcome]) -> list[Difference]:
         elif ours.verdict == INTERNAL:
             found.append(Difference(run, run, f"internal error: {summary}"))
         elif run == "traces":
-            if ours.verdict != "pass" and (ours.verdict == "wrong" or outcomes.get("interpreted", ours).verdict == "pass"):
+            if ours.verdict != "pass" and (
+                ours.verdict == "wrong" or outcomes.get("interpreted", ours).verdict == "pass"
+            ):
                 found.append(Difference(run, "interpreted", f"trace validation: {summary}"))
         elif run != "translated" and theirs and theirs.verdict != TIMEOUT and (kind := disagreement(ours, theirs)):
             rule = next((name for name, applies in TOLERANCES.items() if applies(spec, ours, theirs)), None)
