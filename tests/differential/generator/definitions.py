@@ -46,6 +46,7 @@ STANDARD = (
     ("IsFiniteSet", "bool", (("set", "idx"),)),
     ("IsABag", "bool", ("idx",)),
     ("BagIn", "bool", ("idx", "bool")),
+    ("RandomElement", "idx", ("idx",)),
     ("SubBag", ("set", "idx"), ("idx",)),
 )
 """Standard operators that no other production uses, with the signatures of their replacements."""
@@ -239,7 +240,7 @@ def theorem(g: Generator, want: Type, scope: Scope, depth: int) -> str:
     return name + g.pick("", "!:")
 
 
-@rule(*VALUES, "act", weight=1.5)
+@rule(*VALUES, "act", *TEMPORAL, weight=1.5)
 def replaced(g: Generator, want: Type, scope: Scope, depth: int) -> str | None:
     """Use a constant or a definition that the configuration replaces, possibly by one of a higher level."""
     module = scope.module
@@ -255,12 +256,19 @@ def replaced(g: Generator, want: Type, scope: Scope, depth: int) -> str | None:
         module.lines.append(f"{symbol.head} == {body}")
     g.config.append(f"CONSTANT {symbol.name} <- {target.name}")
     module.symbols[-1] = symbol
-    if g.chance(0.5):
+    return _use_replaced(g, symbol, scope)
+
+
+def _use_replaced(g: Generator, symbol: Symbol, scope: Scope) -> str:
+    """Call a replaced operator, directly or through a definition whose level changes with it."""
+    if g.chance(0.4):
         return call(g, symbol, scope, 0)
-    text = call(g, symbol, Scope(module, target.reads), 0)
-    user = Symbol(g.names.defined(), want, target.reads)
-    module.lines.append(f"{user.name} == {text}")
-    module.symbols.append(user)
+    is_constant = kind_of(symbol.type) in VALUES and g.chance(0.5)
+    given = tuple(replace(one, reads=CONSTANT) for one in symbol.parameters) if is_constant else symbol.parameters
+    text = call(g, replace(symbol, parameters=given), Scope(g.root, symbol.reads), 0)
+    user = Symbol(g.names.defined(), symbol.type, symbol.reads)
+    g.root.lines.append(f"{user.name} == {text}")
+    g.root.symbols.append(user)
     return user.name
 
 
@@ -277,7 +285,7 @@ def configured(g: Generator, want: Type, scope: Scope, depth: int) -> str | None
     return name
 
 
-@rule("bool", "set", weight=0.5)
+@rule("bool", "set", "idx", weight=2)
 def replaced_standard(g: Generator, want: Type, scope: Scope, depth: int) -> str | None:
     name, result, types = g.pick(*STANDARD)
     if g.is_plain or scope.module is not g.root or result != want or g.names.sign((name,)) is None:
@@ -285,9 +293,9 @@ def replaced_standard(g: Generator, want: Type, scope: Scope, depth: int) -> str
     top = Scope(g.root, some_level(g, want, scope))
     for type_ in types:
         top = top.binding(g.local(type_, top, top.reads))
-    body = g.expr(want, top, depth)
+    body = using(g, top.locals, want, top, depth)
     target = Symbol(g.names.defined(), want, top.reads, top.locals)
     g.root.lines.append(f"{target.head} == {body}")
     g.config.append(f"CONSTANT {name} <- {target.name}")
     g.root.symbols.append(replace(target, name=name))
-    return call(g, g.root.symbols[-1], scope, 0)
+    return _use_replaced(g, g.root.symbols[-1], scope)

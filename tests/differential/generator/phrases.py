@@ -45,6 +45,10 @@ def using(g: Generator, symbols: Sequence[Symbol], want: Type, scope: Scope, dep
     text = g.expr(want, scope, depth)
     for symbol in symbols:
         is_testable = kind_of(symbol.type) in VALUES and symbol.type != "lazy"
+        if want in ("ltl", "live", "fair") and is_testable and not symbol.reads and g.chance(0.4):
+            constant = scope.reading(CONSTANT)
+            test = comparison(g, call(g, symbol, constant, -1), symbol.type, constant, -1)
+            text = g.marked(f"(IF {test} THEN {text} ELSE {g.expr(want, scope, -1)})", want, scope)
         if depth < -1 or not is_testable or symbol not in g.unused(scope) or g.chance(0.1):
             continue
         g.choose([symbol], scope)

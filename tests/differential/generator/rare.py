@@ -18,7 +18,6 @@ rule = GRAMMAR.rule
 APPLY, APPLY_TWO = "N1(N2(_), N3) == N2(N3)", "N1(N2(_, _), N3, N4) == N2(N3, N4)"
 ANY_VALUE = (
     ("N1 == INSTANCE Sequences", "N1!Head(<<$T>>)"),
-    ("N1(N2) == INSTANCE Sequences", "N1(0)!Head(<<$T>>)"),
     ("LOCAL INSTANCE FiniteSets", "$T"),
     ("", "(LET N1 == INSTANCE Sequences IN N1!Head(<<$T>>))"),
     ("LOCAL N1(N2) == N2", "N1($T)"),
@@ -39,7 +38,7 @@ ANY_VALUE = (
     ),
     ("THEOREM ASSUME NEW N1 PROVE N1 = N1", "$T"),
     ("THEOREM N2 == ASSUME NEW N1 \\in Nat, N1 > 0 PROVE N1 # 0", "$T"),
-    ("THEOREM TRUE\nN1 == 1.5", "$T"),
+    ("THEOREM TRUE", "$T"),
     ("N1 == \\A N2 : \\E N3 : N2 = N3\nN4 == \\EE N5 : [](N5 = N5)", "$T"),
     ("N1 == \\A N2 \\in {} : N3(N2) :: <<N4 :: N2>>", "$T"),
     ("", "[N1 \\in {1} |-> $T][\\b1]"),
@@ -68,8 +67,6 @@ TYPED = {
     ),
     "int": ((APPLY_TWO, "N1(+, $I, $I)"), (APPLY, "N1(Cardinality, $S)"), (APPLY, "N1(-., $I)"), ("", "\\h1")),
     "live": (
-        (APPLY_TWO, "N1(~>, $P, $P)"),
-        ("", "((<>$P) <=> ([]<>$P))"),
         ("", "([](<>$P \\/ <>$P))"),
         ("", "(<>([]$P /\\ []$P))"),
         ("", "([]<>($P /\\ <>[]$P))"),

@@ -99,7 +99,7 @@ def _behaviours(g: Generator, focus: str) -> None:
     is_rich = focus in ("counts", "trace")
     init = g.formula(("init", g.indices), Scope(g.root), g.pick(0, 0, 1, 2), 3)
     disjuncts: list[str] = []
-    for _ in range(g.pick(1, 1, 2) if is_rich else g.pick(1, 1, 2)):
+    for _ in range(g.pick(1, 1, 2)):
         g.fuel = g.pick(2, 4, 6) if is_rich else g.pick(0, 2, 4)
         symbol = definitions.define(g, action, state, g.pick(1, 2, 3))
         if symbol.parameters and g.chance(0.7):
