@@ -120,7 +120,7 @@ def pending(g: Generator, want: Type, scope: Scope, depth: int) -> str | None:
     return symbol and call(g, symbol, scope, depth)
 
 
-@rule(*ASSIGNING, *TEMPORAL, weight=4, is_leaf=True)
+@rule(*ASSIGNING, *TEMPORAL, "test", weight=4, is_leaf=True)
 def known_formula(g: Generator, want: Type, scope: Scope, depth: int) -> str | None:
     symbol = g.choose([one for one in scope.visible() if is_subtype(one.type, want)], scope) if depth >= -1 else None
     return symbol and call(g, symbol, scope, depth)
@@ -240,7 +240,7 @@ def theorem(g: Generator, want: Type, scope: Scope, depth: int) -> str:
     return name + g.pick("", "!:")
 
 
-@rule(*VALUES, "act", *TEMPORAL, weight=1.5)
+@rule(*VALUES, "act", *TEMPORAL, "test", weight=1.5)
 def replaced(g: Generator, want: Type, scope: Scope, depth: int) -> str | None:
     """Use a constant or a definition that the configuration replaces, possibly by one of a higher level."""
     module = scope.module
@@ -251,8 +251,10 @@ def replaced(g: Generator, want: Type, scope: Scope, depth: int) -> str | None:
     if not target.reads and g.chance(0.6):
         module.lines.append(f"CONSTANT {symbol.declaration}")
     else:
-        is_lower = kind_of(want) in VALUES and g.chance(0.7)
-        body = g.expr(want, Scope(module, CONSTANT if is_lower else target.reads), 0)
+        if kind_of(want) in (*VALUES, "test") and g.chance(0.7):
+            body = g.expr("bool" if want == "test" else want, Scope(module), 0)
+        else:
+            body = g.expr(want, Scope(module, target.reads), 0)
         module.lines.append(f"{symbol.head} == {body}")
     g.config.append(f"CONSTANT {symbol.name} <- {target.name}")
     module.symbols[-1] = symbol
@@ -263,7 +265,7 @@ def _use_replaced(g: Generator, symbol: Symbol, scope: Scope) -> str:
     """Call a replaced operator, directly or through a definition whose level changes with it."""
     if g.chance(0.4):
         return call(g, symbol, scope, 0)
-    is_constant = kind_of(symbol.type) in VALUES and g.chance(0.5)
+    is_constant = kind_of(symbol.type) in (*VALUES, "test") and g.chance(0.6)
     given = tuple(replace(one, reads=CONSTANT) for one in symbol.parameters) if is_constant else symbol.parameters
     text = call(g, replace(symbol, parameters=given), Scope(g.root, symbol.reads), 0)
     user = Symbol(g.names.defined(), symbol.type, symbol.reads)
@@ -285,10 +287,13 @@ def configured(g: Generator, want: Type, scope: Scope, depth: int) -> str | None
     return name
 
 
-@rule("bool", "set", "idx", weight=2)
+@rule("bool", "set", "idx", "test", weight=2)
 def replaced_standard(g: Generator, want: Type, scope: Scope, depth: int) -> str | None:
-    name, result, types = g.pick(*STANDARD)
-    if g.is_plain or scope.module is not g.root or result != want or g.names.sign((name,)) is None:
+    fitting = [one for one in STANDARD if one[1] == ("bool" if want == "test" else want)]
+    if g.is_plain or scope.module is not g.root or not fitting:
+        return None
+    name, _, types = g.pick(*fitting)
+    if g.names.sign((name,)) is None:
         return None
     top = Scope(g.root, some_level(g, want, scope))
     for type_ in types:

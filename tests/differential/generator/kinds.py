@@ -11,6 +11,7 @@ Values:
 Formulas:
     ("init", variables), ("act", variables): a formula that assigns the variables with these indices
     ("var", i), ("next", i): a name for a variable, or for its next value, that can be assigned
+    test: a state predicate that depends on a variable, as an atom of a temporal formula must
     ltl, live: a temporal formula without and with actions
     prop, fair: a conjunct of a property, a fairness condition
 """
@@ -27,7 +28,7 @@ VALUES = (*SCALARS, "msg", "lazy", "set", "seq", "bag", "fun", "rec", "tup")
 ASSIGNING = ("init", "act")
 TEMPORAL = ("ltl", "live", "prop", "fair")
 ALIASES = ("var", "next")
-ALL = (*VALUES, *ASSIGNING, *TEMPORAL)
+ALL = (*VALUES, *ASSIGNING, *TEMPORAL, "test")
 SUPERTYPES = {"idx": "int", "key": "str", "ltl": "live"}
 SIZES = {"idx": 3, "int": 9, "bool": 2, "key": 2, "str": 6, "node": 3, "msg": 5}
 

@@ -155,7 +155,7 @@ def _probe(g: Generator) -> str:
     state, action = Scope(g.root, g.state), ("act", g.indices)
     inner = g.pick(g.favourite, g.favourite, g.value_type(9))
     type_ = g.pick("bool", "bool", "idx", inner, ("set", inner), ("set", inner), ("fun", "idx", ("set", inner)))
-    text = g.formula(type_, state, g.pick(2, 3), 4)
+    text = g.formula(type_, state, g.pick(0, 2, 3) if kind_of(type_) == "set" else g.pick(2, 3), 4)
     if type_ == "idx":
         test = f"\\E {g.names.declared()} \\in 0..{text} : TRUE"
     elif kind_of(type_) == "set" and g.chance(0.7):

@@ -28,9 +28,15 @@ def likely(g: Generator, scope: Scope, depth: int) -> str:
     return f"({OR.join(g.random.sample(parts, len(parts)))})"
 
 
+@rule("test", weight=12, is_leaf=True)
+def atom(g: Generator, want: Type, scope: Scope, depth: int) -> str:
+    return state_test(g, scope, depth + 1)
+
+
 @rule("ltl", "live", weight=8, is_leaf=True)
 def modality(g: Generator, want: Type, scope: Scope, depth: int) -> str:
-    test = state_test(g, scope, g.pick(0, 0, 1, 2))
+    g.fuel = max(g.fuel, 1)
+    test = g.expr("test", scope, g.pick(0, 1, 1, 2))
     if g.chance(0.25):
         return f"({state_test(g, scope, 0)} ~> {test})"
     return f"({g.pick('<>', '<>', '[]<>', '[]<>', '<>[]', '[]', '~[]', '~<>[]')}{test})"

@@ -167,7 +167,7 @@ def connective(g: Generator, want: Type, scope: Scope, depth: int) -> str:
 def element_tests(g: Generator, scope: Scope) -> tuple[list[str], Scope]:
     """Draw the conjuncts with which the body of a loop begins: perhaps a guard, then tests of the bound variable."""
     element, tests = scope.locals[-1], []
-    if g.chance(0.5):
+    if g.chance(0.6):
         test, scope = guard(g, scope)
         tests.append(test)
     last = scope.locals[-1]
