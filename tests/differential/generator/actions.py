@@ -141,10 +141,13 @@ def unchanged_definition(g: Generator, want: Type, scope: Scope, depth: int) -> 
     return f"(UNCHANGED {g.pick(name, f'<<{name}>>')})"
 
 
-@rule("bool", weight=12)
+@rule("bool", weight=40)
 def enabled_in_instance(g: Generator, want: Type, scope: Scope, depth: int) -> str | None:
     """Prefer ENABLED where a substitution changes its meaning."""
-    return enabled(g, want, scope, depth) if scope.module.is_mapped else None
+    if not scope.module.is_mapped or not g.state <= scope.reads:
+        return None
+    g.fuel = max(g.fuel, 2)
+    return enabled(g, want, scope, 1)
 
 
 @rule("bool", weight=3)

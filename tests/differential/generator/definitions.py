@@ -104,7 +104,7 @@ def new_operator(g: Generator, want: Type, scope: Scope, depth: int) -> str:
     return call(g, define(g, want, scope.reading(some_level(g, want, scope)), depth), scope, depth)
 
 
-@rule(*TEMPORAL, weight=1.5)
+@rule(*TEMPORAL, "act", weight=1.5)
 @rule(*ALL, weight=1.5)
 def higher_order(g: Generator, want: Type, scope: Scope, depth: int) -> str:
     """Define an operator with an operator parameter. Its arguments see it as a local symbol, and so tend to call it."""

@@ -49,6 +49,7 @@ def _new_module(g: Generator, scope: Scope, *, is_inner: bool, is_mapped: bool) 
 
 def _use(g: Generator, instance: Symbol, module: Module, want: Type, scope: Scope, depth: int) -> str:
     """Define an operator in the instantiated module, and call it."""
+    g.fuel = max(g.fuel, 2 if module.is_mapped else 1)
     symbol = define(g, want, Scope(module, scope.reads), depth + 1, is_higher_order=g.chance(0.1))
     prefix = f"{call(g, instance, scope, 0)}!" if instance.name else ""
     return prefix + call(g, symbol, scope, 0)
