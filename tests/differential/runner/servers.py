@@ -120,7 +120,7 @@ def _tlc_outcome(output: str, code: int) -> Outcome:
     if code == 150:
         message = output[max(output.find("*** Error"), output.find("***Parse"), 0) :]
     # TLC has one kind of message for action properties and for the initial predicate of a property.
-    is_initial = result.verdict == "action" and "by the initial state" in message
+    is_initial = result.verdict == "action" and "by the initial state" in output
     verdict = "property" if is_initial else str(result.verdict)
     counts = (result.generated, result.distinct, result.depth)
     return Outcome(verdict, code, *counts, len(result.states) or 1, result.violated, message[:600])
