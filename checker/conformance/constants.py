@@ -9,7 +9,7 @@ from pathlib import Path
 from typing import Any
 
 from ...model.config import Assignment, ModelConfig, Replacement, read_config
-from ...model.diagnostics import TraceError, did_you_mean
+from ...model.diagnostics import SpecError, TraceError, did_you_mean
 from ...model.files import is_file, read_source
 from ...model.semantics import ir
 from ...model.values import Value, model_value
@@ -79,6 +79,20 @@ def constants_of(module: ir.ResolvedModule, mapping: Mapping, trace: Trace) -> C
                 notes=[("it is declared here", constant.span)],
             )
     return found
+
+
+def unused_replacements(module: ir.ResolvedModule, mapping: Mapping) -> list[str]:
+    """Warn if the configuration replaces definitions: a trace is replayed against the module as it is written."""
+    try:
+        path = _config_path(module, mapping)
+        config = ModelConfig() if path is None else read_config(read_source(path))
+    except SpecError:
+        return []  # `constants_of` reports the error if the trace needs the configuration
+    lines = [*config.assignments, *config.replacements]
+    names = [one.name for one in lines if one.module or one.name in module.definitions or one.name in module.operators]
+    if path is None or not names:
+        return []
+    return [f"{path.name} replaces {', '.join(dict.fromkeys(names))}; validation uses the module's own definitions"]
 
 
 def _config_path(module: ir.ResolvedModule, mapping: Mapping) -> Path | None:

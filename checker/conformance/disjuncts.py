@@ -1,8 +1,10 @@
 """One action within Next: the steps of Next that are steps of that action, some of its parameters given.
 
-Next is walked as TLC would walk it, through `\\/`, `\\E`, conjunction, LET, IF, CASE and definitions, to every call of
-the action; what else has to hold on the way stays. So a step found is a step of Next, never one of an action whose
-arguments Next would not choose. An `\\E` whose variable is handed to a given parameter becomes a membership test:
+Next is walked as TLC would walk it, through `\\/`, `\\E`, conjunction, `=>`, LET, IF, CASE, definitions and their
+arguments, to every call of the action; what else has to hold on the way stays. So a step found is a step of Next, never
+one of an action whose arguments Next would not choose.
+
+An `\\E` whose variable is handed to a given parameter becomes a membership test:
 
     \\E i \\in Server, m \\in messages : Handle(i, m)               and with m given
     \\E i \\in Server : m \\in messages /\\ Handle(i, m)
@@ -12,11 +14,13 @@ from __future__ import annotations
 
 from collections.abc import Iterator, Mapping
 from dataclasses import dataclass
+from typing import cast
 
 from ...model.problem import Problem
 from ...model.properties import called_definition
 from ...model.semantics import ir
 from ...model.semantics.operators import LANGUAGE, STANDARD
+from ...model.semantics.substitute import unfold
 from ...model.structs import replace
 
 _ROWS = {row.name: row for row in LANGUAGE}
@@ -81,6 +85,7 @@ class _Finder:
         self.given = given
         self.barren: set[ir.Definition] = set()
         """Definitions known not to lead to the action."""
+        self.let_bound: set[ir.Definition] = set()
 
     def find(
         self, expr: ir.Expr, names: Mapping[ir.Local, ir.Argument], chosen: frozenset[ir.Local]
@@ -90,7 +95,12 @@ class _Finder:
                 yield from self._junction(expr, names, chosen)
             case ir.Quantifier(is_forall=False):
                 yield from self._quantifier(expr, names, chosen)
+            case ir.Builtin() if expr.operator is _ROWS["=>"]:
+                condition, consequence = cast("tuple[ir.Expr, ir.Expr]", expr.args)
+                for found in self.find(consequence, names, chosen):
+                    yield _conjoined(expr, [condition], found)
             case ir.Let():
+                self.let_bound.update(expr.definitions)
                 for found in self.find(expr.body, names, chosen):
                     yield _Found(ir.Let(expr.span, expr.definitions, found.expr), found.handed)
             case ir.If():
@@ -156,10 +166,16 @@ class _Finder:
         self, expr: ir.Call, names: Mapping[ir.Local, ir.Argument], chosen: frozenset[ir.Local]
     ) -> Iterator[_Found]:
         definition = called_definition(self.problem, expr)
-        if definition is None or definition.is_recursive or definition in self.barren:
+        if definition is None or definition.is_recursive:
             return
         if definition.body is self.action.body:  # an INSTANCE brings a definition under a second identity
             yield self._action(expr, names, chosen)
+            return
+        if definition in self.let_bound or any(map(self._may_be_action, expr.args)):
+            # A narrowed copy of a LET definition would lose its scope, and the action may be in an argument.
+            yield from self.find(unfold(expr, definition), names, chosen)
+            return
+        if definition in self.barren:
             return
         is_barren = True
         inner = {**names, **dict(zip(definition.params, expr.args, strict=True))}
@@ -172,6 +188,9 @@ class _Finder:
             yield _Found(ir.Call(expr.span, narrowed, args), found.handed)
         if is_barren:
             self.barren.add(definition)
+
+    def _may_be_action(self, argument: ir.Argument) -> bool:
+        return not isinstance(argument, ir.Expr) or self.problem.levels.level_of(argument) >= ir.Level.ACTION
 
     def _action(self, expr: ir.Call, names: Mapping[ir.Local, ir.Argument], chosen: frozenset[ir.Local]) -> _Found:
         """The call itself: a given parameter is a variable of an `\\E`, or has to equal its argument."""
@@ -198,6 +217,8 @@ class _Finder:
             number = ir.Literal(expr.span, self.register)
             args = tuple(arg for arg in expr.args if isinstance(arg, ir.Expr))
             tests.append(ir.Builtin(expr.span, _TLC_SET, (number, ir.Tuple(expr.span, args))))
+        if any(isinstance(arg, ir.Expr) and self._may_be_action(arg) for arg in expr.args):
+            return _Found(ir.Junction(expr.span, True, (expr, *tests)), handed)  # the action may assign what it reads
         return _conjoined(expr, tests, _Found(expr, handed))
 
 

@@ -16,7 +16,7 @@ from ..interpreted.failures import checked_program, false_assumption, reproduced
 from ..interpreted.program import Program, State
 from ..interpreted.runtime import EVALUATION_FAILURES
 from ..interpreted.startup import create_startup_strings
-from .constants import Constants, constants_of
+from .constants import Constants, constants_of, unused_replacements
 from .disjuncts import Occurrence, equality, occurrences
 from .growth import TraceProgram
 from .mapping import Mapping, MappingError
@@ -83,6 +83,7 @@ class Subject:
         self.mapping = mapping
         _check_spec(module, trace)
         constants = constants_of(module, mapping, trace)
+        self.warnings = unused_replacements(module, mapping)
         set_string_order([*constants.identifiers, *module.strings])
         self.reading = Reading(mapping, constants.model_values)
         self._names = frozenset(constants.identifiers)

@@ -281,6 +281,7 @@ def trace_warnings(binder: Binder, events: list[BoundEvent]) -> Iterator[tuple[s
     It does where something is not checked and the mapping has a way to say that this is meant.
     """
     subject = binder.subject
+    yield from ((text, False) for text in binder.subject.warnings)
     yield from ((text, True) for text in binder.warnings)
     for name in subject.variables:
         if name not in binder.observed and name not in subject.mapping.unobserved:

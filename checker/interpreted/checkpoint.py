@@ -270,6 +270,8 @@ def _restore_if_valid(
     values = {*literal_strings(search.program), *current[len(problem.strings) :]}
     is_suspect = needs_full_audit(header, problem, has_graph=contents["graph"] is not None)
     is_suspect = is_suspect or not is_in_same_order(values, strings, current)
+    if is_suspect and coverage is not None and coverage.everything:
+        return False  # the stored counts are those of other predicates, and a full audit takes as long as a new search
     if any(search.program.analysis.facts(expr).impure for expr in searched(problem)):
         if is_suspect:
             return False  # an audit would repeat the effects of evaluations

@@ -29,6 +29,7 @@ constexpr u64 WORKERS = 4;
     + STATES_OF_ONE_WORD
     + """static u64 counts[4], forgotten_places;
 static bool is_memory_short;
+void give_up_numbers() { std::abort(); }
 u32 further_words() { return 0; }
 void forget_state(u64) { __atomic_fetch_add(&forgotten_places, 1, __ATOMIC_RELAXED); }
 void* zeroed(u64 bytes) {

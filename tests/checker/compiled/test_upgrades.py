@@ -149,6 +149,12 @@ def test_another_order_of_literals_is_not_adopted(tmp_path: Path, engine: str) -
     assert resume(engine, posed, tmp_path, Options(), restarts=True).verdict is Verdict.INVARIANT
 
 
+def test_coverage_counts_of_other_predicates_are_not_kept(tmp_path: Path) -> None:
+    posed = locks()
+    save("interpreted", replace(posed, invariants=posed.invariants[:1]), tmp_path, COUNTING)
+    resume("interpreted", posed, tmp_path, COUNTING, restarts=True)
+
+
 def test_a_stored_graph_is_ignored_if_no_longer_needed(tmp_path: Path) -> None:
     shutil.copy(FILES / "format-3-graph.checkpoint", tmp_path / FILE)
     resume("compiled", replace(locks(), temporal_properties=[]), tmp_path)

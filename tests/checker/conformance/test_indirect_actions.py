@@ -1,0 +1,63 @@
+"""An event names an action however Next reaches it: through LET, arguments, or an implication."""
+
+from __future__ import annotations
+
+import json
+
+import pytest
+from comitia.checker.conformance.trace import parse_trace
+from comitia.checker.conformance.validation import Verdict, load_validator
+from comitia.model.source import Source
+
+MODULE = r"""---- MODULE Adder ----
+EXTENDS Integers
+VARIABLE x
+Init == x = 0
+Add(n) == x' = x + n
+Pick(n) == x' \in 1..2 /\ n > 0
+Each(A(_)) == \E i \in 2..3 : A(i)
+When(p, A) == p /\ A
+Node(p) == LET Work == Add(p) IN Work \/ UNCHANGED x
+Next == %s
+====
+"""
+WAYS = [
+    r"\E i \in 2..3 : Node(i)",
+    r"\E i \in 2..3 : LET D == Add(i) IN D",
+    r"\E i \in 1..2 : LET E(j) == Add(j + i) IN \E k \in {1} : E(k)",
+    r"Add(1) \/ Each(Add)",
+    r"Each(LAMBDA a : Each(LAMBDA b : a = b /\ Add(a)))",
+    r"\E i \in 2..3 : When(x < 3, Add(i))",
+    r"\E i \in 2..3 : x < 9 => Add(i)",
+    r"x' \in 2..3 /\ Add(x' - x)",
+]
+
+
+def judged(folder, following, n, after, action="Add"):
+    module = folder / "Adder.tla"
+    module.write_text(MODULE % following)
+    header = {"kind": "header", "format": 1, "spec": "Adder", "constants": {}}
+    event = {"seq": 1, "action": action, "args": {"n": n}, "obs": {"x": after}}
+    return load_validator(module).validate(
+        parse_trace(Source("run.ndjson", f"{json.dumps(header)}\n{json.dumps(event)}"))
+    )
+
+
+@pytest.mark.parametrize("following", WAYS)
+def test_only_the_steps_of_next_conform(tmp_path, following):
+    assert judged(tmp_path, following, 2, 2).verdict is Verdict.CONFORMS
+    assert judged(tmp_path, following, 2, 3).verdict is Verdict.DOES_NOT_CONFORM
+    assert judged(tmp_path, following, 4, 4).verdict is Verdict.DOES_NOT_CONFORM
+
+
+def test_an_argument_that_the_action_assigns(tmp_path):
+    following = "Pick(x')"
+    assert judged(tmp_path, following, 2, 2, "Pick").verdict is Verdict.CONFORMS
+    assert judged(tmp_path, following, 1, 2, "Pick").verdict is Verdict.DOES_NOT_CONFORM
+
+
+def test_a_replacement_of_the_configuration_is_reported(tmp_path):
+    (tmp_path / "Adder.cfg").write_text("INIT Init NEXT Next CONSTANT Add <- Node")
+    assert judged(tmp_path, "Add(2)", 2, 2).warnings == (
+        "Adder.cfg replaces Add; validation uses the module's own definitions",
+    )
