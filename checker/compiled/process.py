@@ -175,7 +175,7 @@ class SearchProcess:
             elif "foreign" in last or "registers" in last:
                 self._answer(last)
             elif "strings" in last:
-                Reader(last["strings"], []).values()  # reading a string ranks it
+                _rank_strings(last)
             elif "pause" in last:
                 self._tell(f"continue {pausing(last['pause'])} 0\n".encode())
             elif "resumed" in last:
@@ -205,8 +205,8 @@ class SearchProcess:
             process.stdin.flush()
         except OSError:
             raise self._failure(process.wait(), {}) from None
-        said = process.stdout.readline()
-        answer = _object(said) if said else {}
+        while "strings" in (answer := _object(said) if (said := process.stdout.readline()) else {}):
+            _rank_strings(answer)
         _require_no_contradiction(answer)
         if "failed" in answer:
             return answer
@@ -334,6 +334,11 @@ def _object(line: bytes) -> dict[str, Any]:
     except ValueError:
         shown = line[:MAX_SHOWN].decode(errors="replace").strip()
         raise SearchFailed(f"the compiled search said what makes no sense: {shown}") from None
+
+
+def _rank_strings(message: Mapping[str, Any]) -> None:
+    """Give the strings that the search has created their ranks, by reading them."""
+    Reader(message["strings"], []).values()
 
 
 def _require_no_contradiction(told: Mapping[str, Any]) -> None:

@@ -85,3 +85,13 @@ def test_a_search_that_creates_strings_checks_properties_early(tmp_path: Path, m
     compiled, interpreted = CompiledEngine().check(problem), InterpretedEngine().check(problem)
     assert compiled.verdict is Verdict.PROPERTY
     assert compiled.stats.distinct == interpreted.stats.distinct < 13
+
+
+@pytest.mark.usefixtures("compiler")
+def test_strings_that_a_temporal_property_creates_reach_the_interpreter(tmp_path: Path) -> None:
+    body = r"""Init == x = {} /\ n = 0
+Next == n < 2 /\ n' = n + 1 /\ x' = x
+Spec == Init /\ [][Next]_n /\ WF_n(Next)
+Live == []<>((CHOOSE s \in {N(n), N(1 + (n % 2))} : TRUE) = N(n))"""
+    problem = posed(tmp_path, body, "SPECIFICATION Spec PROPERTY Live")
+    assert CompiledEngine().check(problem).verdict is InterpretedEngine().check(problem).verdict is Verdict.PROPERTY

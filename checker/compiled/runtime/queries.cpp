@@ -11,9 +11,11 @@
 #include "answer.hpp"
 #include "closures.hpp"
 #include "fairness.hpp"
+#include "foreign.hpp"
 #include "text.hpp"
 
 bool answer_bytes(const void* bytes, u64 size) {
+    report_new_strings();  // the interpreter confirms the answer, and must have them in the same order
     std::printf("{\"bytes\":%llu}\n", (unsigned long long)size);
     std::fwrite(bytes, 1, size, stdout);
     return std::fflush(stdout) == 0;
