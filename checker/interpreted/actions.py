@@ -70,7 +70,8 @@ class PythonWalk(Walk):
                 self.leave()
 
     def is_deep(self, more: int) -> bool:
-        return self.emitter.writer.loops + more > MAX_LOOPS
+        loops = self.emitter.writer.loops
+        return loops > 0 and loops + more > MAX_LOOPS
 
     @contextmanager
     def when(self, condition: str) -> Iterator[None]:

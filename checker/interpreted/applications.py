@@ -37,7 +37,7 @@ def applied(walk: Walk, node: ir.FunctionApplication, context: Context, then: Co
 
 def _handed_function(walk: Walk, function: ir.Expr, context: Context) -> tuple[ir.Expr, Context]:
     """What a parameter stands for, if that is not evaluated yet."""
-    while isinstance(function, ir.LocalRef) and function.local not in walk.functions:
+    while isinstance(function, ir.LocalRef):
         binding = context.env.get(function.local)
         if not isinstance(binding, Deferred):
             break
@@ -47,17 +47,8 @@ def _handed_function(walk: Walk, function: ir.Expr, context: Context) -> tuple[i
 
 def _entered_function(walk: Walk, function: ir.Expr, context: Context) -> tuple[ir.FunctionConstructor, Context] | None:
     """The recursive function in whose body the walk is, under its own name or that of a parameter it was handed to."""
-    if not isinstance(function, ir.LocalRef):
-        return None
-    if function.local in walk.functions:
-        return walk.functions[function.local]
-    binding = context.env.get(function.local)
-    if isinstance(binding, Atom) and binding.py.simple:
-        for this, found in walk.functions.items():
-            own = found[1].env.get(this)
-            if isinstance(own, Atom) and own.py.text == binding.py.text:
-                return found
-    return None
+    binding = context.env.get(function.local) if isinstance(function, ir.LocalRef) else None
+    return walk.functions.get(binding.py.text) if isinstance(binding, Atom) else None
 
 
 def written_function(

@@ -135,12 +135,15 @@ def call_operator(
     its body may hand them on, and not make new ones. All other arguments are values, or thunks of them.
     """
     emitter = walk.emitter
+    # Each evaluation of a LET has its own operator, and one may be walked within another.
+    identity = (definition, id(outer.env) if outer.env else None)
+    is_inside = identity in walk.walking
     places: dict[ir.Local, Binding] = {}
     parameters: list[tuple[str, str]] = []
     arguments: list[str] = []
     values: list[tuple[int, ir.Local]] = []
     for index, (param, arg) in enumerate(zip(definition.params, node.args, strict=True)):
-        binding = _in_place(walk, definition, param, arg, context)
+        binding = _in_place(walk, definition, param, arg, context, inside=is_inside)
         if binding is not None and not isinstance(binding, PyOperator):
             places[param] = binding
             continue
@@ -155,19 +158,18 @@ def call_operator(
         env: dict[object, Binding] = {**outer.env, **places}
         for (index, param), name in zip(values, names, strict=True):
             env[param] = emitter.parameter(definition, index, name)
-        walk.walking, kept = walk.walking | {definition}, walk.walking
+        walk.walking, kept = walk.walking | {identity}, walk.walking
         walk.walk(definition.body, Context(env, outer.primed), on)
         walk.walking = kept
 
     handed = tuple((param, place.target if isinstance(place, Named) else place) for param, place in places.items())
-    reenter(walk, (definition, handed, outer.primed), parameters, arguments, write, then)
+    reenter(walk, (identity, handed, outer.primed), parameters, arguments, write, then)
 
 
 def _in_place(
-    walk: Walk, definition: ir.Definition, param: ir.Local, arg: ir.Argument, context: Context
+    walk: Walk, definition: ir.Definition, param: ir.Local, arg: ir.Argument, context: Context, *, inside: bool
 ) -> Binding | None:
     """What is put in place of a parameter; None where a value, or a thunk of one, is passed."""
-    inside = definition in walk.walking
     if param.arity:
         binding = walk.emitter.argument(arg, context)
         if inside and isinstance(arg, ir.Lambda):
@@ -205,14 +207,17 @@ def call_function(
     assert this is not None
 
     def write(names: Sequence[str], on: Continuation) -> None:
-        walk.functions, kept = {**walk.functions, this: (function, inner)}, walk.functions
+        walk.functions, kept = {**walk.functions, identity: (function, inner)}, walk.functions
         walk_body(walk, function, inner, Py(names[0], None, True), names[0], on)
         walk.functions = kept
 
     inner = context
     if this not in context.env:
         inner = context.bind({this: Atom(Py(*emitter.keep(emitter.value(function, context))))})
-    reenter(walk, this, [(emitter.VALUE_TYPE, "a")], [argument], write, then)
+    own = inner.env[this]
+    assert isinstance(own, Atom)
+    identity = own.py.text
+    reenter(walk, identity, [(emitter.VALUE_TYPE, "a")], [argument], write, then)
 
 
 def walk_body(

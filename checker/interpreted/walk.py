@@ -61,9 +61,9 @@ class Walk(ABC):
         """Whether the walk is within `A \\cdot B`."""
         self.entries: dict[object, Entry] = {}
         """Bodies being walked that refer to themselves (`reentry`)."""
-        self.functions: dict[ir.Local, tuple[ir.FunctionConstructor, Context]] = {}
-        """The functions among them, with what they see, by what they call themselves."""
-        self.walking: frozenset[ir.Definition] = frozenset()
+        self.functions: dict[str, tuple[ir.FunctionConstructor, Context]] = {}
+        """The functions among them, with what they see, by the text of their values."""
+        self.walking: frozenset[object] = frozenset()
         """The operators among them."""
         self.suffix = ""
         """What the names of next values end in: those within the first part of `A \\cdot B` have names of their own."""

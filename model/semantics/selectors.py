@@ -83,6 +83,7 @@ def select(
 def _step(path: _Path, step: tree.Selector) -> None:
     if step.name == ":":
         return
+    labelled = path.node
     while isinstance(path.node, tree.Label) and path.node.name != step.name:
         path.node = path.node.body
     node = path.node
@@ -95,7 +96,7 @@ def _step(path: _Path, step: tree.Selector) -> None:
     elif step.name.isdigit() or step.name in (FIRST, LAST):
         path.node = _part(node, step)
     else:
-        found = _labelled(node, step.name, ())
+        found = _labelled(labelled, step.name, ())
         if found is None:
             raise SemanticError(f"there is no label `{step.name}` to select", step.span)
         label, lets = found

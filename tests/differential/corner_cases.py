@@ -10,6 +10,7 @@ from typing import NamedTuple
 
 BIG = " + ".join(["0"] * 40)
 """Makes a definition too large to be inlined."""
+TWENTY = ", ".join(f"k{number} \\in {{x}}" for number in range(20))
 
 
 class BeyondTlc(str):
@@ -194,6 +195,19 @@ ASSIGNMENTS = {
         "pass 3 2 2",
         "C == 1 < 2 \\/ TRUE",
     ),
+    "a recursive LET within itself": Corner(
+        START + "Do(A(_)) == LET RECURSIVE R(_) R(n) == IF n = 0 THEN A(2) ELSE R(n - 1) IN R(1)\n"
+        "Next == Do(LAMBDA a : Do(LAMBDA b : x' = a /\\ y' \\in 1..b))",
+        SEARCH,
+        "pass 7 3 2",
+    ),
+    "a recursive function of a LET within itself": Corner(
+        START + "Do(A(_)) == LET f[n \\in 0..1] == IF n = 0 THEN A(2) ELSE f[n - 1] IN f[1]\n"
+        "Next == Do(LAMBDA a : Do(LAMBDA b : x' = a /\\ y' \\in 1..b))",
+        SEARCH,
+        "pass 7 3 2",
+    ),
+    "a choice of twenty variables": Corner(START + f"Next == \\E {TWENTY} : x' = 1 /\\ y' = k19", SEARCH, "pass 4 3 3"),
     "for all of two variables": Corner(
         START + r"Next == \A a \in 1..2, b \in 0..x : x' \in 0..2 /\ (y' = 0 \/ y' = x')", SEARCH, "pass 31 5 2"
     ),

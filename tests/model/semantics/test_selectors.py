@@ -62,3 +62,10 @@ def test_refused() -> None:
             resolved(f"{CONTEXT}x == {text}")
     with pytest.raises(UnsupportedError):
         resolved("f == 1\nx == f!1")
+
+
+def test_an_inner_label_is_reached_only_through_the_outer_one() -> None:
+    text = "Whole == outer :: inner :: <<1>>\nPart == Whole!%s"
+    assert "Part" in resolved(text % "outer!inner").definitions
+    with pytest.raises(SemanticError, match="there is no label `inner`"):
+        resolved(text % "inner")
