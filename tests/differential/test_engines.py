@@ -23,12 +23,12 @@ from comitia.model.diagnostics import SpecError
 
 from ..checker.interpreted.models import behaviour
 from ..checker.liveness.harness import lasso_of, results
-from .filters import filter_use
 from .found_expressions import FOUND
+from .generator.filters import filter_use
 from .generator.specs import generate
+from .generator.subset_loops import loop
+from .generator.systems import holds, is_behaviour, is_fair, random_formula, random_system
 from .generator.unguarded import expressions
-from .subset_loops import loop
-from .temporal import holds, is_behaviour, is_fair, random_formula, random_system
 from .test_specs import SPECS
 
 pytestmark = pytest.mark.usefixtures("compiler")

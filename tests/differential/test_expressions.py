@@ -15,8 +15,8 @@ from comitia.model.diagnostics import InputError, SpecError
 from comitia.model.modules.loader import load_module
 from comitia.model.problem import Problem
 
-from .filters import filter_use
 from .found_expressions import FOUND
+from .generator.filters import filter_use
 from .generator.unguarded import expressions
 
 SEEDS = 5

@@ -14,7 +14,7 @@ from comitia.model.diagnostics import InputError
 
 from ..checker.liveness.cases import FAILS, HOLDS, lift
 from ..checker.liveness.harness import NAME, results
-from .temporal import Formula, random_formula, random_system, text
+from .generator.systems import Formula, random_formula, random_system, text
 
 SEEDS = range(10)
 """Each costs a start of TLC, and one more for each formula that is violated."""

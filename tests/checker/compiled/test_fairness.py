@@ -16,7 +16,7 @@ from comitia.checker.interpreted.engine import InterpretedEngine
 from comitia.checker.result import CheckResult, Verdict
 from comitia.model.problem import Problem
 
-from ...differential.temporal import (
+from ...differential.generator.systems import (
     ACTIONS,
     PREDICATES,
     SUBSCRIPTS,

@@ -1,4 +1,4 @@
-"""Random systems of `differential.temporal` checked by an engine, and its counterexamples as lassos."""
+"""Random systems of `differential.generator.systems` checked by an engine, and its counterexamples as lassos."""
 
 from __future__ import annotations
 
@@ -13,7 +13,7 @@ from comitia.model.config import read_config
 from comitia.model.modules.loader import load_module
 from comitia.model.source import Source
 
-from ...differential.temporal import Formula, Lasso, System, module
+from ...differential.generator.systems import Formula, Lasso, System, module
 
 NAME = "Temporal"
 

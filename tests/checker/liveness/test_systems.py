@@ -9,7 +9,7 @@ import pytest
 from comitia.checker.interpreted.engine import Run
 from comitia.checker.result import CheckResult, Verdict
 
-from ...differential.temporal import (
+from ...differential.generator.systems import (
     Formula,
     Lasso,
     System,
