@@ -236,7 +236,7 @@ def main(arguments: list[str]) -> int:
         included = ",".join(f"*/{pattern}" for patterns in MEASURED.values() for pattern in patterns)
         python += ("-m", "coverage", "run", "--branch", "-p", f"--data-file={options.out}/branches")
         python += (f"--include={included}",)
-        options.runs = ["interpreted", "translated", "traces"]
+        options.runs = ["interpreted", "translated", "varied", "traces"]
     campaign, start = Campaign(options), time.monotonic()
     with (
         tempfile.TemporaryDirectory(prefix="comitia-campaign-", dir=MEMORY if MEMORY.is_dir() else None) as scratch,

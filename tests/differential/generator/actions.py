@@ -2,14 +2,18 @@
 
 from __future__ import annotations
 
+import re
+
 from .core import Generator, Grammar
 from .kinds import ALIASES, ASSIGNING, Type, kind_of, size_of
-from .phrases import AND, OR, binders, call, domain, part_of, updated, variable
+from .marks import unmarked
+from .phrases import AND, OR, binders, call, domain, guard, part_of, updated, variable
 from .scopes import ENABLED, Scope
-from .values import element_tests
+from .values import condition, element_tests
 
 GRAMMAR = Grammar()
 rule = GRAMMAR.rule
+UNION = re.compile(r"\\cup|\\union|UNION")
 
 
 def _after(scope: Scope, kind: str, indices: tuple[int, ...]) -> Scope:
@@ -27,6 +31,39 @@ def target(g: Generator, want: Type, scope: Scope, depth: int) -> str:
     return scope.module.variables[index] if kind == "var" else g.expr(("var", index), scope, 0) + "'"
 
 
+def choices(g: Generator, type_: Type, scope: Scope, depth: int) -> str:
+    """Draw a set that is not empty to assign from. It may be lazy, but no lazy union: TLC repeats elements of those."""
+    match type_ if g.chance(0.4) else None:
+        case ("set", inner):
+            return f"(SUBSET {domain(g, inner, scope, depth)})"
+        case ("fun", key, value):
+            return f"[{g.universe(key)} -> {choices(g, value, scope, depth)}]"
+        case ("rec", fields):
+            return f"[{', '.join(f'{name} : {choices(g, inner, scope, 0)}' for name, inner in fields)}]"
+        case ("tup", items):
+            return "(" + " \\X ".join(choices(g, inner, scope, 0) for inner in items) + ")"
+    if size_of(type_) <= 9 and g.chance(0.35):
+        return g.universe(type_)  # its unions are disjoint
+    if g.chance(0.25):
+        bound = g.local(type_, scope)
+        test = f"{bound.name} = {g.simplest(type_, scope.module)}{OR}({condition(g, scope.binding(bound), 0)})"
+        return f"{{{bound.name} \\in {g.universe(type_)} : {test}}}"
+    text, other, name = domain(g, type_, scope, depth), g.expr(type_, scope, 0), g.names.declared()
+    if _may_be_union(g, text, scope):
+        return f"({{{name} : {name} \\in {text}}} \\cup {{{other}}})"
+    return f"(LET {name} == {text} IN IF {name} = {{}} THEN {{{other}}} ELSE {name})"
+
+
+def _may_be_union(g: Generator, text: str, scope: Scope) -> bool:
+    """Check whether the text has a union, or a name that may lead to one."""
+    modules = (g.root, *g.modules)
+    heads = (re.match(r"(?:LOCAL |RECURSIVE )?(\w*)", str(line)) for one in modules for line in one.lines)
+    names = {head[1] for head in heads if head}
+    names |= {one.name for one in (*scope.module.symbols, *scope.locals) if "set" in str(one.type)}
+    has_sign = any(one.form for one in scope.module.symbols)
+    return has_sign or bool(UNION.search(text)) or not names.isdisjoint(re.findall(r"\w+'?", unmarked(text)))
+
+
 def assignment(g: Generator, kind: str, index: int, scope: Scope, depth: int) -> str:
     """Give one variable a value."""
     type_, name = g.variables[index], scope.module.variables[index]
@@ -34,7 +71,7 @@ def assignment(g: Generator, kind: str, index: int, scope: Scope, depth: int) ->
         return f"UNCHANGED {g.pick('{}', '{}', '<<{}>>').format(g.expr(('var', index), scope, 0))}"
     left = g.expr(("next" if kind == "act" else "var", index), scope, 0)
     if g.chance(0.15 if kind == "act" else 0.3) and size_of(type_) <= 30:
-        return f"{left} \\in {domain(g, type_, scope, depth, is_inhabited=True)}"
+        return f"{left} \\in {choices(g, type_, scope, depth)}"
     if kind == "act" and kind_of(type_) == "set" and g.chance(0.05):
         return f"{left} \\subseteq {g.expr(type_, scope, 0)}"
     if kind == "act" and g.chance(0.55):
@@ -89,6 +126,17 @@ def existential(g: Generator, want: Type, scope: Scope, depth: int) -> str:
     if not is_initial and g.chance(0.5):
         tests, inside = element_tests(g, inside)
     return f"(\\E {bounds} : {AND.join([*tests, g.expr(want, inside, depth)])})"
+
+
+@rule("act", weight=2.5)
+def handler(g: Generator, want: Type, scope: Scope, depth: int) -> str:
+    """Take a record from a set, and test a field that only some of the records have."""
+    message = g.local("msg", scope)
+    source = domain(g, "msg", scope, 1)
+    test, inside = guard(g, scope.binding(message))
+    field = inside.locals[-1]
+    tests = [test, f"({field.name} = {g.expr(field.type, scope, 0)})"]
+    return f"(\\E {message.name} \\in {source} : {AND.join([*tests, g.expr(want, inside, depth)])})"
 
 
 @rule(*ASSIGNING, weight=0.4)
@@ -146,7 +194,7 @@ def enabled_in_instance(g: Generator, want: Type, scope: Scope, depth: int) -> s
     """Prefer ENABLED where a substitution changes its meaning."""
     if not scope.module.is_mapped or not g.state <= scope.reads:
         return None
-    g.fuel = max(g.fuel, 2)
+    g.fuel = max(g.fuel, 3)
     return enabled(g, want, scope, 1)
 
 

@@ -2,7 +2,8 @@
 
 from __future__ import annotations
 
-from collections.abc import Callable, Sequence
+from collections.abc import Callable, Iterator, Sequence
+from contextlib import contextmanager
 from dataclasses import dataclass
 from random import Random
 from typing import Any, TypeVar
@@ -67,8 +68,10 @@ class Generator:
             self.keys = list(dict.fromkeys([*self.keys, self.names.string()]))
         self.nodes = [] if is_plain or self.chance(0.5) else ["n1", "n2", "n3"][: random.randint(2, 3)]
         self.scalars = ["idx"] * 4 + ["bool", "key"] + ["node"] * (3 if self.nodes else 0)
-        self.favourite: Type = self.pick("str", "msg", ("set", "idx"), self._record("idx"), self._record("idx"))
+        self.favourite: Type = self.pick("str", "msg", "msg", ("set", "idx"), self._record("idx"), self._record("idx"))
         """A type that this spec uses often, so that its values meet each other."""
+        self.is_opaque = False
+        """True behind a call that TLC does not unfold in a property, so that it would keep `[]P` temporal."""
         self._used: set[Symbol] = set()
         self._guards = 0
         self._weighted = [(one, one.weight * (1.0 if one.is_leaf else random.choice(EMPHASES))) for one in productions]
@@ -80,6 +83,13 @@ class Generator:
     def pick(self, *options: T) -> T:
         """Choose one of the options."""
         return self.random.choice(options)
+
+    @contextmanager
+    def opaque(self, condition: bool) -> Iterator[None]:
+        """Set `is_opaque` for a block if the condition holds."""
+        before, self.is_opaque = self.is_opaque, self.is_opaque or condition
+        yield
+        self.is_opaque = before
 
     def formula(self, want: Type, scope: Scope, depth: int, fuel: int) -> str:
         """Draw the body of a top-level definition from at most `fuel` productions that are not leaves."""

@@ -40,6 +40,9 @@ SELECTORS = (
     ("CHOOSE BOUND \\in {{}} : {}", "!(ARGUMENT)"),
     ("\\E BOUND \\in {{}} : lab(BOUND) :: {}", "!lab(ARGUMENT)"),
     ("\\E inside \\in {} : TRUE", "!1"),
+    ("{{inside \\in {} : TRUE}}", "!1"),
+    ("LET inside(BOUND) == {} IN 0", "!inside(ARGUMENT)"),
+    ("<<<<0, {}>>>>", "!1!>>"),
 )
 """A context for an expression, and the subexpression selector that finds it there."""
 STANDARD = (
@@ -90,9 +93,10 @@ def define(g: Generator, want: Type, scope: Scope, depth: int, *, is_higher_orde
     """Add an operator to the scope's module."""
     top = Scope(scope.module, scope.reads)
     # TLC does not take apart a property in an instance through a call with arguments.
-    is_bare = want == "prop" and scope.module is not g.root and g.chance(0.9)
+    is_bare = want == "prop" and scope.module is not g.root
     given = () if is_bare else parameters(g, want, top, is_higher_order=is_higher_order)
-    body = using(g, given, want, top.binding(*given), depth)
+    with g.opaque(bool(given) and scope.module is not g.root):
+        body = using(g, given, want, top.binding(*given), depth)
     symbol = Symbol(g.names.defined(), want, scope.reads, given)
     scope.module.lines.append(f"{symbol.head} == {body}")
     scope.module.symbols.append(symbol)
@@ -140,10 +144,17 @@ def let(g: Generator, want: Type, scope: Scope, depth: int) -> str:
             given = parameters(g, type_, inside, is_higher_order=g.chance(0.25))
         symbol = g.local(type_, scope, inside.reads, given)
         inside = inside.binding(*given, replace(symbol, reads=frozenset(["never"])))
-        body = using(g, [*given, *g.unused(inside)[:1]], type_, inside, depth)
+        with g.opaque(bool(given) and scope.module is not g.root):
+            body = using(g, [*given, *g.unused(inside)[:1]], type_, inside, depth)
         texts.append(f"{symbol.head} == {body}")
         scope = scope.binding(symbol)
     return f"(LET {' '.join(texts)} IN {using(g, scope.locals[-len(texts) :], want, scope, depth)})"
+
+
+@rule("act", weight=16)
+def indirect_action(g: Generator, want: Type, scope: Scope, depth: int) -> str | None:
+    """Prefer LET and LAMBDA around assignments where a substitution changes their meaning."""
+    return g.pick(let, higher_order)(g, want, scope, depth) if scope.module.is_mapped else None
 
 
 @rule("ltl", "live", "fair", weight=2.5)
@@ -287,7 +298,7 @@ def configured(g: Generator, want: Type, scope: Scope, depth: int) -> str | None
     return name
 
 
-@rule("bool", "set", "idx", "test", weight=2)
+@rule("bool", "set", "idx", "test", weight=4)
 def replaced_standard(g: Generator, want: Type, scope: Scope, depth: int) -> str | None:
     fitting = [one for one in STANDARD if one[1] == ("bool" if want == "test" else want)]
     if g.is_plain or scope.module is not g.root or not fitting:
@@ -295,10 +306,12 @@ def replaced_standard(g: Generator, want: Type, scope: Scope, depth: int) -> str
     name, _, types = g.pick(*fitting)
     if g.names.sign((name,)) is None:
         return None
-    top = Scope(g.root, some_level(g, want, scope))
+    top = Scope(g.root, scope.unprimed if g.chance(0.7) else some_level(g, want, scope))
     for type_ in types:
         top = top.binding(g.local(type_, top, top.reads))
     body = using(g, top.locals, want, top, depth)
+    if g.state <= top.reads and g.chance(0.7):
+        body = f"IF {state_test(g, top, 0)} THEN {body} ELSE {g.expr(want, top, 0)}"
     target = Symbol(g.names.defined(), want, top.reads, top.locals)
     g.root.lines.append(f"{target.head} == {body}")
     g.config.append(f"CONSTANT {name} <- {target.name}")

@@ -25,7 +25,10 @@ def _new_module(g: Generator, scope: Scope, *, is_inner: bool, is_mapped: bool) 
     g.declare_variables(module)
     substitutions: list[str] = []
     for index, (new, old) in enumerate(zip(names, parent.variables, strict=True)):
-        if is_mapped and g.chance(0.7):
+        alike = [name for name, type_ in zip(parent.variables, g.variables, strict=True) if type_ == g.variables[index]]
+        if is_mapped and len(alike) > 1 and g.chance(0.6):
+            old = alike[0]
+        elif is_mapped and g.chance(0.7):
             old = updated(g, old, g.variables[index], scope.reading(frozenset([str(index)])), 0)
         if new != old:
             substitutions.append(f"{new} <- {old}")
@@ -49,13 +52,15 @@ def _new_module(g: Generator, scope: Scope, *, is_inner: bool, is_mapped: bool) 
 
 def _use(g: Generator, instance: Symbol, module: Module, want: Type, scope: Scope, depth: int) -> str:
     """Define an operator in the instantiated module, and call it."""
-    g.fuel = max(g.fuel, 2 if module.is_mapped else 1)
-    symbol = define(g, want, Scope(module, scope.reads), depth + 1, is_higher_order=g.chance(0.1))
+    g.fuel = max(g.fuel, 3 if module.is_mapped else 1)
+    with g.opaque(bool(instance.parameters) and scope.module is not g.root):
+        symbol = define(g, want, Scope(module, scope.reads), depth + 1, is_higher_order=g.chance(0.1))
     prefix = f"{call(g, instance, scope, 0)}!" if instance.name else ""
     return prefix + call(g, symbol, scope, 0)
 
 
-@GRAMMAR.rule("bool", *TEMPORAL, weight=1)
+@GRAMMAR.rule("bool", "test", *TEMPORAL, weight=2)
+@GRAMMAR.rule("fair", weight=2)
 @GRAMMAR.rule(*ALL, weight=0.8)
 def new_instance(g: Generator, want: Type, scope: Scope, depth: int) -> str | None:
     parent = scope.module
@@ -65,7 +70,7 @@ def new_instance(g: Generator, want: Type, scope: Scope, depth: int) -> str | No
     outer = scope if form == "let" else Scope(parent)
     given = (g.local(g.pick("idx", g.scalar()), outer),) if form == "parameters" else ()
     is_inner = form != "let" and g.chance(0.3)  # SANY does not find an inner module from a LET
-    is_mapped = kind_of(want) not in ASSIGNING and g.chance(0.5)
+    is_mapped = kind_of(want) not in ASSIGNING and g.chance(0.75 if g.state <= scope.reads else 0.3)
     module, substitutions = _new_module(g, outer.binding(*given), is_inner=is_inner, is_mapped=is_mapped)
     instance = Symbol("" if form == "unnamed" else g.names.declared(("I", "J")), "instance", CONSTANT, given)
     text = f"INSTANCE {module.name}" + (f" WITH {', '.join(substitutions)}" if substitutions else "")

@@ -71,6 +71,19 @@ WRAPPERS = (
     "WF({})",
     "Next",
     "Cardinallity({})",
+    "2x + {}",
+    "Json!ToJson({})",
+    "ToJson({})",
+    "(LET z1 == INSTANCE Sequences IN z1!Head!Tail({}))",
+    "(LET z1(z2(_)) == 0 IN z1(<<{}>>))",
+    "(LET z1(z2(_)) == 0 IN z1(Len({})))",
+    "(LET z1(z2(_)) == z2(VAR') z3(z4) == z4' IN z1(z3) = {})",
+    "(LET z1(z2(_), z3) == z2(z3)' IN z1(Len, VAR') = {})",
+    "(\\E z1 \\in {{}} : LET z1 == 0 IN {})",
+    "(LET z1 == INSTANCE Naturals IN \\E z1 \\in {{}} : {})",
+    "(\\E BOOLEAN \\in {{}} : {})",
+    "(LET STRING == 0 IN {})",
+    "(([]VAR) \\cdot ({}))",
 )
 EDITS = (
     (r" WITH \w+ <- ", " WITH missing <- "),
@@ -101,11 +114,44 @@ EDITS = (
     (r"( /\\ \[\]\[Next\]_vars)", r"\1\1"),
     (r"\[\]\[Next\]_vars", r"[][Next]_vars /\\ []Init"),
     (r"\[\]\[Next\]_vars", r"[][Next]_vars /\\ \\EE z1 : [](z1 = Init)"),
+    (r"\[\]\[Next\]_vars", r"[][Next]_vars /\\ [](vars' = vars)"),
+    (r"\[\]\[Next\]_vars", r"[][Next]_vars /\\ Next"),
+    (r"Spec == Init /\\ ", "Spec == "),
     (r"\nEXTENDS ", "\nEXTENDS Missing, "),
     (r"\(_\)", "(_, _)"),
     (r"(\n\w+ == .*)", r"\1\1"),
     (r"\n\w+\(.*\) == .*", ""),
 )
+UNITS = (
+    "VARIABLE NAME",
+    "CONSTANT NAME",
+    "CONSTANT NAME(_)",
+    "NAME == 0",
+    "NAME(z1) == 0",
+    "NAME[z1 \\in {}] == 0",
+    "NAME == INSTANCE Naturals",
+    "THEOREM NAME == TRUE",
+    "RECURSIVE NAME(_) NAME(z1) == 0",
+    "Outer(NAME) == 0",
+)
+"""Ways to introduce a name. Each pair of them clashes."""
+MODULE_UNITS = ("EXTENDS One, Two", "EXTENDS One\nINSTANCE Two", "INSTANCE One\nINSTANCE Two", "INSTANCE One\nUNIT")
+"""Ways to bring together two modules that introduce the same name."""
+WHOLES = (
+    "1",
+    "<<1, 2>>",
+    "{1} \\X {2}",
+    "<<1>>[1]",
+    "[a |-> 1].a",
+    "[<<1>> EXCEPT ![1] = 2]",
+    "[TRUE]_VAR",
+    "WF_VAR(TRUE)",
+    "\\A z1 \\in {} : z1",
+    "{z1 \\in {} : TRUE}",
+    "LET z1(z2) == z2 IN 1",
+    "lab :: other :: <<1>>",
+)
+PATHS = ("!1", "!2", "!3", "!<<", "!(1)", "!(1, 2)", "!lab", "!other", "!z1(1)", "!z1", "!:", "!1!1", "!@")
 CONFIG_EDITS = (
     "INVARIANT Missing",
     "INVARIANT Next",
@@ -121,16 +167,40 @@ UNCHECKED = (
     "[](VAR = VAR) -+-> [](VAR = VAR)",
     "<>(CASE VAR = VAR -> [](VAR = VAR))",
     "[Next]_VAR",
+    "\\AA z1 : <>(z1 = VAR)",
+    "<>(\\E z1 \\in {VAR} : [](z1 = VAR))",
+    "<>(\\A z1 : [](z1 = VAR))",
+    "(CHOOSE z1 \\in {} : [](VAR = VAR))",
+    "<<[](VAR = VAR)>>[1]",
 )
 """Properties that are well-formed, but that TLC does not check."""
+
+
+def _with_units(files: dict[str, str], variable: str, random: Random) -> dict[str, str]:
+    """Add units that introduce one name twice, or that select a part which may not exist."""
+    first, second = (random.choice(UNITS).replace("NAME", "Twice") for _ in range(2))
+    form = random.random()
+    if form < 0.3:
+        units = f"{first}\n{second}"
+    elif form < 0.65:
+        joined = random.choice(MODULE_UNITS).replace("UNIT", second)
+        modules = {"One": first, "Two": second, "Both": joined}
+        files = files | {f"{name}.tla": f"---- MODULE {name} ----\n{body}\n====\n" for name, body in modules.items()}
+        return files | {"Main.tla": files["Main.tla"].replace("\nEXTENDS ", "\nEXTENDS Both, ", 1)}
+    else:
+        units = f"Whole == {random.choice(WHOLES).replace('VAR', variable)}\nPart == Whole{random.choice(PATHS)}"
+    return files | {"Main.tla": files["Main.tla"].removesuffix("====\n") + f"{units}\n====\n"}
 
 
 def mutate(files: dict[str, str], variable: str, random: Random) -> dict[str, str]:
     """Change one place of the root module or of the configuration."""
     text, form = files["Main.tla"], random.random()
-    if form < 0.08:
+    if form < 0.3:
+        return _with_units(files, variable, random)
+    form = random.random()
+    if form < 0.06:
         return files | {"Main.cfg": f"{files['Main.cfg']}{random.choice(CONFIG_EDITS)}\n"}
-    if form < 0.14:
+    if form < 0.16:
         definition = f"Unchecked == {random.choice(UNCHECKED).replace('VAR', variable)}"
         module = text.removesuffix("====\n") + f"{definition}\n====\n"
         return files | {"Main.tla": module, "Main.cfg": f"{files['Main.cfg']}PROPERTY Unchecked\n"}

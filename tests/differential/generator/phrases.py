@@ -32,7 +32,8 @@ def argument(g: Generator, parameter: Symbol, scope: Scope, depth: int) -> str:
     for inner in parameter.parameters:
         scope = scope.binding(g.local(inner.type, scope, inner.reads))
         names.append(scope.locals[-1].name)
-    body = using(g, scope.locals[-len(names) :], parameter.type, scope, depth)
+    with g.opaque(True):
+        body = using(g, scope.locals[-len(names) :], parameter.type, scope, depth)
     if not is_named:
         return f"LAMBDA {', '.join(names)} : {body}"
     name = g.names.defined()

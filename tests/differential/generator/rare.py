@@ -9,9 +9,11 @@ from __future__ import annotations
 import re
 
 from .core import Generator, Grammar
+from .filters import filter_use
 from .kinds import VALUES, Type
 from .phrases import AND, OR, call, state_test
 from .scopes import CONSTANT, Module, Scope, Symbol
+from .subset_loops import loop
 
 GRAMMAR = Grammar()
 rule = GRAMMAR.rule
@@ -42,6 +44,16 @@ ANY_VALUE = (
     ("N1 == \\A N2 : \\E N3 : N2 = N3\nN4 == \\EE N5 : [](N5 = N5)", "$T"),
     ("N1 == \\A N2 \\in {} : N3(N2) :: <<N4 :: N2>>", "$T"),
     ("", "[N1 \\in {1} |-> $T][\\b1]"),
+    ("N1[N2 \\in 0..2] == <<N2>>", "<<$T>>[1 + N1!(0)[1]]"),
+    ("N1 == [a |-> 0].a", "[a |-> $T][N1!2]"),
+    ("RECURSIVE N1(_, _) LOCAL N1(N2, N3) == IF N2 = 0 THEN N3 ELSE N1(N2 - 1, N3)", "N1($I, $T)"),
+    ("N1 == INSTANCE Sequences\nN2(N3(_), N4) == N3(N4)\nN5(N4) == N2(N1!Head, N4)", "N5(<<$T>>)"),
+    ("", "(CHOOSE <<N1, N2>> \\in {<<$T, 0>>} : N2 = 0)[1]"),
+    ("", "[[N1 \\in 0..2 |-> [a |-> 0, b |-> 0]] EXCEPT ![1].a = $T, ![1].b = @ + 1][1].a"),
+    (
+        "",
+        "(LET N1 == $I N2 == <<0, 0, 0, 0>> IN [<<N2, N2, N2>> EXCEPT ![N1 + 1][1] = $T, ![N1 + 1][2] = 1][N1 + 1][1])",
+    ),
     ("", "(LET N1[<<N2, N3>> \\in {0} \\X (0..2)] == $T IN N1[<<0, $I>>])"),
 )
 TYPED = {
@@ -53,6 +65,20 @@ TYPED = {
         (APPLY_TWO, "N1(<, $I, $I)"),
         (APPLY, "N1(~, $B)"),
         ("N1(_ \\sim _, N3) == N3 \\sim 1", "N1(=, $I)"),
+        (APPLY_TWO, "(<<$I, $I>> \\in N1(LAMBDA N4, N5 : N4 \\X N5, $S, $S))"),
+        ("", "($I \\in UNION {$S, $S})"),
+        ("", "($I \\in UNION {N1..$I : N1 \\in $S})"),
+        ("", "($S \\in (SUBSET $S) \\cap {$S, $S})"),
+        ("", "(LET N1 == $S N2 == SUBSET $S IN $S \\in N2 \\cap {N1})"),
+        ("N1(N2, N3) == N2 \\subseteq N3", "N1($S, {N4 \\in Nat : N4 > $I})"),
+        ("N1(N2) == IF N2 = 0 THEN Nat ELSE {N2}", "($S \\subseteq N1($I))"),
+        ("", "($S \\subseteq <<Nat, $S>>[1 + ($I % 2)])"),
+        ("", "(\\E <<N1, N2>> \\in {<<N3, N4>> \\in $S \\X $S : N3 # N4} : N1 < N2)"),
+        ("", "(\\A N1 \\in SUBSET $S : $I \\in N1 => N1 \\subseteq $S)"),
+        ("", "(\\E N1 \\in SUBSET (0..2) : N1 \\subseteq $S /\\ Cardinality(N1) = $I)"),
+        ("", "(LET N1 == <<[a |-> $I], [a |-> $I]>> IN \\A N2 \\in DOMAIN N1 : ~(N1[N2].a = $I))"),
+        ("", "([<<N1, N2>> \\in $S \\X {0} |-> N1 + N2] = [N1 \\in $S, N2 \\in {0} |-> N1])"),
+        ("", "([N1 \\in {0, 1} |-> $I] \\in [{0, 1} -> $S])"),
         ("", "($I \\in ($I..$I))"),
         ("", "($I \\in (Nat \\ $S))"),
         ("", "($I \\in (Nat \\cap $S))"),
@@ -67,6 +93,9 @@ TYPED = {
     ),
     "int": ((APPLY_TWO, "N1(+, $I, $I)"), (APPLY, "N1(Cardinality, $S)"), (APPLY, "N1(-., $I)"), ("", "\\h1")),
     "live": (
+        ("", "(<>($P /\\ <>[]$P) \\/ []($P => []<>$P))"),
+        ("", "([]<>($P /\\ ([]$P \\/ <>$P)))"),
+        ("", "(<>[]($P \\/ ([]$P /\\ <>$P)))"),
         ("", "([](<>$P \\/ <>$P))"),
         ("", "(<>([]$P /\\ []$P))"),
         ("", "([]<>($P /\\ <>[]$P))"),
@@ -92,12 +121,12 @@ def _filled(g: Generator, form: tuple[str, str], want: Type, scope: Scope, depth
     return re.sub(r"\$[A-Z]", hole, text)
 
 
-@rule(*(kind for kind in VALUES if kind != "lazy"), weight=0.5)
+@rule(*(kind for kind in VALUES if kind != "lazy"), weight=0.7)
 def detour(g: Generator, want: Type, scope: Scope, depth: int) -> str:
     return _filled(g, g.pick(*ANY_VALUE), want, scope, depth)
 
 
-@rule(*TYPED, weight=2)
+@rule(*TYPED, weight=3)
 def rare_form(g: Generator, want: Type, scope: Scope, depth: int) -> str:
     return _filled(g, g.pick(*TYPED[want]), want, scope, depth)
 
@@ -134,3 +163,43 @@ def long_chain(g: Generator, want: Type, scope: Scope, depth: int) -> str:
         tests = [f"({name} # {number + 3}{OR}{name} < 0)" for number in range(min(count, 30))]
         chain = AND.join([*tests, last])
     return f"(LET {name} == {test} IN {chain})"
+
+
+@rule("bool", "act", weight=0.12)
+def deep_nest(g: Generator, want: Type, scope: Scope, depth: int) -> str:
+    """Nest more loops or blocks than Python's parser allows."""
+    value, text = g.names.declared(), g.expr(want, scope, depth)
+    form = g.pick("loops", "loops", "bounds", "blocks")
+    if form == "blocks":
+        for number in range(100):
+            text = f"IF {value} # {number + 3} THEN {text} ELSE FALSE"
+    else:
+        bounds = [f"{value}_n{number} \\in {{{value}}}" for number in range(22)]
+        text = "\\E " + (" : \\E " if form == "loops" else ", ").join(bounds) + f" : {text}"
+    return f"(LET {value} == {g.expr('idx', scope, 0)} IN {text})"
+
+
+@rule("act", weight=0.5)
+def function_as_action(g: Generator, want: Type, scope: Scope, depth: int) -> str:
+    """Apply a function whose values are actions: in place, from a LET, or through a parameter."""
+    bound, name, given = g.local("idx", scope), g.names.declared(), g.names.declared()
+    body, key = g.expr(want, scope.binding(bound), depth), g.expr("idx", scope.reading(scope.unprimed), 0)
+    function = f"[{bound.name} \\in 0..2 |-> {body}]"
+    return g.pick(
+        f"{function}[{key}]",
+        f"(LET {name} == {function} IN {name}[{key}])",
+        f"(LET {name} == 0 IN {function})[{key}]",
+        f"(LET {name}({given}) == {function} IN {name}(0)[{key}])",
+    )
+
+
+@rule("bool", weight=2)
+def partial_loop(g: Generator, want: Type, scope: Scope, depth: int) -> str | None:
+    """Evaluate a filter or a loop over subsets that may have no value. A module of its own keeps its names apart."""
+    if g.is_total or len(g.modules) >= 3:
+        return None
+    value, instance = g.names.declared(), g.names.declared()
+    module = Module(f"M{len(g.modules) + 1}", [], [f"Value(Unused) == {g.pick(filter_use, loop)(g.random)}"])
+    g.modules.append(module)
+    scope.module.lines.append(f"{instance} == INSTANCE {module.name}")
+    return f"(\\E {value} \\in {{{instance}!Value({g.expr('idx', scope, 0)})}} : {g.expr(want, scope, depth)})"

@@ -17,7 +17,7 @@ from .scopes import Module, Scope, Symbol
 
 PRODUCTIONS = tuple(one for file in (values, definitions, instances, actions, temporal, rare) for one in file.GRAMMAR)
 STANDARD_MODULES = "Integers, Sequences, FiniteSets, Bags, TLC"
-FOCUSES = {"counts": 23, "invariant": 17, "action": 15, "liveness": 28, "trace": 10, "malformed": 7}
+FOCUSES = {"counts": 21, "invariant": 15, "action": 13, "liveness": 25, "trace": 8, "malformed": 18}
 """The main subject of a spec, and its share in percent."""
 MOST_STATES = 400
 """Bounds the product of the sizes of the variables' types."""
@@ -73,7 +73,9 @@ def _declare(g: Generator, most: int) -> None:
         g.root.lines.append("CONSTANT Node")
         g.config.append(f"CONSTANT Node = {{{', '.join(g.random.sample(g.nodes, len(g.nodes)))}}}")
     for remaining in reversed(range(g.pick(1, 2, 2, 2, 3))):
-        g.variables.append(g.value_type(min(most // 3**remaining, 70)))
+        share = min(most // 3**remaining, 70)
+        alike = [type_ for type_ in g.variables if size_of(type_) <= share]
+        g.variables.append(g.pick(*alike) if alike and g.chance(0.25) else g.value_type(share))
         most //= size_of(g.variables[-1])
     if not any(contains(type_, "idx") for type_ in g.variables) and len(g.variables) < 3:
         g.variables.append("idx")
@@ -109,6 +111,11 @@ def _behaviours(g: Generator, focus: str) -> None:
             disjuncts.append(g.marked(call(g, symbol, state, 0), action, state))
     disjuncts += [_simple_action(g, index) for index in g.indices if g.chance(0.65)]
     disjuncts += [_probe(g) for _ in range({"counts": 2, "trace": 1}.get(focus, g.chance(0.25)))]
+    if focus == "counts" and g.chance(0.15):
+        disjuncts.append(_register_probe(g))
+    if focus in ("counts", "invariant") and g.chance(0.06):
+        first, second = (_simple_action(g, g.pick(*g.indices)) for _ in range(2))
+        disjuncts.append(g.marked(f"({first} \\cdot {second})", action, state))
     g.random.shuffle(disjuncts)
     uses_specification = focus == "liveness" or g.chance(0.3)
     _add(g, "" if uses_specification else "INIT", "Init", init)
@@ -167,11 +174,22 @@ def _probe(g: Generator) -> str:
     return g.marked(f"({test}{AND}{g.simplest(action, g.root)})", action, state)
 
 
+def _register_probe(g: Generator) -> str:
+    """Write stuttering steps that depend on a value's round trip through a register of TLC."""
+    state, action = Scope(g.root, g.state), ("act", g.indices)
+    type_, g.fuel = g.value_type(), 2
+    test = f"{g.expr(type_, state, 1)} \\in TLCGet(1)"
+    stored = values.bounds_of(g, type_, state, 0.2) if kind_of(type_) != "bag" else g.universe(type_)
+    return g.marked(f"(TLCSet(1, {stored}){AND}{test}{AND}{g.simplest(action, g.root)})", action, state)
+
+
 def _checks(g: Generator, focus: str) -> None:
     state = Scope(g.root, g.state)
     if focus in ("invariant", "malformed"):
         g.fuel = 8
-        _add(g, "INVARIANT", "Inv", temporal.likely(g, state, g.pick(2, 3)))
+        _add(g, "INVARIANT", "Inv", temporal.likely(g, state, g.pick(2, 3), temporal.STRICTNESS))
+    if focus == "invariant" and g.chance(0.08):
+        _add(g, "INVARIANT", "Again", f"{temporal.likely(g, state, 0)}{AND}Inv")
     if focus != "trace" and g.chance(0.12):
         g.fuel = 2
         names = zip(g.root.variables, g.variables, strict=True)
@@ -194,6 +212,8 @@ def _restrictions(g: Generator, focus: str) -> None:
         _add(g, "ACTION_CONSTRAINT", "Allowed", temporal.step_test(g, state, 2))
     if focus == "liveness":  # unsound under SYMMETRY and VIEW
         return
+    if focus == "counts" and g.chance(0.08):
+        _add(g, "CONSTRAINT", "Shallow", f'TLCGet("level") < {g.pick(2, 3, 4)}{OR}{g.expr("bool", state, 0)}')
     is_symmetric = bool(g.nodes) and g.chance(0.5)
     if is_symmetric:
         _add(g, "SYMMETRY", "Symmetry", "Permutations(Node)")

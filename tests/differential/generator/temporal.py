@@ -10,6 +10,8 @@ from .scopes import Scope
 
 GRAMMAR = Grammar()
 rule = GRAMMAR.rule
+STRICTNESS = 0.25
+"""Makes about half of the invariants false."""
 
 
 def step_test(g: Generator, scope: Scope, depth: int) -> str:
@@ -19,13 +21,13 @@ def step_test(g: Generator, scope: Scope, depth: int) -> str:
         return whole_action(g, scope, depth)
     text, type_ = part_of(g, *variable(g, scope), scope.reading(scope.reads & g.state - {"enabled"}), 0)
     first = g.pick(f"({text})' = {text}", f"({text})' # {text}", comparison(g, f"({text})'", type_, inside, 0))
-    return f"({first}{OR}{g.expr('bool', inside, depth)})" if g.chance(0.7) else f"({first})"
+    return f"({first}{OR}{g.expr('bool', inside, depth)})" if g.chance(0.5) else f"({first})"
 
 
-def likely(g: Generator, scope: Scope, depth: int) -> str:
-    """Draw a state predicate that holds in all reachable states about half of the time."""
+def likely(g: Generator, scope: Scope, depth: int, strictness: float = 0.0) -> str:
+    """Draw a state predicate that often holds in all reachable states. `strictness` is the chance of a conjunction."""
     parts = [state_test(g, scope, 0), *(g.expr("bool", scope, depth) for _ in range(g.pick(1, 1, 2)))]
-    return f"({OR.join(g.random.sample(parts, len(parts)))})"
+    return f"({(AND if g.chance(strictness) else OR).join(g.random.sample(parts, len(parts)))})"
 
 
 @rule("test", weight=12, is_leaf=True)
@@ -39,7 +41,8 @@ def modality(g: Generator, want: Type, scope: Scope, depth: int) -> str:
     test = g.expr("test", scope, g.pick(0, 1, 1, 2))
     if g.chance(0.25):
         return f"({state_test(g, scope, 0)} ~> {test})"
-    return f"({g.pick('<>', '<>', '[]<>', '[]<>', '<>[]', '[]', '~[]', '~<>[]')}{test})"
+    always = "<>[]" if g.is_opaque else "[]"
+    return f"({g.pick('<>', '<>', '[]<>', '[]<>', '<>[]', always, '~[]', '~<>[]')}{test})"
 
 
 @rule("ltl", "live", weight=1.5)
@@ -50,6 +53,21 @@ def nested_modality(g: Generator, want: Type, scope: Scope, depth: int) -> str:
         return f"({test} ~> {inner})"
     body = g.pick(inner, *(f"({test}{sign}{inner})" for sign in (AND, OR, " => ")))
     return f"({g.pick('[]', '[]', '<>', '<>', '[]<>', '<>[]')}{body})"
+
+
+@rule("ltl", "live", weight=4)
+def modal_tree(g: Generator, want: Type, scope: Scope, depth: int) -> str:
+    """Nest modalities and connectives over a few atoms, which repeat so that the simplifications apply."""
+    atoms = [state_test(g, scope, -1) for _ in range(3)]
+
+    def tree(size: int) -> str:
+        if size == 1:
+            return f"({g.pick('', '', '[]', '<>', '[]<>', '<>[]')}{g.pick('', '', '~')}{g.pick(*atoms)})"
+        left = g.random.randrange(1, size)
+        return f"({g.pick('', '', '', '[]', '<>')}({tree(left)}{g.pick(AND, OR)}{tree(size - left)}))"
+
+    body = f"({tree(g.pick(1, 2))}{g.pick(AND, OR)}{g.pick('[]', '<>')}{tree(g.pick(1, 1, 2))})"
+    return f"({g.pick('[]', '<>', '[]<>', '<>[]')}{body})"
 
 
 @rule("ltl", "live", weight=2)
@@ -101,12 +119,12 @@ def temporal_conjunction(g: Generator, want: Type, scope: Scope, depth: int) -> 
 @rule("prop", weight=8, is_leaf=True)
 def safety(g: Generator, want: Type, scope: Scope, depth: int) -> str:
     """Write an invariant, an action property, or the safety part of a specification."""
-    if g.chance(0.2):
-        return f"([]{likely(g, scope, 1)})"
-    if g.chance(0.05):
+    if not g.is_opaque and g.chance(0.25):
+        return f"([]{likely(g, scope, 1, STRICTNESS)})"
+    if not g.is_opaque and g.chance(0.05):
         name = g.names.defined()
         body = likely(g, Scope(scope.module, g.state), 1)
         scope.module.lines.append(f"{name} == {body}")
         return f"([]{name})"
     always = f"[][{step_test(g, scope, g.pick(0, 1, 2))}]_{subscript(g, scope)}"
-    return f"({likely(g, scope, 0)}{AND}{always})" if g.chance(0.25) else f"({always})"
+    return f"({likely(g, scope, 0, STRICTNESS)}{AND}{always})" if g.chance(0.25) else f"({always})"

@@ -22,8 +22,8 @@ from .servers import Comitia, Tlc
 
 HASH_SEEDS = {"": 1, "#2": 2}
 RUNS = (TLC, "interpreted", "interpreted#2", "compiled", "compiled#2", "traces")
-UNCOMPILED = ("translated", "translated#2")
-"""Runs that generate C++ without compiling it."""
+UNCOMPILED = ("translated", "translated#2", "varied")
+"""Runs that generate C++ without compiling it. `varied` also interprets the spec with other options."""
 STALE_SECONDS = 120
 
 

@@ -74,7 +74,7 @@ def disagreement(ours: Outcome, theirs: Outcome) -> str | None:
 def differences(spec: Spec, outcomes: dict[str, Outcome]) -> list[Difference]:
     """Compare each run with TLC, and each run under the second hash seed with that under the first.
 
-    A run is named `interpreted`, `compiled`, `translated` or `traces`, with `#2` for the second hash seed.
+    A run is named `interpreted`, `compiled`, `translated`, `varied` or `traces`, with `#2` for the second hash seed.
     """
     found: list[Difference] = []
     theirs = outcomes.get(TLC)
@@ -89,6 +89,10 @@ def differences(spec: Spec, outcomes: dict[str, Outcome]) -> list[Difference]:
                 found.append(Difference(run, run.removesuffix("#2"), f"{subject} depends on the hash seed"))
         elif ours.verdict == INTERNAL:
             found.append(Difference(run, run, f"internal error: {summary}"))
+        elif run == "varied":
+            plain = outcomes.get("interpreted", ours)
+            if plain.verdict != TIMEOUT and (kind := disagreement(ours, plain)):
+                found.append(Difference(run, "interpreted", kind))
         elif run == "traces":
             if ours.verdict != "pass" and (
                 ours.verdict == "wrong" or outcomes.get("interpreted", ours).verdict == "pass"

@@ -30,6 +30,7 @@ JAVA_OPTIONS = (
     "-Xmx1g",
     "-Xss8m",
     "-Djava.awt.headless=true",
+    "-Dtlc2.tool.impl.Tool.cdot=true",
 )
 IN_MEMORY = ("-Dtlc2.tool.fp.FPSet.impl=tlc2.tool.fp.MemFPSet", "-Dtlc2.tool.queue.IStateQueue=MemStateQueue")
 RUNS_PER_PROCESS = 1000

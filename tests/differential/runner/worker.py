@@ -5,6 +5,7 @@ It imports nothing from the tests, so that any installation can run it. See `ser
 
 from __future__ import annotations
 
+import contextlib
 import functools
 import gc
 import hashlib
@@ -28,7 +29,7 @@ from comitia.checker.engine import Limits, Options
 from comitia.checker.interpreted.engine import InterpretedEngine, concluded
 from comitia.checker.loading import load_problem
 from comitia.checker.result import CheckResult, StateGraph, Verdict
-from comitia.model.diagnostics import SpecError
+from comitia.model.diagnostics import SpecError, UnsupportedModelError
 from comitia.model.modules.loader import load_module
 from comitia.model.problem import Problem
 from comitia.model.values.itf import to_itf
@@ -101,6 +102,15 @@ def translated(folder: Path) -> Fields:
     return {"verdict": "pass", "program": hash_of(text)}
 
 
+def varied(folder: Path) -> Fields:
+    """Check and translate the spec with coverage, or without any counters. Neither may change the result."""
+    problem = problem_in(folder)
+    options = Options(coverage=True) if (folder / "Main.tla").stat().st_size % 3 == 0 else Options(vacuity=False)
+    with contextlib.suppress(UnsupportedModelError):
+        translate(problem, options)
+    return fields_of(InterpretedEngine().check(problem, LIMITS, options=options))
+
+
 def traces(folder: Path) -> Fields:
     """Validate a path of the state graph in several forms, and the same path with a step that the graph lacks."""
     graph = InterpretedEngine().check(problem_in(folder), LIMITS, options=Options(record_graph=True)).graph
@@ -145,7 +155,9 @@ def trace_cases(graph: StateGraph, random: Random) -> list[tuple[str, list[Field
     return cases
 
 
-RUNS: dict[str, Callable[[Path], Fields]] = {one.__name__: one for one in (interpreted, compiled, translated, traces)}
+RUNS: dict[str, Callable[[Path], Fields]] = {
+    one.__name__: one for one in (interpreted, compiled, translated, varied, traces)
+}
 
 
 def cpu_seconds() -> float:
