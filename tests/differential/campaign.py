@@ -110,7 +110,9 @@ class Campaign:
     def _checked(self, seed: int, bench: Bench) -> Record:
         spec = generate(seed, self.options.focus)
         bench.seconds.clear()
-        outcomes = bench.run(spec, self.options.runs)
+        # Values come back from a compiled program only if it runs, so coverage compiles the specs that pass some.
+        is_compiled = self.options.coverage and "TLCSet" in "".join(spec.files.values())
+        outcomes = bench.run(spec, [*self.options.runs, *["compiled"] * is_compiled])
         seconds = dict(bench.seconds)
         found = differences(spec, outcomes)
         is_shared_wrong = False
@@ -222,7 +224,7 @@ def parsed(arguments: list[str]) -> argparse.Namespace:
     add("--shrink", type=int, default=3, help="shrink this many differences of each kind")
     add("--trials", type=int, default=250, help="the most candidates that shrinking tries")
     add("--no-confirm", action="store_true", help="do not confirm differences in a new JVM")
-    add("--coverage", action="store_true", help="measure branch coverage, without TLC and the compiler")
+    add("--coverage", action="store_true", help="measure branch coverage, without TLC and compiling few specs")
     return parser.parse_args(arguments)
 
 

@@ -110,13 +110,6 @@ EDITS = (
     (r"\nNext ==", "\nTHEOREM Init == TRUE\nNext =="),
     (r"\n(CONSTANT \w+)\n", r"\n\1\n\1\n"),
     (r"\n(\w+) == INSTANCE (.*)", r"\n\1 == INSTANCE \2\nWhole == \1"),
-    (r" /\\ \[\]\[Next\]_vars", ""),
-    (r"( /\\ \[\]\[Next\]_vars)", r"\1\1"),
-    (r"\[\]\[Next\]_vars", r"[][Next]_vars /\\ []Init"),
-    (r"\[\]\[Next\]_vars", r"[][Next]_vars /\\ \\EE z1 : [](z1 = Init)"),
-    (r"\[\]\[Next\]_vars", r"[][Next]_vars /\\ [](vars' = vars)"),
-    (r"\[\]\[Next\]_vars", r"[][Next]_vars /\\ Next"),
-    (r"Spec == Init /\\ ", "Spec == "),
     (r"\nEXTENDS ", "\nEXTENDS Missing, "),
     (r"\(_\)", "(_, _)"),
     (r"(\n\w+ == .*)", r"\1\1"),
@@ -160,6 +153,18 @@ CONFIG_EDITS = (
     "PROPERTY Next",
     "CONSTRAINT Missing",
 )
+SPECIFICATIONS = (
+    "Init",
+    "[][Next]_VAR",
+    "Init /\\ [][Next]_VAR /\\ [][Next]_VAR",
+    "Init /\\ [][Next]_VAR /\\ []Init",
+    "Init /\\ [][Next]_VAR /\\ \\EE z1 : [](z1 = Init)",
+    "Init /\\ [][Next]_VAR /\\ [](VAR' = VAR)",
+    "Next",
+    "TRUE /\\ Init /\\ [][Next]_<<>>",
+    "LET z1(z2) == Init /\\ [][Next]_z2 IN z1(VAR)",
+)
+"""Formulas for SPECIFICATION, most of which lack the form that TLC requires."""
 UNCHECKED = (
     "\\EE z1 : [](z1 = VAR)",
     "\\E z1 : [](z1 = VAR)",
@@ -167,6 +172,8 @@ UNCHECKED = (
     "[](VAR = VAR) -+-> [](VAR = VAR)",
     "<>(CASE VAR = VAR -> [](VAR = VAR))",
     "[Next]_VAR",
+    "VAR' = VAR",
+    "LET RECURSIVE z1(_) z1(z2) == IF z2 = 0 THEN <>(VAR = VAR) ELSE z1(0) IN z1(1)",
     "\\AA z1 : <>(z1 = VAR)",
     "<>(\\E z1 \\in {VAR} : [](z1 = VAR))",
     "<>(\\A z1 : [](z1 = VAR))",
@@ -174,6 +181,10 @@ UNCHECKED = (
     "<<[](VAR = VAR)>>[1]",
 )
 """Properties that are well-formed, but that TLC does not check."""
+
+
+def _appended(module: str, units: str) -> str:
+    return module.removesuffix("====\n") + f"{units}\n====\n"
 
 
 def _with_units(files: dict[str, str], variable: str, random: Random) -> dict[str, str]:
@@ -189,22 +200,26 @@ def _with_units(files: dict[str, str], variable: str, random: Random) -> dict[st
         return files | {"Main.tla": files["Main.tla"].replace("\nEXTENDS ", "\nEXTENDS Both, ", 1)}
     else:
         units = f"Whole == {random.choice(WHOLES).replace('VAR', variable)}\nPart == Whole{random.choice(PATHS)}"
-    return files | {"Main.tla": files["Main.tla"].removesuffix("====\n") + f"{units}\n====\n"}
+    return files | {"Main.tla": _appended(files["Main.tla"], units)}
 
 
 def mutate(files: dict[str, str], variable: str, random: Random) -> dict[str, str]:
     """Change one place of the root module or of the configuration."""
     text, form = files["Main.tla"], random.random()
-    if form < 0.3:
+    if form < 0.25:
         return _with_units(files, variable, random)
     form = random.random()
-    if form < 0.06:
+    if form < 0.05:
         return files | {"Main.cfg": f"{files['Main.cfg']}{random.choice(CONFIG_EDITS)}\n"}
     if form < 0.16:
+        definition = f"Other == {random.choice(SPECIFICATIONS).replace('VAR', variable)}"
+        config = re.sub(r"(?m)^(INIT|NEXT|SPECIFICATION) .*\n", "", files["Main.cfg"])
+        return files | {"Main.tla": _appended(text, definition), "Main.cfg": f"{config}SPECIFICATION Other\n"}
+    if form < 0.32:
         definition = f"Unchecked == {random.choice(UNCHECKED).replace('VAR', variable)}"
-        module = text.removesuffix("====\n") + f"{definition}\n====\n"
+        module = _appended(text, definition)
         return files | {"Main.tla": module, "Main.cfg": f"{files['Main.cfg']}PROPERTY Unchecked\n"}
-    if form < 0.5:
+    if form < 0.56:
         pattern, replacement = random.choice([edit for edit in EDITS if re.search(edit[0], text)])
         return files | {"Main.tla": re.sub(pattern, replacement, text, count=1)}
     place = random.choice(subexpressions(text))

@@ -10,8 +10,8 @@ import re
 
 from .core import Generator, Grammar
 from .filters import filter_use
-from .kinds import VALUES, Type
-from .phrases import AND, OR, call, state_test
+from .kinds import VALUES, Type, contains, kind_of
+from .phrases import AND, OR, call, part_of, select, state_test, values_in
 from .scopes import CONSTANT, Module, Scope, Symbol
 from .subset_loops import loop
 
@@ -45,6 +45,11 @@ ANY_VALUE = (
     ("N1 == \\A N2 \\in {} : N3(N2) :: <<N4 :: N2>>", "$T"),
     ("", "[N1 \\in {1} |-> $T][\\b1]"),
     ("N1[N2 \\in 0..2] == <<N2>>", "<<$T>>[1 + N1!(0)[1]]"),
+    ("N1(N2, N3) == N2[N3] N4[N5 \\in 0..2] == IF N5 = 0 THEN 1 ELSE N1(N4, N5 - 1)", "<<$T>>[N4[$I]]"),
+    (
+        "RECURSIVE N1(_, _) N2(N3(_), N4) == N3(N4) N1(N4, N5) == IF N4 = 0 THEN N5 ELSE N2(LAMBDA z1 : N1(0, z1), N5)",
+        "N1($I, $T)",
+    ),
     ("N1 == [a |-> 0].a", "[a |-> $T][N1!2]"),
     ("RECURSIVE N1(_, _) LOCAL N1(N2, N3) == IF N2 = 0 THEN N3 ELSE N1(N2 - 1, N3)", "N1($I, $T)"),
     ("N1 == INSTANCE Sequences\nN2(N3(_), N4) == N3(N4)\nN5(N4) == N2(N1!Head, N4)", "N5(<<$T>>)"),
@@ -66,6 +71,12 @@ TYPED = {
         (APPLY, "N1(~, $B)"),
         ("N1(_ \\sim _, N3) == N3 \\sim 1", "N1(=, $I)"),
         (APPLY_TWO, "(<<$I, $I>> \\in N1(LAMBDA N4, N5 : N4 \\X N5, $S, $S))"),
+        ("", "(LET N1 == $S IN \\E N2 \\in SUBSET (0..2) : N1 \\subseteq N2 /\\ $I \\notin N2)"),
+        ("", "(LET N1(N2) == $S \\ {N2} IN \\A N3 \\in SUBSET (0..2) : N1(0) \\subseteq N3 => $I \\in N3)"),
+        ("", "(LET N1 == $S IN N1 \\subseteq ({N2 \\in Nat : N2 # $I} \\cup N1))"),
+        ("", "(\\E N1 \\in {<<[a |-> $I]>>} : \\E N2 \\in 1..1 : N1[N2].a = $I)"),
+        ("N1 == <<<<[a |-> 1], [a |-> 2]>>>>", "(\\E N2 \\in 1..2 : N1[1][N2].a = $I)"),
+        ("", "(\\E N1 \\in {<<<<[a |-> $I]>>>>} : \\A N2 \\in 1..1 : N1[1][N2].a # $I)"),
         ("", "($I \\in UNION {$S, $S})"),
         ("", "($I \\in UNION {N1..$I : N1 \\in $S})"),
         ("", "($S \\in (SUBSET $S) \\cap {$S, $S})"),
@@ -93,6 +104,10 @@ TYPED = {
     ),
     "int": ((APPLY_TWO, "N1(+, $I, $I)"), (APPLY, "N1(Cardinality, $S)"), (APPLY, "N1(-., $I)"), ("", "\\h1")),
     "live": (
+        ("", "([]($P => []$P))"),
+        ("", "([]$P \\/ []$P)"),
+        ("", "([]($P => []$P) /\\ ($P => []$P))"),
+        ("", "(~<>($P /\\ (<>$P \\/ <>$P)))"),
         ("", "(<>($P /\\ <>[]$P) \\/ []($P => []<>$P))"),
         ("", "([]<>($P /\\ ([]$P \\/ <>$P)))"),
         ("", "(<>[]($P \\/ ([]$P /\\ <>$P)))"),
@@ -175,7 +190,8 @@ def deep_nest(g: Generator, want: Type, scope: Scope, depth: int) -> str:
             text = f"IF {value} # {number + 3} THEN {text} ELSE FALSE"
     else:
         bounds = [f"{value}_n{number} \\in {{{value}}}" for number in range(22)]
-        text = "\\E " + (" : \\E " if form == "loops" else ", ").join(bounds) + f" : {text}"
+        width = 1 if form == "loops" else 22 if want == "bool" else 11
+        text = "".join(f"\\E {', '.join(bounds[start : start + width])} : " for start in range(0, 22, width)) + text
     return f"(LET {value} == {g.expr('idx', scope, 0)} IN {text})"
 
 
@@ -191,6 +207,23 @@ def function_as_action(g: Generator, want: Type, scope: Scope, depth: int) -> st
         f"(LET {name} == 0 IN {function})[{key}]",
         f"(LET {name}({given}) == {function} IN {name}(0)[{key}])",
     )
+
+
+@rule("bool", weight=4)
+def element_loop(g: Generator, want: Type, scope: Scope, depth: int) -> str | None:
+    """Compare a part of each element of a visible set with a name or a part of one, which the engines index."""
+    known = values_in(scope)
+    source = g.choose([one for one in known if kind_of(one.type) == "set"], scope)
+    if source is None:
+        return None
+    element = g.local(source.type[1], scope)
+    part, type_ = part_of(g, element.name, element.type, scope, 0)
+    is_member = g.chance(0.3)
+    other_type = ("set", type_) if is_member else type_
+    symbol = g.choose([one for one in known if contains(one.type, other_type)], scope)
+    other = select(g, symbol.name, symbol.type, other_type, scope, 0) if symbol else g.expr(other_type, scope, 0)
+    sign = "\\in" if is_member else g.pick("=", "#", *(("<", ">=") if type_ == "idx" else ()))
+    return f"(\\E {element.name} \\in {source.name} : {part} {sign} {other})"
 
 
 @rule("bool", weight=2)

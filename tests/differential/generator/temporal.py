@@ -10,7 +10,7 @@ from .scopes import Scope
 
 GRAMMAR = Grammar()
 rule = GRAMMAR.rule
-STRICTNESS = 0.25
+STRICTNESS = 0.2
 """Makes about half of the invariants false."""
 
 
@@ -42,7 +42,7 @@ def modality(g: Generator, want: Type, scope: Scope, depth: int) -> str:
     if g.chance(0.25):
         return f"({state_test(g, scope, 0)} ~> {test})"
     always = "<>[]" if g.is_opaque else "[]"
-    return f"({g.pick('<>', '<>', '[]<>', '[]<>', '<>[]', always, '~[]', '~<>[]')}{test})"
+    return f"({g.pick('<>', '<>', '[]<>', '[]<>', '<>[]', always, '~[]', '~<>', '~<>[]')}{test})"
 
 
 @rule("ltl", "live", weight=1.5)
@@ -127,4 +127,4 @@ def safety(g: Generator, want: Type, scope: Scope, depth: int) -> str:
         scope.module.lines.append(f"{name} == {body}")
         return f"([]{name})"
     always = f"[][{step_test(g, scope, g.pick(0, 1, 2))}]_{subscript(g, scope)}"
-    return f"({likely(g, scope, 0, STRICTNESS)}{AND}{always})" if g.chance(0.25) else f"({always})"
+    return f"({likely(g, scope, 0)}{AND}{always})" if g.chance(0.25) else f"({always})"

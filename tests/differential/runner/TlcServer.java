@@ -21,6 +21,7 @@ public class TlcServer {
         for (String name : PRELOADED) {
             Class.forName(name);
         }
+        UniqueString.uniqueStringOf("level"); // TLCGet compares it by identity with a static field
         Object strings = UniqueString.internTbl;
         UniqueString[] table = ((UniqueString[]) field("util.InternTable", "table").get(strings)).clone();
         String[] counters = {"count", "length", "thresh", "tokenCnt"};
