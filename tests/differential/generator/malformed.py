@@ -219,7 +219,7 @@ def mutate(files: dict[str, str], variable: str, random: Random) -> dict[str, st
         definition = f"Unchecked == {random.choice(UNCHECKED).replace('VAR', variable)}"
         module = _appended(text, definition)
         return files | {"Main.tla": module, "Main.cfg": f"{files['Main.cfg']}PROPERTY Unchecked\n"}
-    if form < 0.56:
+    if form < 0.56 or not subexpressions(text):
         pattern, replacement = random.choice([edit for edit in EDITS if re.search(edit[0], text)])
         return files | {"Main.tla": re.sub(pattern, replacement, text, count=1)}
     place = random.choice(subexpressions(text))
