@@ -41,7 +41,7 @@ SELECTORS = (
     ("\\E BOUND \\in {{}} : lab(BOUND) :: {}", "!lab(ARGUMENT)"),
     ("\\E inside \\in {} : TRUE", "!1"),
     ("{{inside \\in {} : TRUE}}", "!1"),
-    ("LET inside(BOUND) == {} IN 0", "!inside(ARGUMENT)"),
+    ("<<LET inside(BOUND) == {} IN 0>>", "!1!inside(ARGUMENT)"),
     ("<<<<0, {}>>>>", "!1!>>"),
 )
 """A context for an expression, and the subexpression selector that finds it there."""

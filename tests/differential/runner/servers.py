@@ -18,7 +18,7 @@ from .outcome import INTERNAL, TIMEOUT, Outcome
 
 HERE = Path(__file__).parent
 END = b"\n@@EXIT "
-TLC_SECONDS = 30
+TLC_SECONDS = 15
 GRACE_SECONDS = 10
 WORKER_SECONDS = 600
 """A worker limits each run itself. This only catches one that hangs, and leaves time to compile the runtime."""
