@@ -15,7 +15,7 @@ from ...model.problem import Problem
 from ...model.properties import called_definition
 from ...model.semantics import ir
 from ...model.semantics.ir import Level
-from ...model.semantics.names import Name, bound_by, free_names
+from ...model.semantics.names import Name, bound_by, free_names, within
 from ...model.semantics.substitute import unfold
 from ...model.structs import replace
 from . import formula as f
@@ -204,7 +204,7 @@ class Translation:
     def _scoped(self, expr: ir.Expr, lets: tuple[ir.Let, ...]) -> ir.Expr:
         """Put an expression within those of the LETs around it whose definitions it uses."""
         for let in reversed(lets):
-            expr = self._made_once(_within, expr, let)
+            expr = self._made_once(within, let, expr)
         return expr
 
     def _form(self, expr: ir.Expr) -> tuple[int, set[Name]]:
@@ -237,10 +237,6 @@ def _enabled(fairness: ir.Fairness) -> ir.Expr:
     """That a step is possible of which WF or SF speaks."""
     step = ir.ActionSubscript(fairness.span, True, fairness.action, fairness.subscript)
     return ir.Enabled(fairness.span, step, fairness.own)
-
-
-def _within(expr: ir.Expr, let: ir.Let) -> ir.Expr:
-    return expr if set(let.definitions).isdisjoint(free_names(expr)) else ir.Let(let.span, let.definitions, expr)
 
 
 def _unsupported(expr: ir.Expr) -> UnsupportedError:

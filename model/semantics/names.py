@@ -2,8 +2,6 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterator
-
 from . import ir
 
 Name = ir.Local | ir.Definition
@@ -39,22 +37,27 @@ def referent(node: ir.Node) -> object:
     return node.target if isinstance(node, ir.Call | ir.OperatorRef) else None
 
 
-def descendants(node: ir.Node) -> Iterator[ir.Node]:
-    """Yield a node and all nodes below it in source order. Calls are not followed."""
-    pending = [node]
-    while pending:
-        node = pending.pop()
-        yield node
-        pending += reversed(ir.children(node))
-
-
 def free_names(node: ir.Node) -> list[Name]:
     """List the locals and definitions that a node refers to and does not bind, in source order."""
     found: dict[Name, None] = {}
-    bound: set[Name] = set()
-    for part in descendants(node):
-        bound.update(bound_by(part))
+    pending: list[tuple[ir.Node, frozenset[Name]]] = [(node, frozenset())]
+    while pending:
+        part, bound = pending.pop()
         name = referent(part)
-        if isinstance(name, Name):
+        if isinstance(name, Name) and name not in bound:
             found[name] = None
-    return [name for name in found if name not in bound]
+        if binders := bound_by(part):
+            bound = bound.union(binders)
+        pending += [(child, bound) for child in reversed(ir.children(part))]
+    return list(found)
+
+
+def within(let: ir.Let, expr: ir.Expr) -> ir.Expr:
+    """Put a part of a LET within those of its definitions that the part uses, directly or through others."""
+    used: set[Name] = set()
+    pending = [expr]
+    while pending:
+        new = [name for name in free_names(pending.pop()) if name in let.definitions and name not in used]
+        used.update(new)
+        pending += [name.body for name in new if isinstance(name, ir.Definition)]
+    return ir.Let(let.span, tuple(one for one in let.definitions if one in used), expr) if used else expr

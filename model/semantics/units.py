@@ -152,12 +152,16 @@ def _merge(site: Site, name: str, symbol: Symbol, span: Span, *, is_lent: bool =
     elif is_lent and not was_lent:
         return
     elif previous is not symbol and site.universe.is_checked:
-        if is_declaration(previous) != is_declaration(symbol):
+        if is_declaration(previous) != is_declaration(symbol) or _is_statement(previous) != _is_statement(symbol):
             raise clash(name, previous, span)
         if not (isinstance(previous, Defined) and isinstance(symbol, Defined) and previous.unit is symbol.unit):
             site.elaborator.warnings.append(
                 f"{span}: `{name}` comes from two of the modules extended; the first counts"
             )
+
+
+def _is_statement(symbol: Symbol) -> bool:
+    return isinstance(symbol, Defined) and isinstance(symbol.unit, tree.Theorem | tree.Assumption)
 
 
 def _inner_module(site: Site, node: tree.Module) -> None:

@@ -87,6 +87,9 @@ P == <>(x = 1)""",
         "pass 13 9 5",
         "Sum == u + v",
     ),
+    "a quantified temporal formula that a LET defines": Corner(
+        COUNT + "P == LET k == 0 All == \\A p \\in 1..2 : <>(x = p + k) IN [](y = 0 => All)", PROPERTY, "property"
+    ),
     "a LET in the set of a temporal quantifier": Corner(
         COUNT + r"P == \A p \in 0..2 : LET S == p..2 IN \A q \in S : LET far == q > p IN far => (x = p ~> x = q)",
         PROPERTY,
