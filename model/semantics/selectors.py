@@ -87,9 +87,9 @@ def _step(path: _Path, step: tree.Selector) -> None:
     while isinstance(path.node, tree.Label) and path.node.name != step.name:
         path.node = path.node.body
     node = path.node
-    if isinstance(node, tree.Let) and (step.name == "1" or _local_definition(path, node, step)):
+    if isinstance(node, tree.Let) and (step.name in ("1", FIRST) or _local_definition(path, node, step)):
         path.lets.append(node)
-        if step.name == "1":
+        if step.name in ("1", FIRST):
             path.node = node.body
     elif step.name in ("()", "@"):
         _enter(path, step)

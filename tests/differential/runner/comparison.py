@@ -42,14 +42,27 @@ def _has_action_elsewhere(spec: Spec, ours: Outcome, theirs: Outcome) -> bool:
 
 def _hides_temporal_level(spec: Spec, ours: Outcome, theirs: Outcome) -> bool:
     has_operator_parameter = any("(_" in text for text in spec.files.values())
-    is_refused = theirs.message.startswith("TLC encountered a temporal formula")
+    is_refused = "TLC encountered a temporal formula" in theirs.message
     return spec.focus in ("liveness", "action") and has_operator_parameter and is_refused and ours.verdict != "error"
+
+
+def _hides_invariant(spec: Spec, ours: Outcome, theirs: Outcome) -> bool:
+    is_indirect = any("INSTANCE M" in text or "(_" in text for text in spec.files.values())
+    is_constrained = theirs.verdict == "pass" and "CONSTRAINT" in spec.files["Main.cfg"]
+    is_property = ours.verdict == "invariant" and ours.violated == "Prop"
+    return is_property and is_indirect and (theirs.verdict == "property" or is_constrained)
+
+
+def _evaluates_without_state(spec: Spec, ours: Outcome, theirs: Outcome) -> bool:
+    return ours.verdict != "error" and "TLCEval.tlcEval" in theirs.message and "<-" in spec.files["Main.cfg"]
 
 
 TOLERANCES: dict[str, Callable[[Spec, Outcome, Outcome], bool]] = {
     "an invariant and a temporal property are both violated": _violates_both,
     "`[A]_v` in a property, where TLC does not take it": _has_action_elsewhere,
     "a temporal formula behind an operator argument, which TLC takes for a predicate": _hides_temporal_level,
+    "`[]P` in a property, which TLC does not take for an invariant": _hides_invariant,
+    "TLCEval of what reads variables only through a replacement": _evaluates_without_state,
     "the exit code of an Assert that fails outside Next": _fails_in_assert,
 }
 """The rows of docs/differences-from-tlc.md that generated specs can meet. The generator avoids the others."""
