@@ -78,6 +78,39 @@ class _References:
         return self.substituted.union(shared)
 
 
+class _Search:
+    """Looks for a kind of node in expressions and the definitions that they use, but not below `skipped` nodes."""
+
+    def __init__(
+        self, references: _References, is_wanted: Callable[[ir.Node], bool], skipped: tuple[type[ir.Node], ...] = ()
+    ) -> None:
+        self._references = references
+        self._is_wanted = is_wanted
+        self._skipped = skipped
+        self._without: set[ir.Definition] = set()
+
+    def is_in(self, node: ir.Node) -> bool:
+        seen: set[ir.Definition] = set()
+        pending = [node]
+        while pending:
+            part = pending.pop()
+            if self._is_wanted(part):
+                return True
+            if isinstance(part, self._skipped):
+                continue
+            pending += ir.children(part)
+            target = self._references.definition(part)
+            if target is not None and target not in seen and target not in self._without:
+                seen.add(target)
+                pending.append(target.body)
+        self._without |= seen
+        return False
+
+
+def _is_about_step(node: ir.Node) -> bool:
+    return isinstance(node, ir.Prime | ir.Unchanged | ir.ActionSubscript)
+
+
 class _Rewriting:
     """Puts variables of their own in place of the next values of the variables `apart`."""
 
@@ -87,8 +120,8 @@ class _Rewriting:
         self.references = references
         self.apart = apart
         self.variable = variable
-        self._unaffected: set[ir.Definition] = set()
-        """Definitions that are known to mention none of the variables."""
+        self._mentions = _Search(references, lambda node: self.own_variable(node) is not None)
+        self._primes = _Search(references, _is_about_step, skipped=(ir.Enabled,))
         self._copies: dict[tuple[ir.Definition, bool], ir.Definition] = {}
         """Rewritten recursive definitions, by whether next values are wanted."""
 
@@ -96,26 +129,14 @@ class _Rewriting:
         one = self.references.own_variable(node)
         return one if one in self.apart else None
 
-    def mentions(self, node: ir.Node) -> bool:
-        """Test whether a node refers to one of the variables, directly or through definitions."""
-        seen: set[ir.Definition] = set()
-        pending = [node]
-        while pending:
-            part = pending.pop()
-            if self.own_variable(part) is not None:
-                return True
-            pending += ir.children(part)
-            target = self.references.definition(part)
-            if target is not None and target not in seen and target not in self._unaffected:
-                seen.add(target)
-                pending.append(target.body)
-        self._unaffected |= seen
-        return False
+    def is_affected(self, node: ir.Node, *, primed: bool) -> bool:
+        """Test whether a node may refer to the next value of one of the variables."""
+        return (primed or self._primes.is_in(node)) and self._mentions.is_in(node)
 
     def rewrite(self, value: Any, *, primed: bool) -> Any:
         if isinstance(value, tuple):
             return tuple([self.rewrite(item, primed=primed) for item in value])
-        if not isinstance(value, ir.Node) or not self.mentions(value):
+        if not isinstance(value, ir.Node) or not self.is_affected(value, primed=primed):
             return value
         if (own := self.own_variable(value)) is not None:
             return ir.VariableRef(value.span, self.variable(own)) if primed else value
@@ -135,8 +156,6 @@ class _Rewriting:
                 return ir.Lambda(value.span, params, self.rewrite(call, primed=primed))
             case ir.Prime():
                 return ir.Prime(value.span, self.rewrite(value.expr, primed=True))
-            case ir.Enabled() if not primed:
-                return value  # its next values are bound by it
             case ir.Unchanged() if not primed:
                 return self._unchanged(value, value.expr)
             case ir.ActionSubscript() if not primed:

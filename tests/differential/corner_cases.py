@@ -129,6 +129,13 @@ ENABLED = {
     "with UNCHANGED of a LET": Corner(
         SUM, INVARIANT, "pass 13 9 5", "Can == LET rest == <<v>> IN ENABLED (u < 3 /\\ u' = 7 /\\ UNCHANGED rest)"
     ),
+    "with a recursive argument": Corner(
+        COUNT + "I == INSTANCE Inner WITH u <- x + y, v <- x\n"
+        "RECURSIVE R(_) R(n) == n = 0 \\/ I!Can(R(n - 1))\nInv == R(2) <=> x + y < 3",
+        INVARIANT,
+        "error",
+        "Can(p) == ENABLED (p /\\ u < 3 /\\ u' = 0)",
+    ),
     "of a recursive call in a LET": Corner(
         COUNT + "Inv == LET RECURSIVE R(_) R(n) == n = 0 \\/ ENABLED (x < 2 /\\ R(n - 1) /\\ y' = 0) IN R(2) <=> x < 2",
         INVARIANT,

@@ -11,6 +11,8 @@ from .outcome import INTERNAL, TIMEOUT, Outcome
 TLC = "TLC"
 REFUSED = 150
 """The exit code for a module that is ill-formed."""
+ASSUMPTION = 10
+"""The exit code for an assumption that is false or has no value. TLC's verdict is the same for both."""
 SAFETY_VIOLATIONS = ("invariant", "action", "deadlock")
 
 
@@ -57,12 +59,17 @@ def _evaluates_without_state(spec: Spec, ours: Outcome, theirs: Outcome) -> bool
     return ours.verdict != "error" and "TLCEval.tlcEval" in theirs.message and "<-" in spec.files["Main.cfg"]
 
 
+def _selects_let_definition(spec: Spec, ours: Outcome, theirs: Outcome) -> bool:
+    return "Cannot find label `z1'" in theirs.message and "Whole == LET z1" in spec.files["Main.tla"]
+
+
 TOLERANCES: dict[str, Callable[[Spec, Outcome, Outcome], bool]] = {
     "an invariant and a temporal property are both violated": _violates_both,
     "`[A]_v` in a property, where TLC does not take it": _has_action_elsewhere,
     "a temporal formula behind an operator argument, which TLC takes for a predicate": _hides_temporal_level,
     "`[]P` in a property, which TLC does not take for an invariant": _hides_invariant,
     "TLCEval of what reads variables only through a replacement": _evaluates_without_state,
+    "a selector of a LET definition": _selects_let_definition,
     "the exit code of an Assert that fails outside Next": _fails_in_assert,
 }
 """The rows of docs/differences-from-tlc.md that generated specs can meet. The generator avoids the others."""
@@ -70,6 +77,8 @@ TOLERANCES: dict[str, Callable[[Spec, Outcome, Outcome], bool]] = {
 
 def disagreement(ours: Outcome, theirs: Outcome) -> str | None:
     """Describe how two outcomes differ, in words that do not depend on the spec's size."""
+    if ours.exit_code == theirs.exit_code == ASSUMPTION:
+        return None
     if ours.verdict != theirs.verdict:
         return f"{ours.verdict} instead of {theirs.verdict}"
     if ours.verdict == "error" and theirs.exit_code == REFUSED and ours.exit_code != REFUSED:
