@@ -180,7 +180,8 @@ class Binder:
     def _no_action(self, name: str, place: Span | None) -> tuple[str, Span | None]:
         subject = self.subject
         if name in subject.module.definitions:
-            return f"`{name}` is defined in {subject.module.name}, but no step of its next-state action is one", place
+            unused = f"`{name}` is defined in {subject.module.name}, but no step of its next-state action is one"
+            return subject.unfollowed(name) or unused, place
         return f"module {subject.module.name} has no action `{name}`", place
 
     # --- events -------------------------------------------------------------------------------------------------------

@@ -19,8 +19,10 @@ from typing import cast
 from ...model.problem import Problem
 from ...model.properties import called_definition
 from ...model.semantics import ir
+from ...model.semantics.names import referent
 from ...model.semantics.operators import LANGUAGE, STANDARD
 from ...model.semantics.substitute import unfold
+from ...model.source import Span
 from ...model.structs import replace
 
 _ROWS = {row.name: row for row in LANGUAGE}
@@ -67,6 +69,26 @@ def occurrences(
     ]
 
 
+def unfollowed_call(problem: Problem, action: ir.Definition) -> Span | None:
+    """Return a place where Next reaches the action in a way that `occurrences` does not follow, if there is one."""
+    assert problem.next is not None
+    finder = _Finder(problem, action, (), None, None)
+    list(finder.find(problem.next, {}, frozenset()))
+    seen: set[ir.Definition] = set()
+    for part in finder.unfollowed:
+        pending: list[ir.Node] = [part]
+        while pending:
+            node = pending.pop()
+            target = problem.resolve(referent(node))
+            if isinstance(target, ir.Definition) and target not in seen:
+                if target.body is action.body:
+                    return part.span
+                seen.add(target)
+                pending.append(target.body)
+            pending += () if isinstance(node, ir.Enabled) else ir.children(node)
+    return None
+
+
 class _Finder:
     """`names` maps parameters to arguments; `chosen` are the variables of `\\E` around a place."""
 
@@ -86,6 +108,8 @@ class _Finder:
         self.barren: set[ir.Definition] = set()
         """Definitions known not to lead to the action."""
         self.let_bound: set[ir.Definition] = set()
+        self.unfollowed: list[ir.Expr] = []
+        """The parts of Next that may call an action and are not searched."""
 
     def find(
         self, expr: ir.Expr, names: Mapping[ir.Local, ir.Argument], chosen: frozenset[ir.Local]
@@ -116,6 +140,8 @@ class _Finder:
                     yield _Found(replace(expr, action=found.expr) if expr.is_angle else found.expr, found.handed)
             case ir.Call():
                 yield from self._call(expr, names, chosen)
+            case ir.Quantifier() | ir.FunctionApplication() | ir.TemporalOperator():
+                self.unfollowed.append(expr)
             case _:
                 return
 
@@ -167,6 +193,7 @@ class _Finder:
     ) -> Iterator[_Found]:
         definition = called_definition(self.problem, expr)
         if definition is None or definition.is_recursive:
+            self.unfollowed.append(expr)
             return
         if definition.body is self.action.body:  # an INSTANCE brings a definition under a second identity
             yield self._action(expr, names, chosen)

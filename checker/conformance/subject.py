@@ -17,7 +17,7 @@ from ..interpreted.program import Program, State
 from ..interpreted.runtime import EVALUATION_FAILURES
 from ..interpreted.startup import create_startup_strings
 from .constants import Constants, constants_of, unused_replacements
-from .disjuncts import Occurrence, equality, occurrences
+from .disjuncts import Occurrence, equality, occurrences, unfollowed_call
 from .growth import TraceProgram
 from .mapping import Mapping, MappingError
 from .reading import INTEGER, NAME, Reading
@@ -94,6 +94,7 @@ class Subject:
         self._check_assumptions(trace)
         self._beginning: ir.Expr | None = None
         self._occurrences: dict[tuple[ir.Definition, Given], list[Occurrence]] = {}
+        self._unfollowed: dict[str, Span | None] = {}
         self._restricted: dict[tuple[ir.Definition, str, tuple[str, ...]], ir.Definition] = {}
         self._unrestricted: dict[ir.Definition, ir.Definition] = {}
         self._steps: dict[tuple[ir.Definition | None, Given], Steps] = {}
@@ -218,6 +219,16 @@ class Subject:
         """The definition of that name, if some steps of Next are its steps."""
         definition = self.module.definitions.get(name)
         return definition if definition is not None and self.occurrences(definition, ()) else None
+
+    def unfollowed(self, name: str) -> str | None:
+        """Describe a call of the action in Next whose steps an event cannot name; None if there is none."""
+        if name not in self._unfollowed:
+            definition = self.module.definitions.get(name)
+            self._unfollowed[name] = None if definition is None else unfollowed_call(self.problem, definition)
+        span = self._unfollowed[name]
+        if span is None:
+            return None
+        return f"events cannot name the call of `{name}` under `\\A`, `\\cdot`, a function or recursion at {span.place}"
 
     def occurrences(self, action: ir.Definition, given: Given) -> list[Occurrence]:
         """Next restricted to the action, once for each place where Next has it."""

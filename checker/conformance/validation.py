@@ -282,6 +282,8 @@ def trace_warnings(binder: Binder, events: list[BoundEvent]) -> Iterator[tuple[s
     """
     subject = binder.subject
     yield from ((text, False) for text in binder.subject.warnings)
+    named = {step.action: None for event in events for steps in event.alternatives for step in steps if step.action}
+    yield from ((text, False) for action in named if (text := subject.unfollowed(action.name)))
     yield from ((text, True) for text in binder.warnings)
     for name in subject.variables:
         if name not in binder.observed and name not in subject.mapping.unobserved:

@@ -135,7 +135,11 @@ class Analysis:
         match node:
             case ir.Builtin() if (effect := effect_of(node.operator)) > found.impure:
                 found = replace(found, impure=effect)
-            case ir.Prime() | ir.Unchanged() | ir.ActionSubscript() | ir.Fairness():
+            case ir.ActionSubscript():
+                subscript = self.facts(node.subscript)
+                following, under_prime = found.following | subscript.reads, found.under_prime | subscript.free
+                found = replace(found, following=following, under_prime=under_prime)
+            case ir.Prime() | ir.Unchanged() | ir.Fairness():
                 found = replace(found, following=found.reads, under_prime=found.free | found.under_prime)
             case ir.Enabled():
                 nothing: frozenset[Any] = frozenset()

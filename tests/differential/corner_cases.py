@@ -131,13 +131,14 @@ ENABLED = {
     ),
     "with a recursive argument": Corner(
         COUNT + "I == INSTANCE Inner WITH u <- x + y, v <- x\n"
-        "RECURSIVE R(_) R(n) == n = 0 \\/ I!Can(R(n - 1))\nInv == R(2) <=> x + y < 3",
+        "RECURSIVE R(_) R(n) == IF n = 0 THEN TRUE ELSE I!Can(R(n - 1))\nInv == R(2) <=> x + y < 3",
         INVARIANT,
-        "error",
+        "pass 13 9 5",
         "Can(p) == ENABLED (p /\\ u < 3 /\\ u' = 0)",
     ),
     "of a recursive call in a LET": Corner(
-        COUNT + "Inv == LET RECURSIVE R(_) R(n) == n = 0 \\/ ENABLED (x < 2 /\\ R(n - 1) /\\ y' = 0) IN R(2) <=> x < 2",
+        COUNT
+        + "Inv == LET RECURSIVE R(_) R(n) == n = 0 \\/ ENABLED <<x < 2 /\\ R(n - 1) /\\ y' = 7>>_y IN R(2) <=> x < 2",
         INVARIANT,
         "pass 13 9 5",
     ),

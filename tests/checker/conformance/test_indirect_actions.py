@@ -7,6 +7,7 @@ import json
 import pytest
 from comitia.checker.conformance.trace import parse_trace
 from comitia.checker.conformance.validation import Verdict, load_validator
+from comitia.model.diagnostics import TraceError
 from comitia.model.source import Source
 
 MODULE = r"""---- MODULE Adder ----
@@ -61,3 +62,10 @@ def test_a_replacement_of_the_configuration_is_reported(tmp_path):
     assert judged(tmp_path, "Add(2)", 2, 2).warnings == (
         "Adder.cfg replaces Add; validation uses the module's own definitions",
     )
+
+
+def test_a_call_that_events_cannot_name_is_reported(tmp_path):
+    (warning,) = judged(tmp_path, r"Add(1) \/ \A k \in {2} : Add(k)", 2, 2).warnings
+    assert warning.startswith("events cannot name the call of `Add` under `\\A`")
+    with pytest.raises(TraceError, match="events cannot name the call of `Add`"):
+        judged(tmp_path, r"\A k \in {2} : Add(k)", 2, 2)
