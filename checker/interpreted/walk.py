@@ -463,7 +463,7 @@ class Walk(ABC):
         return None if named is None else self.variable(*named)
 
     def _named(self, node: ir.Argument, context: Context) -> tuple[ir.Expr, Context] | None:
-        """What a parameter, a definition without any, or a LET stands for."""
+        """Return what a parameter, a definition without parameters, or a LET stands for."""
         if isinstance(node, ir.Let):
             return node.body, self.emitter.bind_let(node, context)
         if not isinstance(node, (ir.LocalRef, ir.Call)) or getattr(node, "args", ()):
