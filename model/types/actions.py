@@ -143,27 +143,31 @@ def _enter_lazy(interpreter: Interpreter, lazy: Lazy, env: Env) -> Env | None:
 @actions(ir.FunctionApplication)
 def application(interpreter: Interpreter, node: ir.FunctionApplication, env: Env) -> Env | None:
     """`f[x]` where f is written as `[y \\in S |-> A]`: A is the action."""
-    function = node.function
-    while isinstance(function, ir.Call) and not function.args and isinstance(function.target, ir.Definition):
-        if isinstance(env.locals.get(function.target), Lazy):
-            break
-        target = interpreter.resolve(function.target)
-        if not isinstance(target, ir.Definition) or target.params:
-            break
-        function = target.body
+    function, scope = _written(interpreter, node.function, env)
+    if not isinstance(function, ir.FunctionConstructor):
+        return interpreter.guard(node, env)[0]
+    if function.this is not None:
+        return _not_followed(interpreter, node, env)
+    inner: Env | None = env.changed(locals=scope.locals)
     name = _only_argument(function)
     if name is None:
-        if isinstance(function, ir.FunctionConstructor) and function.this is not None:
-            return _not_followed(interpreter, node, env)
-        return interpreter.guard(node, env)[0]
-    assert isinstance(function, ir.FunctionConstructor)
-    inner = env if function is node.function else env.scoped({})
-    keys = elements_of(interpreter.value(function.bounds[0].set, inner))
-    key = meet(interpreter.value(node.arg, env), keys)
-    if key is NEVER:
-        return None
-    found = interpreter.act(function.body, inner.bind({name: key}))
+        inner = bound_scope(interpreter, function.bounds, inner)
+    else:
+        key = meet(interpreter.value(node.arg, env), elements_of(interpreter.value(function.bounds[0].set, inner)))
+        inner = None if key is NEVER else inner.bind({name: key})
+    found = inner and interpreter.act(function.body, inner)
     return found and found.changed(locals=env.locals)
+
+
+def _written(interpreter: Interpreter, expr: ir.Expr, env: Env) -> tuple[ir.Expr, Env]:
+    """Follow names, LETs and calls to the expression that they stand for; return it with its scope."""
+    while True:
+        if (behind := _behind_name(interpreter, expr, env)) is not None:
+            expr, env = behind
+        elif isinstance(expr, ir.Call) and (entered := enter(interpreter, expr, env)) is not None:
+            expr, _, env = entered
+        else:
+            return expr, env
 
 
 def _not_followed(interpreter: Interpreter, node: ir.Expr, env: Env) -> Env:
@@ -174,9 +178,9 @@ def _not_followed(interpreter: Interpreter, node: ir.Expr, env: Env) -> Env:
     return env
 
 
-def _only_argument(function: ir.Expr) -> ir.Local | None:
-    """The variable of a function written out over one, and not recursive."""
-    if not isinstance(function, ir.FunctionConstructor) or function.this is not None or len(function.bounds) != 1:
+def _only_argument(function: ir.FunctionConstructor) -> ir.Local | None:
+    """The variable of a function written out over one."""
+    if len(function.bounds) != 1:
         return None
     bound = function.bounds[0]
     return bound.locals[0] if len(bound.locals) == 1 and not bound.is_tuple else None
@@ -237,7 +241,9 @@ def variable_of(interpreter: Interpreter, node: ir.Argument, env: Env) -> int | 
 
 
 def _behind_name(interpreter: Interpreter, node: ir.Argument, env: Env) -> tuple[ir.Expr, Env] | None:
-    """The expression that a parameter or definition without arguments stands for, and its scope."""
+    """The expression that a parameter, a definition without arguments or a LET stands for, and its scope."""
+    if isinstance(node, ir.Let):
+        return node.body, interpreter.enter_let(node, env)
     if isinstance(node, ir.LocalRef):
         bound = env.locals[node.local]
         return (bound.expr, bound.env) if isinstance(bound, Lazy) else None

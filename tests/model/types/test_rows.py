@@ -11,7 +11,7 @@ UNKNOWN = {
     *(("TLCExt", "ToTrace"), ("TLCExt", "TLCGetOrDefault"), ("TLCExt", "TLCGetAndSet")),
     ("Randomization", "TestRandomSetOfSubsets"),
 }
-UNKNOWN_MODULES = {"Reals", "RealTime", "Json", "CSV", "IOUtils", "TLAPS"}
+UNKNOWN_MODULES = {"Reals", "RealTime", "Json", "CSV", "IOUtils", "TLAPS", "_Possible"}
 """What comes from outside the spec, depends on the run, or is not evaluated."""
 
 

@@ -25,6 +25,7 @@ from comitia.model.problem import Problem
 from comitia.model.source import Source
 from comitia.model.types import belongs, infer_types, show
 
+from ...differential.corner_cases import ASSIGNMENTS
 from ...differential.examples import Example, examples
 from ...differential.generator.specs import generate
 from ...differential.generator.unguarded import expressions
@@ -85,6 +86,12 @@ def test_a_random_spec(seed: int, tmp_path: Path) -> None:
     file = generate(seed, "trace").write(tmp_path)
     _, _, wrong = contradictions(load_problem(find_target(str(file))), STATES)
     assert wrong == [], file.read_text()
+
+
+@pytest.mark.parametrize("name", ASSIGNMENTS)
+def test_an_indirect_assignment(name: str, tmp_path: Path) -> None:
+    _, _, wrong = contradictions(load_problem(find_target(str(ASSIGNMENTS[name].write(tmp_path)))), STATES)
+    assert wrong == []
 
 
 @pytest.mark.parametrize("config", sorted(SPECS.glob("*.cfg")), ids=lambda path: path.stem)
