@@ -47,7 +47,9 @@ def equality(left: Cpp, right: Cpp) -> str:
         return f"({left.text} == {right.text})"
     if {left.kind, right.kind} == {"int", "bool"} or isinstance(left.kind, Layout) or isinstance(right.kind, Layout):
         return f"equal({left.boxed}, {right.boxed})"
-    return f"equal({left.text}, {right.text})"
+    # The text of a truth may have an integer type, as a bit of a mask has, which selects no overload.
+    operands = (f"bool({one.text})" if one.kind == "bool" else one.text for one in (left, right))
+    return f"equal({', '.join(operands)})"
 
 
 def atom(cpp: Cpp) -> Atom:

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import re
 from collections.abc import Callable
 from dataclasses import dataclass
 
@@ -63,6 +64,16 @@ def _selects_let_definition(spec: Spec, ours: Outcome, theirs: Outcome) -> bool:
     return "Cannot find label `z1'" in theirs.message and "Whole == LET z1" in spec.files["Main.tla"]
 
 
+def _stores_infinite_set(spec: Spec, ours: Outcome, theirs: Outcome) -> bool:
+    is_stored = any(re.search(r"TLCSet\(1, [^/]*(Nat|Int|STRING|Seq)", text) for text in spec.files.values())
+    return is_stored and ours.message.startswith("a value cannot be handed to the compiled engine")
+
+
+def _reuses_instance_name(spec: Spec, ours: Outcome, theirs: Outcome) -> bool:
+    is_instance = any("Twice == INSTANCE" in spec.files.get(name, "") for name in ("One.tla", "Two.tla"))
+    return is_instance and theirs.exit_code != REFUSED and ours.message.startswith("`Twice` is already defined")
+
+
 TOLERANCES: dict[str, Callable[[Spec, Outcome, Outcome], bool]] = {
     "an invariant and a temporal property are both violated": _violates_both,
     "`[A]_v` in a property, where TLC does not take it": _has_action_elsewhere,
@@ -70,6 +81,8 @@ TOLERANCES: dict[str, Callable[[Spec, Outcome, Outcome], bool]] = {
     "`[]P` in a property, which TLC does not take for an invariant": _hides_invariant,
     "TLCEval of what reads variables only through a replacement": _evaluates_without_state,
     "a selector of a LET definition": _selects_let_definition,
+    "an infinite set in a register, in the compiled engine": _stores_infinite_set,
+    "the name of an instance, from an instanced module": _reuses_instance_name,
     "the exit code of an Assert that fails outside Next": _fails_in_assert,
 }
 """The rows of docs/differences-from-tlc.md that generated specs can meet. The generator avoids the others."""
