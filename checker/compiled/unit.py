@@ -90,7 +90,7 @@ class Unit:
         self.dependence = dependence
         """How far evaluations look beyond the state."""
         self.is_ordered = creates_strings or dependence is Dependence.ORDER
-        """Whether one worker evaluates in the order of the interpreter. Only such a search may create strings."""
+        """True if one worker evaluates in the order of the interpreter. Only such a search may create strings."""
         self.labels_fairness = labels_fairness and dependence is Dependence.STATE and not self.counts_all
         """Whether labels may decide fairness conditions (`fair_actions`)."""
         self.labelled: dict[Atom, Labelled] = {}

@@ -26,7 +26,7 @@ def nodes_of(program: Program, *roots: ir.Node) -> Iterator[ir.Node | ir.Definit
 
 
 def searched(problem: Problem) -> Iterator[ir.Node]:
-    """What a search evaluates."""
+    """Yield the expressions that a search evaluates."""
     yield from (expr for expr in (problem.init, problem.next) if expr is not None)
     for predicates in (
         problem.invariants,

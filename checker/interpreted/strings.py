@@ -21,7 +21,7 @@ TEXT_MODULES = frozenset({"Json", "CSV", "IOUtils"})
 
 
 class Traits(IntFlag):
-    """What an expression contains."""
+    """Properties of the nodes in an expression."""
 
     NONE = 0
     CREATION = auto()
