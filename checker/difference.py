@@ -7,7 +7,7 @@ from collections.abc import Iterator, Mapping, Sequence
 from ..model import values
 from ..model.structs import Struct
 from ..model.values import Value
-from ..model.values.grown import written_out
+from ..model.values.persistent_sets import written_out
 
 MAX_ELEMENTS = 8
 """A set that gains and loses more elements than this is shown whole, before and after."""

@@ -3,9 +3,9 @@
 from __future__ import annotations
 
 from ..model.build import build_problem
-from ..model.collecting import uncollected
 from ..model.config import read_config
 from ..model.files import is_file, read_source
+from ..model.gc_pause import gc_paused
 from ..model.modules.loader import load_module
 from ..model.problem import Problem
 from ..model.semantics.ir import ResolvedModule
@@ -15,7 +15,7 @@ from .catalog import NO_SETTINGS, Target
 
 def load_problem(target: Target) -> Problem:
     """Read the module and the configuration of a target. Raises SpecError where either is wrong."""
-    with uncollected():
+    with gc_paused():
         module = load_module(target.module, target.library)
         text = configuration(target, module)
         config = read_config(text)

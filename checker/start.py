@@ -8,7 +8,7 @@ import gc
 import sys
 from collections.abc import Callable
 
-from ..model.collecting import uncollected
+from ..model.gc_pause import gc_paused
 from .interrupts import STOP_REQUESTS, exit_code_of
 from .streams import finish_streams, prepare_streams
 
@@ -34,7 +34,7 @@ def main() -> None:
     try:
         STOP_REQUESTS.listen()
         prepare_streams()
-        with uncollected():
+        with gc_paused():
             from .cli import main as command
 
             gc.freeze()

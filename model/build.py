@@ -9,9 +9,9 @@ from collections.abc import Iterator, Sequence
 from typing import TypeGuard
 
 from .config import Assignment, ConfigName, Expression, ModelConfig, Replacement
+from .config_warnings import config_warnings
 from .diagnostics import ConfigError, SemanticError, UnsupportedModelError, did_you_mean
-from .doubts import doubts
-from .pluscal import UNTRANSLATED, is_untranslated
+from .pluscal.staleness import UNTRANSLATED, is_untranslated
 from .problem import NamedExpr, Possible, Problem
 from .properties import add_property, add_specification
 from .semantics import ir
@@ -71,7 +71,7 @@ def build_problem(module: ir.ResolvedModule, config: ModelConfig) -> Problem:
         add_property(problem, ir.Call(definition.span or name.span, definition), name)
     _restrictions(problem, config)
     _check_complete(problem, config)
-    problem.warnings += doubts(problem, config)
+    problem.warnings += config_warnings(problem, config)
     if is_verifying():
         Verifier(problem).verify_problem()
     return problem

@@ -18,7 +18,7 @@ TOWERS = ("model", "checker", "impl")
 
 FLOORS = (
     ("specs", "model/comitia"),
-    ("model/structs", "model/caching", "model/collecting", "model/writing"),
+    ("model/structs", "model/caching", "model/gc_pause", "model/writing"),
     ("model/source",),
     ("model/diagnostics",),
     ("model/files", "model/pluscal"),
@@ -27,12 +27,9 @@ FLOORS = (
     ("model/semantics",),
     ("model/modules",),
     ("model/types",),
-    ("model/config_statements",),
-    ("model/config_tokens",),
-    ("model/config_constants",),
     ("model/config",),
     ("model/problem",),
-    ("model/properties", "model/tables", "model/doubts", "model/verifier"),
+    ("model/properties", "model/tables", "model/config_warnings", "model/verifier"),
     ("model/actions", "model/build"),
     ("checker/result", "checker/output", "checker/target_options", "checker/tlc_flags", "checker/workers"),
     ("checker/engine", "checker/difference"),

@@ -17,7 +17,7 @@ from ...model.semantics import ir
 from ...model.semantics.operators import LANGUAGE
 from ...model.source import Span
 from ...model.values import Value, expanded, is_function, show
-from ...model.values.grown import written_out
+from ...model.values.persistent_sets import written_out
 from ..difference import Change, changes
 from ..interpreted.program import Program, State
 from .binding import BoundEvent, Observation, Step

@@ -1,6 +1,6 @@
 """The specification compiled for traces: states follow one another, and most of each is as it was in the one before.
 
-Sets that grow share their elements (`values.grown`), and sequences their entries (`values.grown_sequences`). There is
+Growing sets and sequences are persistent (`values.persistent_sets`, `values.persistent_sequences`). There is
 no table of all values, as in a search through all states: time and space of a step are those of what it changes.
 """
 
@@ -12,8 +12,8 @@ from ...model.problem import Problem
 from ...model.values import Domain, Value
 from ...model.values.core import ATOMS, LONG_SEQUENCE
 from ...model.values.groups import Test
-from ...model.values.grown import GrownSet
-from ...model.values.grown_sequences import GrownSequence
+from ...model.values.persistent_sequences import PersistentSequence
+from ...model.values.persistent_sets import PersistentSet
 from ...model.values.set_operators import difference, union
 from ...model.values.sets import cardinality, is_reducible, spelled
 from ..interpreted.interning import InternTable
@@ -22,7 +22,7 @@ from ..interpreted.runtime import EVALUATION_FAILURES, Thunk, append, as_sequenc
 
 MANY = 32
 """Elements from which on a set is kept as one that grows; shorter functions and smaller sets are examined once."""
-GROWING = (GrownSet, GrownSequence)
+GROWING = (PersistentSet, PersistentSequence)
 NO_ENTRY = object()
 MAX_RECENT = 100
 MAX_KNOWN = 1_000_000
@@ -45,9 +45,9 @@ class _States(InternTable):
             return value
         found = self.examined(value)
         if type(found) is frozenset and len(found) >= MANY:
-            return GrownSet.of(found)
+            return PersistentSet.of(found)
         if type(found) is tuple and found[0].is_sequence and len(found) > LONG_SEQUENCE:
-            return GrownSequence.of(found)
+            return PersistentSequence.of(found)
         if type(found) in (tuple, frozenset) and len(found) <= MANY:
             self._remember(found)
         elif type(found) is tuple:
@@ -68,9 +68,9 @@ class _States(InternTable):
 
     def union(self, a: Value, b: Value) -> Value:
         """`a \\cup b`"""
-        if type(b) is GrownSet and type(a) is not GrownSet:
+        if type(b) is PersistentSet and type(a) is not PersistentSet:
             a, b = b, a
-        if type(a) is GrownSet and is_reducible(b):
+        if type(a) is PersistentSet and is_reducible(b):
             return a.with_elements(
                 self[element] for element in (iterate(b) if type(b) is frozenset and len(b) > 1 else b)
             )
@@ -78,18 +78,18 @@ class _States(InternTable):
 
     def append(self, value: Value, item: Value) -> Value:
         """`Append(value, item)`"""
-        return value.with_items((self[item],)) if type(value) is GrownSequence else append(value, item)
+        return value.with_items((self[item],)) if type(value) is PersistentSequence else append(value, item)
 
     def concatenate(self, a: Value, b: Value) -> Value:
         """`a \\o b`"""
-        if type(a) is GrownSequence:
+        if type(a) is PersistentSequence:
             return a.with_items(self[item] for item in as_sequence("`\\o`", spelled(b))[1:])
         return concatenate(a, b)
 
     def difference(self, a: Value, b: Value) -> Value:
         """`a \\ b`"""
-        if type(a) is GrownSet:
-            changed = a.changed_since(b) if type(b) is GrownSet else None
+        if type(a) is PersistentSet:
+            changed = a.changed_since(b) if type(b) is PersistentSet else None
             if changed is not None:
                 return frozenset(element for element in changed if a.has(element))
             if type(b) is frozenset and len(b) < MANY:
@@ -99,21 +99,21 @@ class _States(InternTable):
 
 def _iterate(values: Value, tests: tuple[Test, ...] | None = None, are_comparable: bool = False) -> Iterable[Value]:
     """The elements in TLC's order; with `tests` in any order, without those that certainly fail one."""
-    if tests is not None and type(values) is GrownSet:
+    if tests is not None and type(values) is PersistentSet:
         return values.candidates(_evaluated(tests))
     return values if are_comparable and type(values) is frozenset else iterate(values)
 
 
 def _places(sequence: Value, indices: Iterable[int], tests: tuple[Test, ...]) -> Iterable[int]:
     """The indices, in any order, without those at which the entry of a sequence certainly fails a test."""
-    if type(sequence) is GrownSequence and type(indices) is range:
+    if type(sequence) is PersistentSequence and type(indices) is range:
         return sequence.places(indices, _evaluated(tests))
     return indices
 
 
 def _remainder(values: Value, refused: tuple[Test, ...], passes: Callable[[Value], bool]) -> Value:
     """The elements of a set that pass a test, which only those fail that pass the tests `refused`."""
-    if type(values) is GrownSet:
+    if type(values) is PersistentSet:
         return values.without([one for one in values.candidates(_evaluated(refused)) if not passes(one)])
     found: list[Value] = []
     found.extend(one for one in bounded(_iterate(values, (), True), found) if passes(one))
@@ -150,7 +150,7 @@ def _is_uniform(values: frozenset[Value]) -> bool:
 
 def entry(function: Value, key: Value) -> Value:
     """`function[key]`, or what no field of an element is like where that has no value."""
-    position = function[0].get(key) if type(function) in (tuple, GrownSequence) else None
+    position = function[0].get(key) if type(function) in (tuple, PersistentSequence) else None
     return NO_ENTRY if position is None else function[position]
 
 

@@ -1,7 +1,7 @@
 """The invariants of the mapping, of which each state needs only the parts that its step may have changed.
 
 An invariant is taken apart into its conjuncts, and these into instances: for each node of `\\A i \\in Server`, for each
-message of `\\A m \\in messages`. A set that grows notes what an instance has read of it (`values.grown`), and an
+message of `\\A m \\in messages`. A `PersistentSet` records what an instance has read of it, and an
 instance is evaluated again only where an element that came or went may matter to it, or another variable that it reads
 has changed.
 """
@@ -16,8 +16,8 @@ from ...model.semantics import ir
 from ...model.structs import replace
 from ...model.values import Value
 from ...model.values.groups import Path, field_of
-from ...model.values.grown import GrownSet, Reads
-from ...model.values.grown_sequences import GrownSequence
+from ...model.values.persistent_sequences import PersistentSequence
+from ...model.values.persistent_sets import PersistentSet, Reads
 from ..interpreted.failures import checked_program, reproduced
 from ..interpreted.program import State
 from ..interpreted.runtime import EVALUATION_FAILURES, iterate
@@ -110,7 +110,7 @@ class _Part:
         before, self.state = self.state, None
         instances = self._instances(state, before)
         reads = [] if self.reads is None else [state[at] for at in self.reads]
-        grown = [value for value in reads if type(value) is GrownSet]
+        grown = [value for value in reads if type(value) is PersistentSet]
         for instance in instances:
             noted = Reads() if grown else None
             for value in grown:
@@ -135,7 +135,7 @@ class _Part:
             now, earlier = state[at], before[at]
             if now is earlier:  # values are compared by identity, which costs nothing
                 continue
-            changed = now.changed_since(earlier) if type(now) is type(earlier) is GrownSet else None
+            changed = now.changed_since(earlier) if type(now) is type(earlier) is PersistentSet else None
             if changed is not None:
                 for element in changed:
                     for instances in self.known.by(element):
@@ -160,7 +160,7 @@ class _Part:
         if self.domain is None:
             return list(given)
         values = state[self.domain]
-        return self._with(given, values.candidates(()) if type(values) is GrownSet else list(iterate(values)))
+        return self._with(given, values.candidates(()) if type(values) is PersistentSet else list(iterate(values)))
 
     def _with(self, given: Iterable[Arguments], elements: Iterable[Value]) -> list[Arguments]:
         return [(*first, element) for first in given for element in elements]
@@ -190,7 +190,7 @@ class _Part:
         """The sequences that a function has for some of the given arguments; their entries begin at 1."""
         assert self.sequences is not None
         found = [entry(function, given[position]) for position in self.sequences[1]]
-        if any(type(one) not in (tuple, GrownSequence) or not one[0].is_sequence for one in found):
+        if any(type(one) not in (tuple, PersistentSequence) or not one[0].is_sequence for one in found):
             raise EvaluationError("this is no sequence")  # then the whole invariant is evaluated
         return found
 
@@ -203,12 +203,12 @@ class _Part:
         if self.sequences is not None:
             return instance[-1] < self._end(state[self.sequences[0]], instance)
         elements = None if self.domain is None else state[self.domain]
-        return type(elements) is not GrownSet or elements.has(instance[-1])
+        return type(elements) is not PersistentSet or elements.has(instance[-1])
 
 
 def _first_change(after: Value, before: Value) -> int:
     """The first index at which a sequence has another entry than before, or had none."""
-    if type(after) is type(before) is GrownSequence:
+    if type(after) is type(before) is PersistentSequence:
         return after.shared_size(before) + 1
     common = min(len(after), len(before))
     return next((at for at in range(1, common) if after[at] is not before[at]), common)

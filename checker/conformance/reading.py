@@ -11,7 +11,7 @@ from typing import Any, Final, NamedTuple
 from ...model.diagnostics import TraceError
 from ...model.source import Span
 from ...model.values import Value, boolean, expanded, from_itf, is_function
-from ...model.values.grown_sequences import GrownSequence
+from ...model.values.persistent_sequences import PersistentSequence
 from .json_places import Path
 from .mapping import Mapping, MappingError
 
@@ -47,7 +47,7 @@ class ObservationPath(NamedTuple):
 def look_up(value: Value, keys: Keys) -> Value:
     """What lies at the end of the way, or MISSING."""
     for candidates in keys:
-        if type(value) is not GrownSequence:
+        if type(value) is not PersistentSequence:
             value = expanded(value)
             if not is_function(value):
                 return MISSING

@@ -6,8 +6,8 @@ import sys
 from collections.abc import Callable, Iterator
 from contextlib import contextmanager
 
-from ...model.collecting import uncollected
 from ...model.diagnostics import EvaluationError, SpecError
+from ...model.gc_pause import gc_paused
 from ...model.semantics import ir
 from ...model.values.core import FALSE, TRUE, Value
 from ...model.values.text import brief
@@ -25,7 +25,7 @@ def prepared_interpreter() -> Iterator[None]:
     limit = sys.getrecursionlimit()
     sys.setrecursionlimit(max(limit, RECURSION_LIMIT))
     try:
-        with uncollected():
+        with gc_paused():
             yield
     finally:
         sys.setrecursionlimit(limit)

@@ -25,8 +25,8 @@ from ...model.values.core import (
     sequence_domain,
 )
 from ...model.values.enumeration import announce_enumeration
-from ...model.values.grown_sequences import GrownSequence
 from ...model.values.order import ordered, ranked
+from ...model.values.persistent_sequences import PersistentSequence
 from ...model.values.sets import (
     Interval,
     LazySet,
@@ -433,7 +433,7 @@ class PartialState(tuple[Any, ...]):
 
 def as_sequence(operator: str, value: Value) -> Value:
     """The sequence, with the items of a tuple."""
-    if type(value) is GrownSequence:
+    if type(value) is PersistentSequence:
         return value
     value = expanded(value)
     if type(value) is not tuple or not value[0].is_sequence:
@@ -501,7 +501,7 @@ def subsequence(value: Value, low: Value, high: Value) -> Value:
         )
     if type(value) is str:
         return ranked(value[low - 1 : high])
-    if type(value) is GrownSequence and low == 1:
+    if type(value) is PersistentSequence and low == 1:
         return value.up_to(high)
     return (sequence_domain(high - low + 1), *value[low : high + 1])
 

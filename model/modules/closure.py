@@ -19,7 +19,7 @@ from ..semantics.operators import BUILT_IN_MODULES, EXPORTS, STANDARD, STANDARD_
 from ..source import Source
 from ..structs import Struct, field
 from ..syntax import tree
-from ..syntax.kept import module_of
+from ..syntax.tree_cache import module_of
 from .library import STANDARD_FOLDER, SUFFIX, Library, standard_text
 
 MODULE_HEADER = re.compile(r"^-{4,}[ \t]*MODULE[ \t]+(\w+)", re.MULTILINE)

@@ -6,7 +6,7 @@ from collections.abc import Sequence
 from pathlib import Path
 
 from ..diagnostics import SemanticError
-from ..pluscal import UNTRANSLATED, doubts_of_translation, is_untranslated
+from ..pluscal.staleness import UNTRANSLATED, is_untranslated, staleness_warnings
 from ..semantics.ir import ResolvedModule
 from ..semantics.resolve import resolve
 from .closure import load_closure
@@ -41,5 +41,5 @@ def load_module(path: Path, library: Sequence[Path] = ()) -> ResolvedModule:
     module.comparison_order = [one.index for one in sorted(module.variables, key=lambda one: places[one.name])]
     module.startup_values = tables.startup_values()
     # One file may hold several modules.
-    module.warnings += dict.fromkeys(doubt for source in module.sources for doubt in doubts_of_translation(source))
+    module.warnings += dict.fromkeys(doubt for source in module.sources for doubt in staleness_warnings(source))
     return module

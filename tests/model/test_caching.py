@@ -8,9 +8,9 @@ import pytest
 from comitia.model import caching
 from comitia.model.caching import CACHE_VARIABLE, cache_folder
 from comitia.model.source import Source
-from comitia.model.syntax import kept, lalr, parser, tree
-from comitia.model.syntax.kept import module_of
+from comitia.model.syntax import lalr, parser, tree, tree_cache
 from comitia.model.syntax.parser import parse_module
+from comitia.model.syntax.tree_cache import module_of
 
 MODULE = "---- MODULE M ----\nA == \\A x \\in {1, 2} : x > 0\n====\n"
 
@@ -38,18 +38,18 @@ def test_the_cache_is_in_the_folder_of_the_user(monkeypatch: pytest.MonkeyPatch,
 def test_the_grammar_is_kept(monkeypatch: pytest.MonkeyPatch, tmp_path: Path) -> None:
     monkeypatch.setenv(CACHE_VARIABLE, str(tmp_path / "new"))
     first = parsed()
-    (kept,) = (tmp_path / "new").iterdir()
-    written = kept.stat().st_mtime_ns
+    (tree_cache,) = (tmp_path / "new").iterdir()
+    written = tree_cache.stat().st_mtime_ns
     assert parsed() == first
-    assert kept.stat().st_mtime_ns == written
+    assert tree_cache.stat().st_mtime_ns == written
 
 
 @pytest.mark.parametrize("spoiled", [b"", b"nonsense\n", None])
 def test_what_is_kept_may_be_spoiled(monkeypatch: pytest.MonkeyPatch, tmp_path: Path, spoiled: bytes | None) -> None:
     monkeypatch.setenv(CACHE_VARIABLE, str(tmp_path))
     first = parsed()
-    (kept,) = tmp_path.iterdir()
-    kept.write_bytes(kept.read_bytes()[:-100] if spoiled is None else spoiled)
+    (entry,) = tmp_path.iterdir()
+    entry.write_bytes(entry.read_bytes()[:-100] if spoiled is None else spoiled)
     assert parsed() == first
 
 
@@ -87,7 +87,7 @@ def test_another_module_is_parsed(monkeypatch: pytest.MonkeyPatch, tmp_path: Pat
     text = MODULE.replace("x > 0", "x > 1") if change == "text" else MODULE
     source = written(tmp_path / ("N.tla" if change == "path" else "M.tla"), text)
     if change == "parser":
-        monkeypatch.setattr(kept, "_version", lambda: "another")
+        monkeypatch.setattr(tree_cache, "_version", lambda: "another")
     module = module_of(source, "Inner" if change == "name" else "M")
     assert len(parses) == 1
     assert repr(module) == repr(parse_module(source))

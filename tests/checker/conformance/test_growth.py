@@ -14,8 +14,8 @@ from comitia.checker.interpreted.program import Program
 from comitia.model.modules.loader import load_module
 from comitia.model.source import Source
 from comitia.model.values import Value, record, sequence
-from comitia.model.values.grown import GrownSet
-from comitia.model.values.grown_sequences import GrownSequence
+from comitia.model.values.persistent_sequences import PersistentSequence
+from comitia.model.values.persistent_sets import PersistentSet
 
 MODULE = """---- MODULE Shelf ----
 EXTENDS Naturals, Sequences, FiniteSets
@@ -82,7 +82,7 @@ def test_loops_leave_out_nothing_that_matters(seed: int, tmp_path: Path) -> None
         record({"title": random.choice("abc"), "year": random.randrange(12), "of": book(random)}) for _ in range(60)
     )
     state = tuple(subject.program.interned[value] for value in (logs, books))
-    assert {type(state[0][1]), type(state[1])} == {GrownSequence, GrownSet}
+    assert {type(state[0][1]), type(state[1])} == {PersistentSequence, PersistentSet}
     plain = Program(subject.problem)
     for claim, invariant in zip(claims, subject.problem.invariants, strict=True):
         along = subject.program.compile_test(invariant.expr)

@@ -15,7 +15,7 @@ from comitia.checker.conformance.trace import parse_trace
 from comitia.model.modules.loader import load_module
 from comitia.model.source import Source
 from comitia.model.values import Value, record, sequence
-from comitia.model.values.grown import GrownSet
+from comitia.model.values.persistent_sets import PersistentSet
 
 MODULE = """---- MODULE Post ----
 EXTENDS Naturals, FiniteSets, Sequences
@@ -67,7 +67,7 @@ def letter(random: Random, kinds: str) -> Value:
     return record({"type": kind, "from": random.choice((1, 2)), **number, "text": random.randrange(5)})
 
 
-State = tuple[GrownSet, GrownSet, Value, Value]
+State = tuple[PersistentSet, PersistentSet, Value, Value]
 Change = Callable[[State], State]
 
 
@@ -121,8 +121,8 @@ def test_all_violations_are_found(seed: int, tmp_path: Path) -> None:
     for invariant in invariants.all:
         whole = subject.program.compile_test(invariant.expr)
         state: State = (
-            GrownSet.of(first),
-            GrownSet.of(first),
+            PersistentSet.of(first),
+            PersistentSet.of(first),
             sequence((0, 0)),
             sequence((sequence(()), sequence(()))),
         )

@@ -5,7 +5,7 @@ from __future__ import annotations
 import gc
 
 import pytest
-from comitia.model.collecting import uncollected
+from comitia.model.gc_pause import gc_paused
 
 
 @pytest.mark.parametrize("was", [True, False])
@@ -13,7 +13,7 @@ def test_collection_goes_on_as_before(was: bool) -> None:
     before = gc.isenabled()
     (gc.enable if was else gc.disable)()
     try:
-        with pytest.raises(ValueError, match="whatever"), uncollected():
+        with pytest.raises(ValueError, match="whatever"), gc_paused():
             assert not gc.isenabled()
             raise ValueError("whatever")
         assert gc.isenabled() == was

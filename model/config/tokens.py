@@ -4,10 +4,10 @@ from __future__ import annotations
 
 import re
 
-from .config_statements import KEYWORDS, ConfigName
-from .diagnostics import ConfigError
-from .source import Source, Span
-from .structs import Struct
+from ..diagnostics import ConfigError
+from ..source import Source, Span
+from ..structs import Struct
+from .statements import KEYWORDS, ConfigName
 
 TOKEN = re.compile(
     r"""

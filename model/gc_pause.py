@@ -8,7 +8,7 @@ from contextlib import contextmanager
 
 
 @contextmanager
-def uncollected() -> Iterator[None]:
+def gc_paused() -> Iterator[None]:
     """Meanwhile no cycles are looked for: that would be time lost."""
     collecting = gc.isenabled()
     gc.disable()

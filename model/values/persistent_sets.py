@@ -1,6 +1,6 @@
 """Sets that grow: the network of a specification, of which each state has all messages of the one before and a new one.
 
-A frozenset would be copied at each step. A `GrownSet` shares its elements with the sets that it grew out of, and those
+A frozenset would be copied at each step. A `PersistentSet` shares elements with the sets that it grew out of, and those
 that grew out of it: each is a version of one family. It has the hash of the frozenset that it equals.
 """
 
@@ -13,9 +13,9 @@ from collections.abc import Callable, Iterable, Iterator, Sequence
 from ..diagnostics import EvaluationError
 from .core import Value, differ
 from .groups import Group, Path, Test
-from .grown_sequences import GrownSequence
 from .kinds import Kinds
 from .order import display_order, ordered
+from .persistent_sequences import PersistentSequence
 from .sets import COMPARED_ELEMENTS, LazySet
 
 _MASK = (1 << 64) - 1
@@ -97,7 +97,7 @@ class _Family:
         return known <= version if isinstance(known, int) else bool(bisect_right(known, version) & 1)
 
 
-class GrownSet(LazySet):
+class PersistentSet(LazySet):
     """A finite set that is written out, and shares its elements with others."""
 
     __slots__ = ("_family", "_following", "_mixed", "_size", "_version")
@@ -108,28 +108,28 @@ class GrownSet(LazySet):
         super().__init__()
         self._family = family
         self._version = version
-        self._following: tuple[list[Value], bool, GrownSet] | None = None
+        self._following: tuple[list[Value], bool, PersistentSet] | None = None
         """The last change that was made to it: elements, whether it got them, and what came out."""
         self._size = size
         self._mixed = mixed
 
     @classmethod
-    def of(cls, elements: frozenset[Value]) -> GrownSet:
+    def of(cls, elements: frozenset[Value]) -> PersistentSet:
         """The set of these elements, which compare with each other."""
         mixed = 0
         for element in elements:
             mixed ^= _mixed(element)
         return cls(_Family(ordered(elements)), 0, len(elements), mixed)
 
-    def with_elements(self, elements: Iterable[Value]) -> GrownSet:
+    def with_elements(self, elements: Iterable[Value]) -> PersistentSet:
         """The union. Raises the error where the elements do not compare."""
         return self._changed([element for element in dict.fromkeys(elements) if not self.has(element)], is_growth=True)
 
-    def without(self, elements: Iterable[Value]) -> GrownSet:
+    def without(self, elements: Iterable[Value]) -> PersistentSet:
         """The difference."""
         return self._changed([element for element in dict.fromkeys(elements) if self.has(element)], is_growth=False)
 
-    def _changed(self, elements: list[Value], *, is_growth: bool) -> GrownSet:
+    def _changed(self, elements: list[Value], *, is_growth: bool) -> PersistentSet:
         """The set with these elements, of which it has none, or without them, of which it has all."""
         self._note_all()
         if not elements:
@@ -142,7 +142,7 @@ class GrownSet(LazySet):
         for element in elements:
             (family.add if is_growth else family.remove)(element, version)
             mixed ^= _mixed(element)
-        found = GrownSet(family, version, size + len(elements) * (1 if is_growth else -1), mixed)
+        found = PersistentSet(family, version, size + len(elements) * (1 if is_growth else -1), mixed)
         if family.kinds is None and is_growth:
             ordered(found.expand())
         self._following = (elements, is_growth, found)
@@ -177,7 +177,7 @@ class GrownSet(LazySet):
             return found
         return [element for element in found if family.has(element, self._version)]
 
-    def changed_since(self, earlier: GrownSet) -> list[Value] | None:
+    def changed_since(self, earlier: PersistentSet) -> list[Value] | None:
         """What only one of the two sets has; None where this did not grow out of the earlier one."""
         self._note_all()
         family = self._family
@@ -242,7 +242,7 @@ class GrownSet(LazySet):
 
     def __eq__(self, other: object) -> bool:
         self._note_all()
-        if type(other) is GrownSet:
+        if type(other) is PersistentSet:
             other._note_all()
             if self._family is other._family and self._version == other._version:
                 return True
@@ -261,5 +261,5 @@ class GrownSet(LazySet):
 
 
 def written_out(value: Value) -> Value:
-    """`value`, a GrownSet as a frozenset and a GrownSequence as a tuple."""
-    return value.expand() if type(value) in (GrownSet, GrownSequence) else value
+    """`value`, a PersistentSet as a frozenset and a PersistentSequence as a tuple."""
+    return value.expand() if type(value) in (PersistentSet, PersistentSequence) else value

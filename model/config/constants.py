@@ -6,15 +6,15 @@ follows an operand, which no expression goes on with.
 
 from __future__ import annotations
 
-from . import values
-from .config_statements import KEYWORDS, Assignment, ConfigName, Expression, ModelConfig, Replacement
-from .config_tokens import NO_COMMAS, Cursor, Token
-from .diagnostics import ConfigError, ParseError, did_you_mean
-from .semantics.expressions import MAX_DEPTH, too_deep
-from .semantics.operators import CANONICAL_SYMBOLS
-from .syntax.words import KEYWORDS as RESERVED_WORDS
-from .syntax.words import MAX_DIGITS
-from .values.sets import interval
+from .. import values
+from ..diagnostics import ConfigError, ParseError, did_you_mean
+from ..semantics.expressions import MAX_DEPTH, too_deep
+from ..semantics.operators import CANONICAL_SYMBOLS
+from ..syntax.words import KEYWORDS as RESERVED_WORDS
+from ..syntax.words import MAX_DIGITS
+from ..values.sets import interval
+from .statements import KEYWORDS, Assignment, ConfigName, Expression, ModelConfig, Replacement
+from .tokens import NO_COMMAS, Cursor, Token
 
 END_OF_TEXT = "the end of the text"
 OPENING = ("(", "[", "{", "<<", "LET")
@@ -131,7 +131,7 @@ class Constants:
 
     def _note_words(self, first: int, *, is_expression: bool) -> None:
         """Keeps the names and strings of a value that TLC does not read, from token `first` to the current one."""
-        from .syntax.build import unescape
+        from ..syntax.build import unescape
 
         for token in self._cursor.tokens[first : self._cursor.at]:
             if token.kind == "string":
@@ -191,7 +191,7 @@ class Constants:
         span = self._cursor.tokens[first].span.to(self._cursor.tokens[self._cursor.at - 1].span)
         last = self._cursor.tokens[self._cursor.at - 1]
         try:
-            from .syntax.parser import parse_expression
+            from ..syntax.parser import parse_expression
 
             node = parse_expression(self._cursor.source, self._cursor.tokens[first].start, last.start + len(last.text))
         except ParseError as error:

@@ -16,25 +16,20 @@ from __future__ import annotations
 
 import re
 
-from .config_constants import Constants
-from .config_statements import (
+from ..diagnostics import ConfigError, did_you_mean
+from ..source import Source, Span
+from .constants import Constants
+from .statements import (
     CHECKS,
     CONSTANT_STATEMENTS,
     IGNORED_STATEMENTS,
     KEYWORDS,
     LIST_STATEMENTS,
     SINGLE_STATEMENTS,
-    Assignment,
     ConfigName,
-    Expression,
     ModelConfig,
-    Replacement,
 )
-from .config_tokens import STRAY_SYMBOLS, Cursor, Token
-from .diagnostics import ConfigError, did_you_mean
-from .source import Source, Span
-
-__all__ = ["Assignment", "ConfigName", "Expression", "ModelConfig", "Replacement", "holds_config", "read_config"]
+from .tokens import STRAY_SYMBOLS, Cursor, Token
 
 MODULE_SUFFIX = ".tla"
 SECTION = re.compile(r"^-{4,}[ \t]*CONFIG[ \t]+(.+?)[ \t]*-{4,}[ \t]*$", re.MULTILINE)

@@ -10,7 +10,7 @@ import pytest
 from comitia.model.diagnostics import EvaluationError
 from comitia.model.values import record, show
 from comitia.model.values.core import Value
-from comitia.model.values.grown import GrownSet
+from comitia.model.values.persistent_sets import PersistentSet
 from comitia.model.values.sets import cardinality, is_member, is_subset
 from hypothesis import given, settings
 from hypothesis import strategies as st
@@ -28,7 +28,7 @@ changes = st.lists(st.tuples(st.booleans(), st.integers(0, 20), st.frozensets(me
 @settings(deadline=None, derandomize=True)
 def test_any_history_of_versions(first: frozenset[Value], steps: list[tuple[bool, int, frozenset[Value]]]) -> None:
     """Each version grows out of any of those before it, and none of them changes."""
-    versions: list[tuple[frozenset[Value], GrownSet]] = [(first, GrownSet.of(first))]
+    versions: list[tuple[frozenset[Value], PersistentSet]] = [(first, PersistentSet.of(first))]
     for is_union, origin, elements in steps:
         plain, grown = versions[-1 - origin % min(len(versions), 3)]
         changed = (
@@ -78,7 +78,7 @@ def _passes(message: Value, field: str, wanted: Value, relation: str) -> bool:
 
 def test_only_what_fails_a_test_is_left_out() -> None:
     """A field that some elements lack is no reason to leave one out: there the test has no value."""
-    grown = GrownSet.of(
+    grown = PersistentSet.of(
         frozenset([record({"type": "a", "n": 1}), record({"type": "b"}), record({"type": "a", "n": 2})])
     )
     assert len(list(grown.candidates((("type", "a", "="), ("n", 1, "="))))) == 1
@@ -90,7 +90,7 @@ def test_only_what_fails_a_test_is_left_out() -> None:
 
 
 def test_operators_know_it_as_a_set_that_is_written_out() -> None:
-    grown = GrownSet.of(frozenset(range(40)))
+    grown = PersistentSet.of(frozenset(range(40)))
     assert (cardinality(grown), is_member(3, grown), is_member(50, grown)) == (40, True, False)
     assert is_subset(frozenset([1, 2]), grown)
     with pytest.raises(EvaluationError):

@@ -7,8 +7,8 @@ import pickle
 
 from comitia.model.values import record, sequence, show
 from comitia.model.values.core import LONG_SEQUENCE, Value, differ
-from comitia.model.values.grown_sequences import GrownSequence
 from comitia.model.values.kinds import Kinds
+from comitia.model.values.persistent_sequences import PersistentSequence
 from hypothesis import given, settings
 from hypothesis import strategies as st
 
@@ -28,7 +28,7 @@ RELATIONS = {"=": operator.eq, ">": operator.gt, "\\geq": operator.ge, "\\leq": 
 @settings(deadline=None, derandomize=True)
 def test_any_history_of_versions(first: list[Value], steps: list[tuple[int, int, list[Value]]]) -> None:
     """Each version begins like one of those before it, and none of them changes."""
-    versions: list[tuple[Value, Value]] = [(sequence(first), GrownSequence.of(sequence(first)))]
+    versions: list[tuple[Value, Value]] = [(sequence(first), PersistentSequence.of(sequence(first)))]
     for origin, cut, more in steps:
         plain, grown = versions[-1 - origin % len(versions)]
         kept = max(LONG_SEQUENCE, len(plain) - 1 - cut)
@@ -58,7 +58,7 @@ def _may_pass(entry: Value, field: str, wanted: Value, relation: str) -> bool:
 
 
 def test_a_beginning_is_no_part_of_what_came_later() -> None:
-    first = GrownSequence.of(sequence(range(LONG_SEQUENCE)))
+    first = PersistentSequence.of(sequence(range(LONG_SEQUENCE)))
     later = first.with_items([7])
     other = first.with_items([8])
     assert (first[1:], later[1:], other[1:]) == (
@@ -74,6 +74,6 @@ def test_a_beginning_is_no_part_of_what_came_later() -> None:
 def test_what_does_not_compare_is_refused_each_time():
     kinds = Kinds()
     assert kinds.admit(sequence(["a", "b"]))
-    numbers = GrownSequence.of(sequence(range(LONG_SEQUENCE)))
+    numbers = PersistentSequence.of(sequence(range(LONG_SEQUENCE)))
     assert not kinds.admit(numbers)
     assert not kinds.admit(numbers)

@@ -1,6 +1,6 @@
 """Sequences that grow: the log of a replica, of which each state has all entries of the one before and a new one.
 
-A tuple would be copied at each step, and hashed as a whole wherever a message holds it. A `GrownSequence` shares its
+A tuple would be copied at each step, and hashed as a whole wherever a message holds it. A `PersistentSequence` shares
 entries with the sequences that begin like it: each is a beginning of one `Line`. It has the hash of the tuple that it
 equals.
 """
@@ -74,7 +74,7 @@ class Line:
         return self.groups.passing(tests)[0]
 
 
-class GrownSequence(LazyFunction):
+class PersistentSequence(LazyFunction):
     """A long sequence. It has the items of the tuple that it stands for."""
 
     __slots__ = ("_size", "line")
@@ -86,11 +86,11 @@ class GrownSequence(LazyFunction):
         self._size = size
 
     @classmethod
-    def of(cls, value: Value) -> GrownSequence:
+    def of(cls, value: Value) -> PersistentSequence:
         """The sequence that a tuple is, with LONG_SEQUENCE entries or more."""
         return cls(Line(value[1:]), len(value) - 1)
 
-    def with_items(self, items: Iterable[Value]) -> GrownSequence:
+    def with_items(self, items: Iterable[Value]) -> PersistentSequence:
         """The sequence followed by these entries."""
         line, size = self.line, self._size
         for item in items:
@@ -99,15 +99,15 @@ class GrownSequence(LazyFunction):
                 line.items.append(item)
             elif line.items[size] is not item and line.items[size] != item:
                 line = Line([*line.items[1:size], item])
-        return GrownSequence(line, size)
+        return PersistentSequence(line, size)
 
     def up_to(self, size: int) -> Value:
         """The beginning with that many entries, which are no more than there are."""
         if size < LONG_SEQUENCE:
             return sequence(self.line.items[1 : size + 1])
-        return GrownSequence(self.line, size)
+        return PersistentSequence(self.line, size)
 
-    def shared_size(self, other: GrownSequence) -> int:
+    def shared_size(self, other: PersistentSequence) -> int:
         """How many entries both have that are the same objects, up to the first one that is not."""
         common = min(self._size, other._size)
         if self.line is other.line:
@@ -152,7 +152,7 @@ class GrownSequence(LazyFunction):
         return self.expand()[index]
 
     def __eq__(self, other: object) -> bool:
-        if type(other) is not GrownSequence:
+        if type(other) is not PersistentSequence:
             return self.expand() == expanded(other)
         if self.line is other.line or self._size != other._size:
             return self._size == other._size

@@ -12,7 +12,7 @@ from collections.abc import Iterator
 from itertools import pairwise
 from zlib import crc32
 
-from .source import Source, Span
+from ..source import Source, Span
 
 ALGORITHM = re.compile(r"--(?:fair[ \t]+)?algorithm[ \t\n]+\w+")
 BEGIN = re.compile(r"^[^\n]*\\\*+[ \t]*BEGIN[ \t]+TRANSLATION\b([^\n]*)\n", re.MULTILINE)
@@ -32,7 +32,7 @@ def is_untranslated(source: Source) -> bool:
     return ALGORITHM.search(source.text) is not None and BEGIN.search(source.text) is None
 
 
-def doubts_of_translation(source: Source) -> Iterator[str]:
+def staleness_warnings(source: Source) -> Iterator[str]:
     """One warning if an algorithm, or its translation, has changed since it was translated.
 
     As in TLC there is none of what has no checksum: authors remove it to say that a change is meant.

@@ -4,9 +4,9 @@ from __future__ import annotations
 
 from collections.abc import Iterator
 
-from .source import Source, Span
-from .structs import Struct, field
-from .syntax import tree
+from ..source import Source, Span
+from ..structs import Struct, field
+from ..syntax import tree
 
 
 class ConfigName(Struct, eq=True):

@@ -10,7 +10,7 @@ from .semantics.ir import Level
 from .values import ModelValue, model_value
 
 
-def doubts(problem: Problem, config: ModelConfig) -> list[str]:
+def config_warnings(problem: Problem, config: ModelConfig) -> list[str]:
     """One warning for each."""
     return [*_given_twice(config), *_hiding(problem, config), *_weak_properties(problem, config)]
 

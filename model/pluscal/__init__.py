@@ -1,0 +1,1 @@
+"""Support for PlusCal algorithms, which are written in the comments of a TLA+ module."""
