@@ -78,7 +78,7 @@ IMPURE_MODULES = frozenset({"time", "random", "asyncio", "socket", "os", "thread
 ENTRY_POINTS = (
     "checker/start",
     "checker/cli",
-    "checker/compiled/wheel",
+    "checker/compiled/toolchain/wheel",
     "checker/conformance/commands",
     "checker/conformance/coverage_command",
     "checker/conformance/pytest_plugin",

@@ -21,15 +21,15 @@ from ..engine import Limits, Observer, Options, Simulation
 from ..interpreted.engine import InterpretedEngine, Run, concluded
 from ..interpreted.search import Checkpoints, Search
 from ..result import CheckResult
-from .dependence import Dependence
 from .engine import CompiledEngine, CompiledRun
-from .folding import Folding
+from .optimise.effects import Dependence
+from .optimise.folding import Folding
 
 if TYPE_CHECKING:
     from ..interpreted.temporal import BehavioursFor
-    from .build import Compiler
-    from .translation import Translation
-    from .unit import Unit
+    from .generate.unit import Unit
+    from .toolchain.build import Compiler
+    from .toolchain.translation import Translation
 
 PATIENCE_SECONDS = 0.3
 """How long the interpreter searches before anything is compiled: most models are small."""
@@ -89,8 +89,8 @@ class _AutoRun(CompiledRun):
             result = Run.check(self, limits)
             if self.handover is None or self.handover.compiled is None:
                 return result
-        from .process import NotStarted
-        from .replay import BeyondEngine
+        from .driver.process import NotStarted
+        from .driver.replay import BeyondEngine
 
         self.may_hand_over = False
         self.engine = CompiledEngine.name
@@ -112,7 +112,7 @@ class _AutoRun(CompiledRun):
         """Whether there is a checkpoint of the compiled engine to go on from."""
         if self.checkpointing is None or self.checkpointing.resume is None:
             return False
-        from .checkpoint import ENGINE, writer_of
+        from .driver.checkpoint import ENGINE, writer_of
 
         return writer_of(self.checkpointing.resume) == ENGINE
 
@@ -121,8 +121,8 @@ class _AutoRun(CompiledRun):
         result = Run.simulate(self, simulation)
         if handover.compiled is None:
             return result
-        from .process import NotStarted
-        from .replay import BeyondEngine
+        from .driver.process import NotStarted
+        from .driver.replay import BeyondEngine
 
         self.engine = CompiledEngine.name
         try:
@@ -243,8 +243,8 @@ class _Handover(Checkpoints):
 
     def _start(self) -> None:
         """Translate, here and now, and start to compile."""
-        from . import build
-        from .unit import Declined
+        from .generate.unit import Declined
+        from .toolchain import build
 
         try:
             beyond = self.run.beyond_state()
@@ -278,7 +278,7 @@ class _Handover(Checkpoints):
             self._builder.join()
 
     def _is_built(self, builder: Thread) -> bool:
-        from . import build
+        from .toolchain import build
 
         if builder.is_alive():
             return False

@@ -26,20 +26,20 @@ from ..interpreted.reduction import Exact
 from ..interpreted.runtime import EVALUATION_FAILURES
 from ..interpreted.search import UNNAMED_ACTION, Search
 from ..result import CheckResult, Fingerprints, StateGraph, Stats, Verdict, Violation
-from .dependence import Beyond, Dependence, foreign_places, furthest
+from .optimise.effects import Beyond, Dependence, foreign_places, furthest
 
 if TYPE_CHECKING:
     from ..interpreted.behaviours import Behaviours
     from ..interpreted.temporal import BehavioursFor
     from ..liveness.branches import Branch
     from ..liveness.plan import Obligation
-    from . import process
-    from .behaviours import CompiledSearch
-    from .checkpoint import Checkpoints
-    from .foreign import Foreign
-    from .layouts import Layouts
-    from .translation import Translation
-    from .unit import Unit
+    from .driver import process
+    from .driver.behaviours import CompiledSearch
+    from .driver.callbacks import Foreign
+    from .driver.checkpoint import Checkpoints
+    from .generate.unit import Unit
+    from .optimise.layouts import Layouts
+    from .toolchain.translation import Translation
 
 
 def _not_compiled(*_states: object) -> int:
@@ -137,7 +137,7 @@ class CompiledRun(Run):
 
     def check(self, limits: Limits) -> CheckResult:
         if self.checkpointing is not None and self.checkpointing.resume is not None:
-            from .checkpoint import adopt_string_order
+            from .driver.checkpoint import adopt_string_order
 
             adopt_string_order(self.program, self.checkpointing.resume)
         violated = self.preliminaries()
@@ -158,7 +158,7 @@ class CompiledRun(Run):
 
         with suppress(DeadlineExceeded), deadline(self.patience_seconds):
             return super().violated_assumption()
-        from .assumptions import are_confirmed
+        from .driver.assumptions import are_confirmed
 
         self.program = Program(self.problem)
         if not are_confirmed(self.problem):
@@ -187,7 +187,7 @@ class CompiledRun(Run):
         """Prepare to write checkpoints, and to go on from one, where that is asked for. Raises InputError."""
         if self.checkpointing is None:
             return
-        from .checkpoint import Checkpoints
+        from .driver.checkpoint import Checkpoints
 
         self.saved = Checkpoints(self.checkpointing, self.problem, self.options, records_graph=self.records_graph)
         packs = self.saved.restore()
@@ -196,7 +196,7 @@ class CompiledRun(Run):
 
     def unit(self) -> Unit:
         """The problem as a translation unit to be. Raises Declined."""
-        from .unit import Unit
+        from .generate.unit import Unit
 
         beyond = self.beyond_state()
         if beyond.dependence is Dependence.ORDER:
@@ -241,7 +241,7 @@ class CompiledRun(Run):
         counts_all = dependence is Dependence.ORDER or (coverage is not None and coverage.everything)
         if not self.packs or is_symmetric or counts_all or self.creates_strings:
             return None
-        from .layouts import model_layouts
+        from .optimise.layouts import model_layouts
 
         layouts = model_layouts(self.problem, self.program.constant_value)
         if self.saved is not None:
@@ -250,7 +250,7 @@ class CompiledRun(Run):
 
     def translated(self) -> tuple[Unit, Translation]:
         """The problem in C++. Raises UnsupportedModelError where this engine declines it."""
-        from .unit import Declined
+        from .generate.unit import Declined
 
         try:
             unit = self.unit()
@@ -261,7 +261,8 @@ class CompiledRun(Run):
 
     def built(self, translation: Translation) -> Path:
         """The executable of a translated problem."""
-        from . import build, process
+        from .driver import process
+        from .toolchain import build
 
         try:
             return build.build(translation)
@@ -274,7 +275,7 @@ class CompiledRun(Run):
 
     def searched(self, unit: Unit, translation: Translation, executable: Path, limits: Limits) -> CheckResult:
         """The result of the search by an executable."""
-        from . import process
+        from .driver import process
 
         def search(executable: Path) -> CheckResult:
             try:
@@ -296,7 +297,7 @@ class CompiledRun(Run):
 
     def _run_here(self, run: Callable[[Path], CheckResult], translation: Translation, executable: Path) -> CheckResult:
         """What `run` makes of an executable, which is compiled again where it is one for another machine."""
-        from . import process
+        from .driver import process
 
         try:
             return run(executable)
@@ -307,7 +308,7 @@ class CompiledRun(Run):
 
     def _recompiled(self, reason: process.SearchFailed) -> tuple[Unit, Translation, Path]:
         """Compile the problem again, without the assumption that the search has just refuted."""
-        from .process import Misfit
+        from .driver.process import Misfit
 
         if isinstance(reason, Misfit):
             assert self.packs, "a value did not fit where there are no layouts"
@@ -319,7 +320,7 @@ class CompiledRun(Run):
         return unit, translation, self.built(translation)
 
     def _searched(self, unit: Unit, executable: Path, limits: Limits) -> CheckResult:
-        from . import process
+        from .driver import process
 
         started = time.monotonic()
         # Nothing is compiled to Python unless there is something to be explained.
@@ -375,8 +376,8 @@ class CompiledRun(Run):
 
     def _require_no_contradiction(self, answer: process.Answer, told: Stats) -> None:
         """An answer that cannot be true is no verdict; `told` are the figures told last on the way."""
-        from . import process
-        from .answer import Known, contradiction
+        from .driver import process
+        from .driver.answer import Known, contradiction
 
         problem = self.problem
         known = Known(
@@ -393,7 +394,7 @@ class CompiledRun(Run):
         return 1 if unit.is_ordered else min(self.workers, MOST_WORKERS)
 
     def _foreign(self, unit: Unit, *, is_simulation: bool = False) -> Foreign:
-        from .foreign import Foreign
+        from .driver.callbacks import Foreign
 
         return Foreign(self.program, unit, self._labels(unit), is_simulation=is_simulation)
 
@@ -416,13 +417,13 @@ class CompiledRun(Run):
 
     def _behaviours_for(self, search: Search, unit: Unit, running: process.SearchProcess) -> BehavioursFor:
         """Those of the states found so far."""
-        from .fairness import FairnessQuestions
+        from .driver.fairness import FairnessQuestions
 
         fairness = FairnessQuestions(running, self.program, unit.questions, unit.labelled)
 
         @cache
         def recorded() -> CompiledSearch:
-            from .behaviours import CompiledSearch, RecordedGraph  # loads numpy
+            from .driver.behaviours import CompiledSearch, RecordedGraph  # loads numpy
 
             graph = RecordedGraph(running, self.program)
             return CompiledSearch(graph, self._labels(unit), fairness, search.stats.generated)
@@ -436,7 +437,7 @@ class CompiledRun(Run):
 
     def _behaviours_taken_over(self, search: Search, unit: Unit, running: process.SearchProcess) -> Behaviours:
         """Those of a search of which no step can be looked at again without what it depends on."""
-        from .behaviours import add_found, take_over
+        from .driver.behaviours import add_found, take_over
 
         found = list(search.states), list(search.parents), list(search.labels)
         keeps_states = not isinstance(self.identity(), Exact)
@@ -446,7 +447,7 @@ class CompiledRun(Run):
         return behaviours
 
     def _taken_over(self, search: Search, unit: Unit, running: process.SearchProcess) -> StateGraph:
-        from .behaviours import take_over
+        from .driver.behaviours import take_over
 
         return state_graph(search, take_over(running, search, self._labels(unit)))
 
@@ -463,7 +464,7 @@ class CompiledRun(Run):
 
     def simulated(self, unit: Unit, translation: Translation, executable: Path, simulation: Simulation) -> CheckResult:
         """The result of random behaviours by an executable."""
-        from . import process
+        from .driver import process
 
         def simulate(executable: Path) -> CheckResult:
             return self._simulated(unit, executable, simulation)
@@ -475,7 +476,7 @@ class CompiledRun(Run):
 
     def _simulated(self, unit: Unit, executable: Path, simulation: Simulation) -> CheckResult:
         from ..interpreted.simulation import nothing_to_simulate
-        from . import process
+        from .driver import process
 
         started = time.monotonic()
         search = self.search = Search(self.program, Limits(), self.observer, Exact(), NOT_COMPILED, started=started)
@@ -519,8 +520,8 @@ class CompiledRun(Run):
     def _replayed(self, search: Search, answer: process.Answer, unit: Unit, foreign: Foreign) -> tuple[Violation, ...]:
         if answer.found is None and not answer.violations:
             return ()
-        from .foreign import NO_VALUE
-        from .replay import Retraced, replay
+        from .driver.callbacks import NO_VALUE
+        from .driver.replay import Retraced, replay
 
         try:
             search.identity, search.predicates = self.identity(), compile_predicates(self.program)

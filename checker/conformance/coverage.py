@@ -17,7 +17,7 @@ from typing import Any
 from ...model.diagnostics import InputError
 from ...model.files import read_source
 from ...model.semantics import ir
-from ..interpreted.coverage import Coverage, Point
+from ..codegen.coverage import Coverage, Point
 from ..interpreted.program import Program, State
 from ..interpreted.runtime import EVALUATION_FAILURES
 from .search import Taken

@@ -15,8 +15,8 @@ from ...model.semantics import ir
 from ...model.structs import replace
 from ...model.values import is_function
 from ...model.values.core import Value
+from ..codegen.bindings import Context
 from ..result import Counterexample, Step
-from .bindings import Context
 from .failures import checked_program, reproduced
 from .program import Program, State
 from .runtime import EVALUATION_FAILURES

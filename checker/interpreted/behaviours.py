@@ -14,6 +14,7 @@ import numpy as np
 
 from ...model.diagnostics import SpecError
 from ...model.semantics import ir
+from ..analysis.conjuncts import entered, is_next, variables_of
 from ..liveness.branches import Branch
 from ..liveness.check import LivenessViolation
 from ..liveness.formula import Atom
@@ -22,7 +23,6 @@ from ..liveness.lasso import Lasso, find_lasso
 from ..liveness.product import product
 from ..result import Counterexample
 from .failures import checked_program, reproduced
-from .parts import entered, is_next, variables_of
 from .program import Program, State, Values
 from .recording import Recording
 from .runtime import EVALUATION_FAILURES

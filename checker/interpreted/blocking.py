@@ -14,9 +14,9 @@ from collections import Counter
 from collections.abc import Callable, Iterable, Sequence
 
 from ...model.semantics import ir
+from ..codegen.bindings import Context, Deferred
 from ..result import Guard
-from .bindings import Context, Deferred
-from .expressions import Emitter
+from .generate.expressions import Emitter
 from .library import native_of
 from .program import Program, State
 from .runtime import EVALUATION_FAILURES

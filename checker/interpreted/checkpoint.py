@@ -23,6 +23,7 @@ from ...model.semantics import ir
 from ...model.values.core import Value
 from ...model.values.order import rank_of, string_order
 from ...model.writing import open_output
+from ..analysis.reachable import nodes_of, searched
 from ..checkpoint import (
     FILE,
     check_header,
@@ -44,7 +45,6 @@ from ..result import Verdict
 from .library.registers import Registers
 from .predicates import compile_predicates
 from .program import Program, State
-from .reachable import nodes_of, searched
 from .recording import COLUMN, Recording
 from .reduction import Identity
 from .runtime import EVALUATION_FAILURES

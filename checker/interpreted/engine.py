@@ -23,11 +23,11 @@ from ...model.structs import replace
 from ...model.values.core import FALSE, TRUE
 from ...model.values.order import set_string_order
 from ...model.values.text import brief
+from ..codegen.coverage import Coverage
 from ..engine import Interrupted, Limits, Observer, Options, Simulation
 from ..liveness.plan import Obligation, atoms, make_plan, soundness_warnings
 from ..result import ActionReport, CheckResult, Counterexample, Stats, Verdict, Violation
 from .arguments import with_arguments
-from .coverage import Coverage
 from .failures import (
     checked_program,
     constant_value,

@@ -12,8 +12,8 @@ from collections.abc import Callable, Collection, Iterator, Sequence
 from ...model.problem import NamedExpr
 from ...model.semantics import ir
 from ...model.structs import Struct
+from .generate.writer import Writer
 from .program import Program, State
-from .writer import Writer
 
 MAX_KEY = 6
 """Variables that a memoised conjunct may read: with more, a combination seldom recurs."""

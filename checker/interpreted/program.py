@@ -28,21 +28,22 @@ from ...model.values.enumeration import announce_enumeration
 from ...model.values.order import NewString, frozen_strings, string_count
 from ...model.values.text import brief
 from ...model.verifier import Verifier, is_verifying
-from . import builtins, library, nodes, runtime
-from .analysis import Analysis, Facts
-from .bindings import LOCAL_FUNCTION, Atom, Context, Py
-from .branching import Branching
+from ..analysis.branching import Branching
+from ..analysis.facts import Analysis, Facts
+from ..analysis.strings import StringAnalysis
+from ..codegen.bindings import LOCAL_FUNCTION, Atom, Context, Py
+from ..codegen.coverage import HITS, Coverage
+from . import library, runtime
 from .closures import detached
-from .coverage import HITS, Coverage
-from .expressions import Emitter
+from .generate import builtins, nodes
+from .generate.expressions import Emitter
+from .generate.nesting import compiled
+from .generate.writer import Place
 from .interning import InternTable
-from .nesting import compiled
 from .runtime import FAILURES
-from .strings import StringAnalysis
-from .writer import Place
 
 if TYPE_CHECKING:
-    from .actions import PythonWalk
+    from .generate.actions import PythonWalk
 
 State = tuple[Value, ...]
 FUNCTION = "F"
@@ -459,7 +460,7 @@ class Program:
         is_step: bool = False,
         with_arguments: bool = False,
     ) -> Callable[..., Any]:
-        from .actions import PythonWalk, finish_state
+        from .generate.actions import PythonWalk, finish_state
 
         def finish(walk: PythonWalk) -> None:
             finish_state(walk, self._label_index(walk), with_arguments=with_arguments)

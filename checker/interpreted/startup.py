@@ -11,10 +11,10 @@ from contextlib import suppress
 
 from ...model.diagnostics import SpecError
 from ...model.semantics import ir
+from ..analysis.strings import Traits
 from .program import Program, Values
 from .quantifiers import instances
 from .runtime import EVALUATION_FAILURES
-from .strings import Traits
 
 
 def create_startup_strings(program: Program) -> None:

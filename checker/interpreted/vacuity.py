@@ -22,7 +22,7 @@ from ...model.problem import NamedExpr, Problem
 from ...model.properties import called_definition
 from ...model.semantics import ir
 from ...model.structs import Struct
-from .coverage import Coverage, Point, place_of
+from ..codegen.coverage import Coverage, Point, place_of
 from .implied import has_types, implied_by_types
 from .predicates import conjuncts
 from .program import Program

@@ -25,7 +25,7 @@ from pathlib import Path
 import click
 import comitia.checker
 import comitia.model
-from comitia.checker.compiled import build
+from comitia.checker.compiled.toolchain import build
 from comitia.model.caching import CACHE_VARIABLE
 
 from .corpus import Model, candidates

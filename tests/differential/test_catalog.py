@@ -14,8 +14,8 @@ import pytest
 from comitia.checker import tlc
 from comitia.checker.catalog import CatalogModel, catalog, find_target
 from comitia.checker.cli import run_check
-from comitia.checker.compiled.build import FLAGS_VARIABLE
 from comitia.checker.compiled.engine import CompiledEngine
+from comitia.checker.compiled.toolchain.build import FLAGS_VARIABLE
 from comitia.checker.engine import Limits
 from comitia.checker.export import files_for_tlc
 from comitia.checker.interpreted.engine import InterpretedEngine

@@ -11,7 +11,7 @@ from random import Random
 import pytest
 from comitia.checker.catalog import catalog, find_target
 from comitia.checker.compiled.engine import CompiledEngine, CompiledRun
-from comitia.checker.compiled.unit import Unit
+from comitia.checker.compiled.generate.unit import Unit
 from comitia.checker.engine import Limits, Options
 from comitia.checker.interpreted.engine import InterpretedEngine, Run, concluded
 from comitia.checker.interpreted.interning import InternTable

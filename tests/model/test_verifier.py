@@ -5,8 +5,8 @@ from __future__ import annotations
 from pathlib import Path
 
 import pytest
+from comitia.checker.analysis import facts as analysis
 from comitia.checker.catalog import find_target
-from comitia.checker.interpreted import analysis
 from comitia.checker.interpreted.engine import InterpretedEngine
 from comitia.checker.liveness.translation import Translation
 from comitia.checker.loading import load_problem

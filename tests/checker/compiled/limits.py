@@ -5,8 +5,8 @@ from __future__ import annotations
 from pathlib import Path
 
 import pytest
-from comitia.checker.compiled import build
-from comitia.checker.compiled.translation import Translation
+from comitia.checker.compiled.toolchain import build
+from comitia.checker.compiled.toolchain.translation import Translation
 
 
 def limit_searches(monkeypatch: pytest.MonkeyPatch, folder: Path, limit: str) -> None:

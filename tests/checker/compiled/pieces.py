@@ -5,7 +5,7 @@ from __future__ import annotations
 import subprocess
 from pathlib import Path
 
-from comitia.checker.compiled import build
+from comitia.checker.compiled.toolchain import build
 
 # What generated code and the threads of a search would define.
 STATES_OF_ONE_WORD = """

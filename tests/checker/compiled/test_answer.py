@@ -5,7 +5,7 @@ from __future__ import annotations
 from typing import Any
 
 import pytest
-from comitia.checker.compiled.answer import Known, answer_of, contradiction
+from comitia.checker.compiled.driver.answer import Known, answer_of, contradiction
 
 TOLD: dict[str, Any] = {"verdict": "pass", "generated": 9, "distinct": 5, "initial": 2, "depth": 3, "actions": [[7, 3]]}
 NOTHING: dict[str, Any] = {"distinct": 0, "initial": 0, "depth": 1, "actions": [[0, 0]]}

@@ -6,8 +6,9 @@ import signal
 from concurrent.futures import ThreadPoolExecutor
 
 import pytest
-from comitia.checker.compiled import assumptions, build
 from comitia.checker.compiled.auto import AutoEngine
+from comitia.checker.compiled.driver import assumptions
+from comitia.checker.compiled.toolchain import build
 from comitia.checker.interpreted.engine import InterpretedEngine
 from comitia.checker.result import Verdict
 

@@ -5,10 +5,11 @@ from __future__ import annotations
 from pathlib import Path
 
 import pytest
-from comitia.checker.compiled import auto, build
+from comitia.checker.compiled import auto
 from comitia.checker.compiled.auto import AutoEngine
 from comitia.checker.compiled.engine import CompiledEngine
-from comitia.checker.compiled.translation import Translation
+from comitia.checker.compiled.toolchain import build
+from comitia.checker.compiled.toolchain.translation import Translation
 from comitia.checker.engine import Options, Simulation
 from comitia.checker.interpreted.engine import InterpretedEngine, Run
 from comitia.checker.result import CheckResult

@@ -6,9 +6,9 @@ import re
 from pathlib import Path
 
 import pytest
-from comitia.checker.compiled import behaviours
+from comitia.checker.compiled.driver import behaviours
+from comitia.checker.compiled.driver.fairness import FairnessQuestions, Suspicion
 from comitia.checker.compiled.engine import CompiledEngine, translation
-from comitia.checker.compiled.fairness import FairnessQuestions, Suspicion
 from comitia.checker.engine import Limits, Options
 from comitia.checker.interpreted.engine import InterpretedEngine
 from comitia.checker.result import CheckResult, Verdict

@@ -16,8 +16,8 @@ from pathlib import Path
 from threading import Event
 
 import pytest
-from comitia.checker.compiled import build
-from comitia.checker.compiled.translation import Translation
+from comitia.checker.compiled.toolchain import build
+from comitia.checker.compiled.toolchain.translation import Translation
 from comitia.model.caching import CACHE_VARIABLE
 
 from ..interpreted.models import write_model

@@ -13,10 +13,11 @@ from pathlib import Path
 
 import pytest
 from comitia.checker.checkpoint import FILE
-from comitia.checker.compiled import auto, build
+from comitia.checker.compiled import auto
 from comitia.checker.compiled.auto import AutoEngine
-from comitia.checker.compiled.checkpoint import writer_of
+from comitia.checker.compiled.driver.checkpoint import writer_of
 from comitia.checker.compiled.engine import CompiledEngine
+from comitia.checker.compiled.toolchain import build
 from comitia.checker.engine import FINGERPRINTS, Checkpointing, Interruption, Limits, Options
 from comitia.checker.interpreted.engine import InterpretedEngine
 from comitia.checker.result import CheckResult, Stats, Verdict

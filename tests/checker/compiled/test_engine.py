@@ -7,8 +7,8 @@ from math import comb
 from pathlib import Path
 
 import pytest
-from comitia.checker.compiled import build
 from comitia.checker.compiled.engine import CompiledEngine, translation
+from comitia.checker.compiled.toolchain import build
 from comitia.checker.engine import FINGERPRINTS, Limits, Options
 from comitia.checker.interpreted.engine import InterpretedEngine
 from comitia.checker.result import CheckResult, StateGraph, Verdict

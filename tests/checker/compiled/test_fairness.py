@@ -8,9 +8,9 @@ from random import Random
 from typing import Any
 
 import pytest
-from comitia.checker.compiled import behaviours
+from comitia.checker.compiled.driver import behaviours
+from comitia.checker.compiled.driver.process import SearchProcess
 from comitia.checker.compiled.engine import CompiledEngine
-from comitia.checker.compiled.process import SearchProcess
 from comitia.checker.engine import Engine, Options
 from comitia.checker.interpreted.engine import InterpretedEngine
 from comitia.checker.result import CheckResult, Verdict

@@ -3,8 +3,8 @@
 from __future__ import annotations
 
 import pytest
-from comitia.checker.compiled import folding
 from comitia.checker.compiled.auto import AutoEngine
+from comitia.checker.compiled.optimise import folding
 from comitia.checker.interpreted import implied
 from comitia.checker.interpreted.predicates import conjuncts
 from comitia.checker.interpreted.program import Program

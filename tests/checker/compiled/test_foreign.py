@@ -8,10 +8,10 @@ from pathlib import Path
 from typing import Any
 
 import pytest
-from comitia.checker.compiled import build
 from comitia.checker.compiled.auto import AutoEngine
+from comitia.checker.compiled.driver.process import SearchProcess
 from comitia.checker.compiled.engine import CompiledEngine, CompiledRun, translation
-from comitia.checker.compiled.process import SearchProcess
+from comitia.checker.compiled.toolchain import build
 from comitia.checker.engine import FINGERPRINTS, Limits, Options, Simulation
 from comitia.checker.interpreted.engine import InterpretedEngine
 from comitia.checker.interpreted.failures import prepared_interpreter

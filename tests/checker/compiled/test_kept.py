@@ -6,8 +6,8 @@ import tempfile
 from pathlib import Path
 
 import pytest
-from comitia.checker.compiled import kept
-from comitia.checker.compiled.kept import PROGRAM, find_or_make
+from comitia.checker.compiled.toolchain import cache as kept
+from comitia.checker.compiled.toolchain.cache import PROGRAM, find_or_make
 from comitia.model.caching import CACHE_VARIABLE
 
 CONTENT = b"#!/bin/sh\nexit 0\n"

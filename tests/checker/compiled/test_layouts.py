@@ -6,9 +6,9 @@ import itertools
 from pathlib import Path
 
 import pytest
+from comitia.checker.compiled.driver.replay import BeyondEngine
 from comitia.checker.compiled.engine import CompiledEngine, translation
-from comitia.checker.compiled.layouts import WORD_BITS, Array, Layouts, Mask, Numbers, Values
-from comitia.checker.compiled.replay import BeyondEngine
+from comitia.checker.compiled.optimise.layouts import WORD_BITS, Array, Layouts, Mask, Numbers, Values
 from comitia.checker.engine import Options
 from comitia.checker.interpreted.engine import InterpretedEngine
 from comitia.checker.result import CheckResult
@@ -81,7 +81,7 @@ def test_every_form_is_the_same_with_and_without_layouts(tmp_path: Path, monkeyp
     expected = essence(InterpretedEngine().check(posed, options=OPTIONS))
     assert essence(CompiledEngine().check(posed, options=OPTIONS)) == expected
     assert essence(CompiledEngine(3).check(posed, options=OPTIONS)) == expected
-    monkeypatch.setattr("comitia.checker.compiled.layouts.model_layouts", lambda *_: None)
+    monkeypatch.setattr("comitia.checker.compiled.optimise.layouts.model_layouts", lambda *_: None)
     assert "code_of" not in translation(posed, OPTIONS)
     assert essence(CompiledEngine().check(posed, options=OPTIONS)) == expected
 

@@ -8,8 +8,8 @@ from pathlib import Path
 import pytest
 from comitia.checker.catalog import find_target
 from comitia.checker.checkpoint import FILE, line_of
-from comitia.checker.compiled import build
 from comitia.checker.compiled.engine import CompiledEngine
+from comitia.checker.compiled.toolchain import build
 from comitia.checker.engine import Checkpointing, Engine, Limits, Options
 from comitia.checker.interpreted.checkpoint import pickled, unpickled
 from comitia.checker.interpreted.engine import InterpretedEngine

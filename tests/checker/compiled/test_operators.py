@@ -4,15 +4,15 @@ from __future__ import annotations
 
 import re
 
-from comitia.checker.compiled import unit  # noqa: F401  # it registers the emitters
-from comitia.checker.compiled.build import RUNTIME
-from comitia.checker.compiled.dependence import is_foreign
-from comitia.checker.compiled.emit_foreign import GET_AND_SET
-from comitia.checker.compiled.emit_operators import TESTS, VALUES
-from comitia.checker.compiled.emitter import VALUES as NODES
-from comitia.checker.compiled.natives import NATIVES
-from comitia.checker.interpreted.builtins import is_refused
-from comitia.checker.interpreted.expressions import _VALUES as INTERPRETED_NODES
+from comitia.checker.compiled.generate import unit  # noqa: F401  # it registers the emitters
+from comitia.checker.compiled.generate.callbacks import GET_AND_SET
+from comitia.checker.compiled.generate.emitter import VALUES as NODES
+from comitia.checker.compiled.generate.natives import NATIVES
+from comitia.checker.compiled.generate.operators import TESTS, VALUES
+from comitia.checker.compiled.optimise.effects import is_foreign
+from comitia.checker.compiled.toolchain.build import RUNTIME
+from comitia.checker.interpreted.generate.builtins import is_refused
+from comitia.checker.interpreted.generate.expressions import _VALUES as INTERPRETED_NODES
 from comitia.checker.interpreted.library import NATIVES as INTERPRETED_NATIVES
 from comitia.model.semantics.operators import all_operators
 

@@ -5,7 +5,7 @@ from __future__ import annotations
 from pathlib import Path
 
 import pytest
-from comitia.checker.compiled.process import Answer, Saving, SearchFailed, SearchProcess, queue_bytes, run
+from comitia.checker.compiled.driver.process import Answer, Saving, SearchFailed, SearchProcess, queue_bytes, run
 from comitia.checker.engine import Interruption, Limits
 
 ANSWER = (

@@ -6,8 +6,8 @@ import re
 from pathlib import Path
 
 import pytest
-from comitia.checker.compiled import build
 from comitia.checker.compiled.engine import CompiledEngine, translation
+from comitia.checker.compiled.toolchain import build
 from comitia.checker.engine import Limits, Options
 from comitia.checker.interpreted.engine import InterpretedEngine
 from comitia.checker.result import Verdict

@@ -5,8 +5,8 @@ from __future__ import annotations
 from array import array
 
 import pytest
+from comitia.checker.compiled.driver.process import SearchProcess
 from comitia.checker.compiled.engine import CompiledEngine
-from comitia.checker.compiled.process import SearchProcess
 from comitia.checker.engine import Limits, Options
 from comitia.checker.interpreted.engine import InterpretedEngine, Run
 from comitia.checker.result import Verdict

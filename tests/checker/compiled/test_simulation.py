@@ -5,7 +5,7 @@ from __future__ import annotations
 from pathlib import Path
 
 import pytest
-from comitia.checker.compiled import process
+from comitia.checker.compiled.driver import process
 from comitia.checker.compiled.engine import CompiledEngine
 from comitia.checker.engine import Engine, Simulation
 from comitia.checker.interpreted.engine import InterpretedEngine

@@ -5,12 +5,12 @@ from __future__ import annotations
 from pathlib import Path
 
 import pytest
-from comitia.checker.compiled import build
-from comitia.checker.compiled import translation as translations
 from comitia.checker.compiled.engine import CompiledEngine, translation
-from comitia.checker.compiled.outlining import SHORTEST_LINES, Outlined, outlined
-from comitia.checker.compiled.translation import Translation
-from comitia.checker.compiled.writer import Writer
+from comitia.checker.compiled.generate.outlining import SHORTEST_LINES, Outlined, outlined
+from comitia.checker.compiled.generate.writer import Writer
+from comitia.checker.compiled.toolchain import build
+from comitia.checker.compiled.toolchain import translation as translations
+from comitia.checker.compiled.toolchain.translation import Translation
 from comitia.checker.engine import Options
 from comitia.checker.interpreted.engine import InterpretedEngine
 from comitia.model.diagnostics import UnsupportedModelError
@@ -109,7 +109,7 @@ def test_a_short_path_stays() -> None:
 @pytest.mark.usefixtures("compiler")
 @pytest.mark.parametrize("shortest_lines", [1, 6, 10_000])
 def test_how_it_is_cut_changes_nothing(tmp_path: Path, shortest_lines: int, monkeypatch: pytest.MonkeyPatch) -> None:
-    monkeypatch.setattr("comitia.checker.compiled.outlining.SHORTEST_LINES", shortest_lines)
+    monkeypatch.setattr("comitia.checker.compiled.generate.outlining.SHORTEST_LINES", shortest_lines)
     monkeypatch.setattr(translations, "PART_CHARACTERS", 1 if shortest_lines == 1 else 10**6)
     monkeypatch.setattr(build, "processors", lambda: 3)
     posed = problem(tmp_path, WALK_CONFIG, WALK)

@@ -12,9 +12,9 @@ from pathlib import Path
 import pytest
 from comitia.checker.catalog import Target
 from comitia.checker.checkpoint import FILE, renumbering
-from comitia.checker.compiled import layouts
 from comitia.checker.compiled.engine import CompiledEngine
-from comitia.checker.compiled.unit import Unit
+from comitia.checker.compiled.generate.unit import Unit
+from comitia.checker.compiled.optimise import layouts
 from comitia.checker.engine import Checkpointing, Engine, Limits, Options
 from comitia.checker.interpreted.engine import InterpretedEngine
 from comitia.checker.loading import load_problem

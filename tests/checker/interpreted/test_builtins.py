@@ -7,7 +7,8 @@ from importlib import import_module
 from pkgutil import iter_modules
 
 import pytest
-from comitia.checker.interpreted import builtins, library, runtime
+from comitia.checker.interpreted import library, runtime
+from comitia.checker.interpreted.generate import builtins
 from comitia.checker.interpreted.library import NATIVES, arity_of
 from comitia.model.files import read_source
 from comitia.model.modules.library import STANDARD_FOLDER

@@ -11,8 +11,8 @@ from collections.abc import Collection
 from dataclasses import asdict, dataclass
 from pathlib import Path
 
-from comitia.checker.compiled.build import FLAGS_VARIABLE
-from comitia.checker.compiled.kept import PROGRAM
+from comitia.checker.compiled.toolchain.build import FLAGS_VARIABLE
+from comitia.checker.compiled.toolchain.cache import PROGRAM
 from comitia.model.caching import CACHE_VARIABLE
 
 from ..generator.specs import Spec

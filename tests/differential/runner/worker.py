@@ -20,9 +20,9 @@ from random import Random
 from typing import Any
 
 from comitia.checker.catalog import find_target
-from comitia.checker.compiled import build, translation
 from comitia.checker.compiled.engine import CompiledRun
 from comitia.checker.compiled.engine import translation as translate
+from comitia.checker.compiled.toolchain import build, translation
 from comitia.checker.conformance.trace import read_trace
 from comitia.checker.conformance.validation import Validator
 from comitia.checker.engine import Limits, Options

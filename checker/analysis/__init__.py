@@ -1,0 +1,1 @@
+"""Analyses of the core IR that both engines use. They return decisions and write no code."""

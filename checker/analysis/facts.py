@@ -1,0 +1,309 @@
+"""Facts about IR nodes that decide how they are emitted: what they read, what they are free in, how large they are."""
+
+from __future__ import annotations
+
+from collections.abc import Iterable, Sequence
+from typing import Any
+
+from ...model.diagnostics import UnsupportedError
+from ...model.semantics import ir
+from ...model.semantics.levels import TOO_DEEP
+from ...model.semantics.names import bound_by
+from ...model.semantics.operators import Operator
+from ...model.structs import Struct, replace
+from ..interpreted.library import Effect, effect_of
+
+
+class Facts(Struct, eq=True):
+    """`free`: the locals, and LET definitions, that the node refers to and does not bind. `shared`: the parameterless
+    definitions it refers to directly. `reads`: the variables it reads, primed or not. `following`: those whose next
+    value it reads. `under_prime`: the names that it refers to under a prime, so that their value is not enough; `own`:
+    those under a prime within ENABLED, which has a next state of its own, and those within `\\cdot`. `enabled`: all
+    names within ENABLED. `impure`: what its value depends on beside them, or what evaluating it does. `size`: nodes,
+    with what would be put in place of calls."""
+
+    free: frozenset[object] = frozenset()
+    shared: frozenset[ir.Definition] = frozenset()
+    reads: frozenset[int] = frozenset()
+    following: frozenset[int] = frozenset()
+    under_prime: frozenset[object] = frozenset()
+    own: frozenset[object] = frozenset()
+    impure: Effect = Effect.NONE
+    size: int = 1
+    enabled: frozenset[object] = frozenset()
+
+    @property
+    def state(self) -> bool:
+        return bool(self.reads)
+
+    @property
+    def primed(self) -> bool:
+        """Whether it reads the next state, or may: what a name under a prime stands for is not known."""
+        return bool(self.following or self.under_prime)
+
+    def primes(self, param: object) -> bool:
+        """Whether a parameter stands under a prime: its expression is wanted then, and not its value."""
+        return param in self.under_prime or param in self.own
+
+
+_NOTHING = Facts()
+
+
+class Analysis:
+    """Computes and keeps Facts. Overrides of the configuration are followed through `resolve`."""
+
+    def __init__(self, resolve: object) -> None:
+        self._resolve = resolve
+        self._facts: dict[int, Facts] = {}
+        self._bodies: dict[ir.Definition, Facts] = {}
+        self._active: dict[ir.Definition, bool] = {}
+        """The definitions whose facts are being computed, and whether each has been reached from its own body."""
+        self._kept: list[object] = []
+        self._strict: dict[tuple[ir.Definition, int], bool] = {}
+        self._let_bound: set[ir.Definition] = set()
+        self._uses: dict[object, set[int]] = {}
+
+    def facts(self, node: ir.Node) -> Facts:
+        found = self._facts.get(id(node))
+        if found is None:
+            found = self._facts[id(node)] = self._compute(node)
+            self._kept.append(node)  # an id is only good while its object lives
+        return found
+
+    def body(self, definition: ir.Definition) -> Facts:
+        """Facts of a definition's body, without its parameters, unless they stand under a prime; a recursive reference
+        adds nothing to its size."""
+        found = self._bodies.get(definition)
+        if found is None:
+            try:
+                found = self._bodies[definition] = self._complete_body(definition)
+            except RecursionError:
+                self._facts.clear()  # of definitions on the way here too little is known
+                self._bodies.clear()
+                self._active.clear()
+                raise UnsupportedError(TOO_DEEP, definition.span) from None
+        elif definition in self._active:
+            self._active[definition] = True
+        return found
+
+    def _complete_body(self, definition: ir.Definition) -> Facts:
+        self._bodies[definition], self._active[definition] = _NOTHING, False
+        facts, bodies = len(self._facts), len(self._bodies)
+        found = self._body(definition)
+        while self._active[definition] and _effects(found) != _effects(self._bodies[definition]):
+            # Of definitions that call this one, and that it calls, too little was known.
+            for key in list(self._facts)[facts:]:
+                del self._facts[key]
+            for other in list(self._bodies)[bodies:]:
+                del self._bodies[other]
+            self._bodies[definition] = _effects(found)
+            found = self._body(definition)
+        del self._active[definition]
+        return found
+
+    def _body(self, definition: ir.Definition) -> Facts:
+        inner = self.facts(definition.body)
+        free = inner.free - frozenset(definition.params) - {definition}
+        return replace(inner, free=free, impure=max(inner.impure, effect_of(definition)))
+
+    def is_closed(self, node: ir.Node) -> bool:
+        """Whether the node has one value, whatever the state and the bindings."""
+        facts = self.facts(node)
+        return not (facts.free or facts.reads or facts.primed or facts.impure)
+
+    def is_let_bound(self, definition: ir.Definition) -> bool:
+        return definition in self._let_bound
+
+    def uses(self, name: object) -> int:
+        """How many places refer to a local or to a definition of LET, among the nodes of which facts are known."""
+        return len(self._uses.get(name, ()))
+
+    def _compute(self, node: ir.Node) -> Facts:
+        match node:
+            case ir.Literal():
+                return _NOTHING
+            case ir.LocalRef():
+                self._uses.setdefault(node.local, set()).add(id(node))
+                return Facts(free=frozenset({node.local}))
+            case ir.VariableRef():
+                return Facts(reads=frozenset({node.variable.index}))
+            case ir.Let():
+                self._let_bound.update(node.definitions)
+            case _:
+                pass
+        found = _combined(list(map(self.facts, ir.children(node))))
+        match node:
+            case ir.Builtin() if (effect := effect_of(node.operator)) > found.impure:
+                found = replace(found, impure=effect)
+            case ir.ActionSubscript():
+                subscript = self.facts(node.subscript)
+                following, under_prime = found.following | subscript.reads, found.under_prime | subscript.free
+                found = replace(found, following=following, under_prime=under_prime)
+            case ir.Prime() | ir.Unchanged() | ir.Fairness():
+                found = replace(found, following=found.reads, under_prime=found.free | found.under_prime)
+            case ir.Enabled():
+                nothing: frozenset[Any] = frozenset()
+                own = found.own | found.under_prime
+                found = replace(found, following=nothing, under_prime=nothing, own=own, enabled=found.free)
+            case ir.TemporalOperator() if node.args:
+                found = replace(found, own=found.own | found.free)
+            case _:
+                pass
+        bound = set(bound_by(node))
+        if bound:
+            values = bound - _operator_params(node)  # what an operator is given may not be known here
+            found = replace(
+                found,
+                free=found.free - bound,
+                under_prime=found.under_prime - values,
+                own=found.own - values,
+                enabled=found.enabled - values,
+            )
+        target = _target(node)
+        if target is None:
+            return found
+        self._uses.setdefault(target, set()).add(id(node))
+        return self._referring(found, target, getattr(node, "args", ()))
+
+    def _referring(self, found: Facts, target: object, args: Sequence[ir.Argument]) -> Facts:
+        """The facts of a node that refers to `target`, from those of its arguments."""
+        if isinstance(target, ir.Local):
+            return replace(found, free=found.free | {target}, size=found.size + 1)
+        resolved = self._resolve(target)  # type: ignore[operator]
+        if not isinstance(resolved, ir.Definition):
+            return replace(found, size=found.size + 1)
+        body = self.body(resolved)
+        free, shared, impure = found.free, found.shared, body.impure
+        if resolved in self._let_bound:
+            free |= body.free | {resolved}
+        elif not args and not resolved.params:
+            shared |= {resolved}
+            if body.impure is Effect.ONCE and not (body.free or body.reads or body.primed):
+                impure = Effect.NONE
+        following, under_prime, own = found.following | body.following, body.under_prime, body.own
+        enabled = body.enabled
+        for param, arg in zip(resolved.params, args, strict=False):  # none are given where it is passed as an operator
+            if param in under_prime:
+                given = self.facts(arg)
+                following, under_prime = following | given.reads, (under_prime - {param}) | given.free
+            if param in own:
+                own = (own - {param}) | self.facts(arg).free
+            if param in enabled:
+                enabled = (enabled - {param}) | self.facts(arg).free
+        return Facts(
+            free,
+            shared,
+            found.reads | body.reads,
+            following,
+            found.under_prime | under_prime,
+            found.own | own,
+            max(found.impure, impure),
+            found.size + body.size,
+            found.enabled | enabled,
+        )
+
+    # --- strictness ---------------------------------------------------------------------------------------------------
+
+    def is_strict_in_parameter(self, definition: ir.Definition, index: int) -> bool:
+        """Whether every evaluation of the body that gives a value evaluates that parameter."""
+        key = (definition, index)
+        found = self._strict.get(key)
+        if found is None:
+            self._strict[key] = False  # a recursive call proves nothing about itself
+            found = self._strict[key] = self.is_strict(definition.body, definition.params[index])
+        return found
+
+    def is_strict(self, node: ir.Node, local: object) -> bool:
+        """Whether every evaluation of `node` that gives a value evaluates `local`."""
+        if local not in self.facts(node).free:
+            return False
+        match node:
+            case ir.LocalRef():
+                return node.local is local
+            case ir.Call():
+                return self._is_call_strict(node, local)
+            case ir.If():
+                return self.is_strict(node.condition, local) or (
+                    self.is_strict(node.then, local) and self.is_strict(node.otherwise, local)
+                )
+            case ir.Junction():
+                return self.is_strict(node.items[0], local)
+            case ir.Case():
+                return self.is_strict(node.arms[0][0], local)
+            case ir.Let():
+                return self.is_strict(node.body, local)
+            case ir.Quantifier() | ir.FunctionConstructor():
+                return any(self.is_strict(bound.set, local) for bound in node.bounds)
+            case ir.SetMap():
+                return any(self.is_strict(bound.set, local) for bound in node.bounds)
+            case ir.Choose() | ir.SetFilter():
+                return self.is_strict(node.bound.set, local)
+            case ir.Except():
+                return self.is_strict(node.function, local)
+            case ir.Builtin():
+                args = node.args[:1] if node.operator.name == "=>" else node.args
+                return any(isinstance(arg, ir.Node) and self.is_strict(arg, local) for arg in args)
+            case (
+                ir.SetEnumeration() | ir.Tuple() | ir.Record() | ir.RecordSet() | ir.Times() | ir.FunctionApplication()
+            ):
+                return any(self.is_strict(child, local) for child in ir.children(node))
+            case _:
+                return False
+
+    def _is_call_strict(self, node: ir.Call, local: object) -> bool:
+        if node.target is local:
+            return True
+        target = node.target if isinstance(node.target, ir.Local) else self._resolve(node.target)  # type: ignore[operator]
+        if not isinstance(target, ir.Definition):
+            return False
+        return any(
+            isinstance(arg, ir.Node)
+            and not isinstance(arg, (ir.Lambda, ir.OperatorRef))
+            and self.is_strict(arg, local)
+            and self.is_strict_in_parameter(target, index)
+            for index, arg in enumerate(node.args)
+        )
+
+
+def _effects(facts: Facts) -> Facts:
+    """What a recursive reference adds to the facts of an expression."""
+    return replace(facts, free=frozenset(), shared=frozenset(), size=1)
+
+
+def _combined(parts: Iterable[Facts]) -> Facts:
+    """The facts of a node that adds nothing to those of its children."""
+    nothing: frozenset[Any] = frozenset()
+    free = shared = reads = following = under_prime = own = enabled = nothing
+    impure, size = Effect.NONE, 1
+    for part in parts:
+        size += part.size
+        if part.free:
+            free |= part.free
+        if part.shared:
+            shared |= part.shared
+        if part.reads:
+            reads |= part.reads
+        if part.following or part.under_prime or part.own or part.enabled or part.impure:
+            following |= part.following
+            under_prime |= part.under_prime
+            own |= part.own
+            enabled |= part.enabled
+            impure = max(impure, part.impure)
+    return Facts(free, shared, reads, following, under_prime, own, impure, size, enabled)
+
+
+def _target(node: ir.Node) -> object:
+    if isinstance(node, (ir.Call, ir.OperatorRef)):
+        return None if isinstance(node.target, Operator) else node.target
+    return None
+
+
+def _operator_params(node: ir.Node) -> set[object]:
+    """The parameters among what a node binds."""
+    match node:
+        case ir.Lambda():
+            return set(node.params)
+        case ir.Let():
+            return {param for definition in node.definitions for param in definition.params}
+        case _:
+            return set()

@@ -1,0 +1,39 @@
+"""Lists the expressions that a search can evaluate."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator
+
+from ...model.problem import Problem
+from ...model.semantics import ir
+from ..interpreted.program import Program
+
+
+def nodes_of(program: Program, *roots: ir.Node) -> Iterator[ir.Node | ir.Definition]:
+    """The nodes of some expressions and of the definitions they refer to, and these definitions."""
+    seen: set[ir.Definition] = set()
+    stack: list[ir.Node] = [*roots]
+    while stack:
+        node = stack.pop()
+        yield node
+        stack += ir.children(node)
+        if isinstance(node, (ir.Call, ir.OperatorRef)) and isinstance(node.target, (ir.Definition, ir.Constant)):
+            target = program.resolve(node.target)
+            if isinstance(target, ir.Definition) and target not in seen:
+                seen.add(target)
+                yield target
+                stack.append(target.body)
+
+
+def searched(problem: Problem) -> Iterator[ir.Node]:
+    """Yield the expressions that a search evaluates."""
+    yield from (expr for expr in (problem.init, problem.next) if expr is not None)
+    for predicates in (
+        problem.invariants,
+        problem.initial_properties,
+        problem.action_properties,
+        problem.constraints,
+        problem.action_constraints,
+        [problem.view] if problem.view is not None else [],
+    ):
+        yield from (predicate.expr for predicate in predicates)

@@ -1,0 +1,124 @@
+"""Finds the expressions that may create strings, so that they can be evaluated in TLC's order.
+
+A string is ranked when it is first created (`values.order`). Whether `\\o`, Tail and SubSeq create one depends on their
+operands, so the answers here are estimates. They decide how much care code generation takes with the order of
+evaluation; `order.frozen_strings` is the exact guard against evaluating too early.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Callable
+from enum import IntFlag, auto
+
+from ...model.semantics import ir
+from ...model.semantics.operators import Operator
+from ...model.values.core import Value
+from ..interpreted.library import natives_in
+from ..interpreted.library.table import Key, key_of
+
+SEQUENCE_OPERATORS = frozenset({("Sequences", r"\o"), ("Sequences", "Tail"), ("Sequences", "SubSeq")})
+TEXT_MODULES = frozenset({"Json", "CSV", "IOUtils"})
+
+
+class Traits(IntFlag):
+    """Properties of the nodes in an expression."""
+
+    NONE = 0
+    CREATION = auto()
+    """An operator that creates a string."""
+    SEQUENCE_OPERATOR = auto()
+    """An operator that creates a string if it is given one."""
+    STRING = auto()
+    """A string that is not a field name."""
+
+    @property
+    def suggests_creation(self) -> bool:
+        """Return whether a constant expression with these traits may create a string."""
+        return Traits.CREATION in self or (Traits.SEQUENCE_OPERATOR | Traits.STRING) in self
+
+
+MAY_CREATE = Traits.CREATION | Traits.SEQUENCE_OPERATOR
+"""Traits of which one suffices in an expression that reads variables or parameters."""
+Summary = tuple[Traits, list[ir.Definition]]
+"""The traits of an expression alone, and the definitions that it refers to."""
+
+
+class StringAnalysis:
+    """Computes traits. `resolve` follows the replacements of the configuration."""
+
+    def __init__(self, resolve: Callable[[object], object]) -> None:
+        self._resolve = resolve
+        self._summaries: dict[ir.Definition, Summary] = {}
+        self._totals: dict[tuple[ir.Definition, bool], Traits] = {}
+
+    def traits(self, node: ir.Node, *, in_constants: bool = False) -> Traits:
+        """Return the traits of an expression and of the definitions that it uses.
+
+        Constant definitions are evaluated at start-up (`startup`), so they count only with `in_constants`.
+        """
+        found, definitions = self._summary(node)
+        for definition in definitions:
+            found |= self.of_definition(definition, in_constants=in_constants)
+        return found
+
+    def of_definition(self, definition: ir.Definition, *, in_constants: bool = False) -> Traits:
+        """Return the traits of a call of the definition, without its arguments."""
+        key = (definition, in_constants)
+        if key not in self._totals:
+            found, seen, pending = Traits.NONE, {definition}, [definition]
+            while pending:
+                one = pending.pop()
+                if one.params or one.level > ir.Level.CONSTANT or in_constants:
+                    if one not in self._summaries:
+                        self._summaries[one] = self._summary(one.body)
+                    own, used = self._summaries[one]
+                    found |= own | operator_traits(key_of(one))
+                    pending += [other for other in used if other not in seen]
+                    seen.update(used)
+            self._totals[key] = found
+        return self._totals[key]
+
+    def _summary(self, root: ir.Node) -> Summary:
+        found, pending = Traits.NONE, [root]
+        definitions: list[ir.Definition] = []
+        while pending:
+            node = pending.pop()
+            children = ir.children(node)
+            if isinstance(node, ir.FunctionApplication | ir.Update):
+                value = node.function if isinstance(node, ir.FunctionApplication) else node.value
+                children = [child for child in children if child is value or not _is_string(child)]
+            elif _is_string(node):
+                found |= Traits.STRING
+            elif isinstance(node, ir.Builtin):
+                found |= _builtin_traits(node)
+            elif isinstance(node, ir.Call | ir.OperatorRef) and not isinstance(node.target, ir.Local):
+                target = self._resolve(node.target)
+                if isinstance(target, ir.Definition):
+                    definitions.append(target)
+                elif isinstance(target, Operator):
+                    found |= operator_traits((target.module, target.name))
+                elif _has_string(target):
+                    found |= Traits.STRING
+            pending += children
+        return found, definitions
+
+
+def operator_traits(key: Key) -> Traits:
+    """Return the traits of a built-in or native operator."""
+    if key in SEQUENCE_OPERATORS:
+        return Traits.SEQUENCE_OPERATOR
+    native = natives_in(key[0]).get(key)
+    return Traits.CREATION if native is not None and (native.kind == "str" or key[0] in TEXT_MODULES) else Traits.NONE
+
+
+def _builtin_traits(node: ir.Builtin) -> Traits:
+    traits = operator_traits((node.operator.module, node.operator.name))
+    return Traits.CREATION if traits and any(map(_is_string, node.args)) else traits
+
+
+def _is_string(node: ir.Node) -> bool:
+    return isinstance(node, ir.Literal) and type(node.value) is str
+
+
+def _has_string(value: Value) -> bool:
+    return type(value) is str or (type(value) in (tuple, frozenset) and any(map(_has_string, value)))

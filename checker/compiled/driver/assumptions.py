@@ -1,0 +1,63 @@
+"""Slow assumptions, evaluated in C++. Only TRUE counts: the interpreter decides and explains every other outcome."""
+
+from __future__ import annotations
+
+from ....model.problem import Problem
+from ....model.semantics import ir
+from ....model.values.core import Value
+from ...engine import Limits
+from ...interpreted.program import Program
+from ..generate.cpp import Cpp
+from ..generate.memo import has_loop
+from ..generate.unit import Declined, Unit
+from ..toolchain import build
+from . import process
+
+ARENA_BYTES = 1 << 30
+"""Compiled code frees nothing during one evaluation, so it leaves those that need more to the interpreter."""
+
+
+class _LooplessProgram(Program):
+    """Evaluates only the constants that have no loop and no recursion."""
+
+    def is_left_to_cpp(self, node: ir.Node) -> bool:
+        return self.analysis.is_closed(node) and has_loop(self, node)
+
+    def constant_value(self, node: ir.Node, *, may_create_strings: bool = False) -> Value | None:
+        if self.is_left_to_cpp(node):
+            return None
+        return super().constant_value(node, may_create_strings=may_create_strings)
+
+
+class _AssumptionUnit(Unit):
+    def constant(self, node: ir.Expr) -> Cpp | None:
+        assert isinstance(self.program, _LooplessProgram)
+        return self._evaluated_once(node) if self.program.is_left_to_cpp(node) else super().constant(node)
+
+
+def _as_search(problem: Problem) -> Problem:
+    """A model that has no state if all assumptions hold, and otherwise fails in its initial predicate."""
+    span = problem.module.assumptions[0].span
+    every = ir.Junction(span, True, tuple(one.expr for one in problem.module.assumptions))
+    never = ir.Literal(span, False)
+    init = ir.If(span, every, never, ir.Literal(span, "not a boolean"))
+    return Problem(
+        problem.module,
+        problem.constants,
+        problem.overrides,
+        init,
+        never,
+        levels=problem.levels,
+        strings=problem.strings,
+    )
+
+
+def are_confirmed(problem: Problem) -> bool:
+    """Whether compiled code finds all assumptions TRUE. They must be pure, and have C++ for all their operators."""
+    unit = _AssumptionUnit(_LooplessProgram(_as_search(problem)))
+    unit.define(f"[[maybe_unused]] static const u64 limited = arena_limit = {ARENA_BYTES};")
+    try:
+        answer = process.run(build.build(unit.translation()), 1, Limits(), False, lambda *_: None)
+    except (Declined, build.CompilerMissing, build.CompilationFailed, process.SearchFailed, OSError):
+        return False
+    return answer.verdict == "pass" and answer.generated == 0

@@ -1,0 +1,70 @@
+"""Describes the layouts of variables in the header of a checkpoint, and builds them again from that description.
+
+Packed states and their fingerprints depend on the layouts, so a resumed search keeps them whatever it would infer.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Mapping
+from typing import Any
+
+from ....model.problem import Problem
+from ....model.values.core import domain_of
+from ..notation import Reader, encode
+from ..optimise.layouts import Array, Layout, Layouts, Mask, Numbers, Truths, Values
+
+Description = list[Any]
+
+
+def describe_layouts(layouts: Layouts, problem: Problem) -> dict[str, Description]:
+    """Describe the layouts as JSON, by the name of their variable."""
+    variables = problem.module.variables
+    return {variables[index].name: _describe(layout) for index, layout in layouts.variables.items()}
+
+
+def adopt_layouts(layouts: Layouts, problem: Problem, stored: Mapping[str, Description], names: list[str]) -> None:
+    """Replace each inferred layout that differs from the stored one. `names` is the stored string order."""
+    inferred = describe_layouts(layouts, problem)
+    for index, variable in enumerate(problem.module.variables):
+        if variable.name not in stored:
+            layouts.variables.pop(index, None)
+        elif stored[variable.name] != inferred.get(variable.name):
+            layouts.variables[index] = _build(layouts, stored[variable.name], names)
+
+
+def _describe(layout: Layout) -> Description:
+    match layout:
+        case Numbers():
+            return ["numbers", layout.low, layout.high]
+        case Values():
+            return ["values", *map(encode, layout.values)]
+        case Mask():
+            return ["mask", _describe(layout.element)]
+        case Array():
+            return ["array", [*map(encode, layout.domain.keys_in_order)], *map(_describe, layout.parts)]
+        case _:
+            return ["booleans"]
+
+
+def _build(layouts: Layouts, description: Description, names: list[str]) -> Layout:
+    """Build a layout, or reuse an equal one: the code generator compares layouts by identity."""
+    known = next((layout for layout in layouts.all if _describe(layout) == description), None)
+    if known is not None:
+        return known
+    match description:
+        case ["numbers", low, high]:
+            made = Numbers(len(layouts.all), low, high)
+        case ["values", *texts]:
+            listed = layouts.of_values(Reader(text, names).value() for text in texts)
+            assert listed is not None
+            return listed
+        case ["mask", element]:
+            inner = _build(layouts, element, names)
+            made = Mask(len(layouts.all), inner)
+        case ["array", keys, *items]:
+            domain = domain_of(frozenset(Reader(key, names).value() for key in keys))
+            return layouts.array_of(domain, tuple(_build(layouts, item, names) for item in items))
+        case _:
+            made = Truths(len(layouts.all))
+    layouts.all.append(made)
+    return made

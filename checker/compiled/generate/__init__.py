@@ -1,0 +1,1 @@
+"""Generates C++ from the core IR."""

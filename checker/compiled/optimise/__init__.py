@@ -1,0 +1,1 @@
+"""Analyses that select the optimisations of the compiled engine."""

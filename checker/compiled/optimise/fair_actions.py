@@ -1,0 +1,347 @@
+"""Fairness conditions that the labels of the recorded steps decide, so that their actions are compiled only in Next.
+
+Most actions under WF and SF are disjuncts of Next, such as `Send(p)`. The search finds all their steps anyway. It gives
+these steps labels of their own. Then a step is an A step if it has one of A's labels, and `<<A>>_v` is enabled where
+such a step changes v.
+
+That is exact only if Next enumerates all of A in every state. So the walk of Next records the calls that it reaches
+through nothing but disjunctions and quantifiers over constant sets. An action that these calls do not cover is compiled
+as a predicate, like any other.
+"""
+
+from __future__ import annotations
+
+import math
+from collections.abc import Iterable, Iterator, Mapping, Sequence
+from itertools import product
+from typing import TYPE_CHECKING
+
+from ....model.diagnostics import EvaluationError
+from ....model.semantics import ir
+from ....model.structs import Struct, replace
+from ....model.values import core, sets
+from ....model.values.core import Value
+from ....model.values.order import ordered
+from ...analysis.conjuncts import is_next, variables_of
+from ...codegen import bindings
+from ...codegen.bindings import Context, Deferred
+from ...codegen.continuations import Continuation
+from ...interpreted.program import Values
+from ...liveness.formula import Atom, Kind
+from ..generate.actions import CppWalk, finish_state
+from ..generate.emitter import Emitter
+from ..notation import NotEncodable, encode
+
+if TYPE_CHECKING:
+    from ..generate.unit import Unit
+
+MOST_CONDITIONS = 128
+"""Each may need labels of its own, and the search counts by label."""
+MOST_INSTANCES = 2_000
+"""Of the calls in one action, and of the quantifiers around one call in Next."""
+
+Instance = tuple[ir.Definition, tuple[Value, ...]]
+"""A definition with the values of its arguments."""
+Conditions = frozenset[Atom]
+"""Fairness conditions, each by its atom `ENABLED <<A>>_v`."""
+NO_CONDITIONS: Conditions = frozenset()
+
+
+class Labelled(Struct):
+    """An atom that labels decide: a step has one of them.
+
+    With `variables` it is about a state: `guard` holds there, and such a step changes one of these variables.
+    """
+
+    labels: Sequence[int]
+    variables: Sequence[int] | None = None
+    guard: Atom | None = None
+
+
+def to_compile(atoms: Iterable[Atom], labelled: Mapping[Atom, Labelled]) -> Iterator[Atom]:
+    """The atoms that still need functions of their own."""
+    for atom in atoms:
+        needed = labelled[atom].guard if atom in labelled else atom
+        if needed is not None:
+            yield needed
+
+
+class _Condition(Struct):
+    """`ENABLED <<guard /\\ action>>_subscript`. PlusCal writes such guards for labels that are not fair."""
+
+    guard: Atom | None
+    action: ir.Expr
+    subscript: ir.Expr
+
+
+class _Disjunct(Struct):
+    """An action as the disjunction of `parts`, which is None if it is no disjunction. It may be a call besides."""
+
+    instance: Instance | None
+    parts: Sequence[_Disjunct] | None
+
+    def instances(self) -> Iterator[Instance]:
+        if self.instance is not None:
+            yield self.instance
+        for part in self.parts or ():
+            yield from part.instances()
+
+    def is_covered(self, enumerated: set[Instance]) -> bool:
+        if self.instance in enumerated:
+            return True
+        return self.parts is not None and all(part.is_covered(enumerated) for part in self.parts)
+
+
+UNKNOWN = _Disjunct(None, None)
+
+
+class FairActions:
+    """The actions of the fairness conditions among some atoms, and how much of them Next enumerates."""
+
+    def __init__(self, unit: Unit, atoms: Iterable[Atom]) -> None:
+        self.unit = unit
+        self.conditions: dict[ir.Definition, dict[tuple[Value, ...], Conditions]] = {}
+        """By definition and arguments: the conditions whose actions have that call as a disjunct."""
+        self.enumerated: set[Instance] = set()
+        """The calls whose steps Next finds in every state, and labels."""
+        self._atoms = list(atoms)
+        self._actions: dict[Atom, _Disjunct] = {}
+        self._budget = 0
+        self._enabled = {atom: found for atom in self._atoms if (found := self._condition(atom)) is not None}
+        if len(self._enabled) <= MOST_CONDITIONS:
+            for atom, condition in self._enabled.items():
+                if not is_next(unit.program, condition.action):
+                    self._add(atom, condition.action)
+
+    def _condition(self, atom: Atom) -> _Condition | None:
+        step = atom.expr.action if atom.kind is Kind.STATE and isinstance(atom.expr, ir.Enabled) else None
+        if not isinstance(step, ir.ActionSubscript) or not step.is_angle:
+            return None
+        action = step.action
+        if not isinstance(action, ir.Junction) or not action.is_and:
+            return _Condition(None, action, step.subscript)
+        *guards, last = action.items
+        if any(self.unit.program.analysis.facts(guard).primed for guard in guards):
+            return None
+        guard = replace(atom, expr=ir.Junction(action.span, True, tuple(guards)))
+        return _Condition(guard, last, step.subscript)
+
+    def _add(self, atom: Atom, action: ir.Expr) -> None:
+        self._budget = MOST_INSTANCES
+        self._actions[atom] = self._split(action, atom.values)
+        for definition, arguments in self._actions[atom].instances():
+            known = self.conditions.setdefault(definition, {})
+            known[arguments] = known.get(arguments, NO_CONDITIONS) | {atom}
+
+    def _split(self, action: ir.Expr, values: Values) -> _Disjunct:
+        self._budget -= 1
+        if self._budget < 0:
+            return UNKNOWN
+        match action:
+            case ir.Junction() if not action.is_and:
+                return _Disjunct(None, [self._split(item, values) for item in action.items])
+            case ir.Quantifier() if not action.is_forall and (domains := self.domains(action)) is not None:
+                bound = (dict(zip(domains, chosen, strict=True)) for chosen in product(*domains.values()))
+                return _Disjunct(None, [self._split(action.body, {**values, **one}) for one in bound])
+            case ir.Call():
+                return self._split_call(action, values)
+            case _:
+                return UNKNOWN
+
+    def _split_call(self, call: ir.Call, values: Values) -> _Disjunct:
+        definition = self.definition(call)
+        given = [values.get(arg.local) if isinstance(arg, ir.LocalRef) else self.constant(arg) for arg in call.args]
+        arguments = tuple(value for value in given if value is not None)
+        if definition is None or len(arguments) < len(given):
+            return UNKNOWN
+        body = self._split(definition.body, dict(zip(definition.params, arguments, strict=True)))
+        return _Disjunct((definition, arguments), [body])
+
+    def definition(self, call: ir.Call) -> ir.Definition | None:
+        """What is called, if its meaning depends on nothing but its arguments and the step."""
+        program = self.unit.program
+        target = program.resolve(call.target)
+        if not isinstance(target, ir.Definition) or target.is_recursive or program.analysis.is_let_bound(target):
+            return None
+        return None if self.unit.native_of(target) is not None else target
+
+    def constant(self, node: ir.Argument) -> Value | None:
+        """The value of a closed expression that the search can hold, and whose evaluation has no effect."""
+        folding = self.unit.folding
+        if isinstance(node, (ir.Lambda, ir.OperatorRef)) or not self.unit.program.analysis.is_closed(node):
+            return None
+        value = folding.value(node) if folding.is_pure(node) else None
+        if value is None or (sets.is_set(value) and not _is_small(value)):
+            return None
+        try:
+            value = core.written_out(value)
+            encode(value)
+        except (EvaluationError, NotEncodable):
+            return None
+        return value
+
+    def domains(self, quantifier: ir.Quantifier) -> dict[ir.Local, Sequence[Value]] | None:
+        """The values of each bound variable, if these are a few constants and at least one."""
+        found: dict[ir.Local, Sequence[Value]] = {}
+        for bound in quantifier.bounds:
+            domain = None if bound.is_tuple else self.constant(bound.set)
+            if type(domain) is not frozenset or not domain:
+                return None
+            try:
+                found.update(dict.fromkeys(bound.locals, tuple(ordered(domain))))
+            except EvaluationError:
+                return None
+        return found if math.prod(map(len, found.values())) <= MOST_INSTANCES else None
+
+    def labelled(self) -> dict[Atom, Labelled]:
+        """The atoms that labels decide, once Next has been walked."""
+        found: dict[Atom, Labelled] = {}
+        for atom in self._atoms:
+            # The step of a fairness condition is evaluated only where it is enabled, so its guard holds.
+            enabled = atom.conditions[-1] if atom.on_cycles else atom
+            labels = self._labels(enabled)
+            if labels is not None and atom is not enabled:
+                found[atom] = Labelled(labels)
+            elif labels is not None and (variables := self._subscript(atom)) is not None:
+                found[atom] = Labelled(labels, variables, self._enabled[atom].guard)
+        return found
+
+    def _labels(self, enabled: Atom) -> list[int] | None:
+        """The labels of the steps of a condition's action; None if it may have other steps."""
+        known = self.unit.label_conditions
+        if enabled in self._enabled and is_next(self.unit.program, self._enabled[enabled].action):
+            return list(range(len(known)))
+        if not self._actions.get(enabled, UNKNOWN).is_covered(self.enumerated):
+            return None
+        return [number for number, conditions in enumerate(known) if enabled in conditions]
+
+    def _subscript(self, enabled: Atom) -> list[int] | None:
+        """The variables v of `ENABLED <<A>>_v`, if A's steps decide it.
+
+        The search expands some states again for this, and cannot ask for values meanwhile. The ENABLED of an instanced
+        module is about other variables.
+        """
+        assert isinstance(enabled.expr, ir.Enabled)
+        if self.unit.sites or enabled.expr.own:
+            return None
+        return variables_of(self.unit.program, self._enabled[enabled].subscript)
+
+
+def _is_small(value: Value) -> bool:
+    try:
+        return sets.is_finite(value) and sets.cardinality(value) <= MOST_INSTANCES
+    except EvaluationError:
+        return False
+
+
+class _Witness(Struct):
+    """A variable of a quantifier in Next that takes each of some constants."""
+
+    binding: bindings.Atom
+    domain: Sequence[Value]
+
+
+Chosen = Mapping[_Witness, Value]
+
+
+class _Call(Struct):
+    """A call in Next that some fairness condition may be about."""
+
+    definition: ir.Definition
+    arguments: Sequence[_Witness | Value]
+
+    def values(self, chosen: Chosen) -> tuple[Value, ...]:
+        return tuple(chosen[one] if isinstance(one, _Witness) else one for one in self.arguments)
+
+
+def _witnesses_of(calls: Iterable[_Call]) -> list[_Witness]:
+    return list(dict.fromkeys(one for call in calls for one in call.arguments if isinstance(one, _Witness)))
+
+
+class NextWalk(CppWalk):
+    """Writes Next, and labels the steps of the calls that fairness conditions are about."""
+
+    def __init__(self, emitter: Emitter, fair: FairActions) -> None:
+        super().__init__(emitter, NextWalk._finish, is_step=True)
+        self.fair = fair
+        self._whole = Continuation(self._finish, 1)
+        self._is_certain = True
+        """Whether all quantifiers around this point are over constants."""
+        self._witnesses: dict[bindings.Atom, _Witness] = {}
+        self._calls: list[_Call] = []
+
+    def run(self, node: ir.Expr, context: Context) -> None:
+        self.walk(node, context, self._whole)
+
+    def _is_disjunct(self, then: Continuation) -> bool:
+        """Whether Next comes here in every state, with no condition before or after it."""
+        return bool(self.fair.conditions) and self._is_certain and self.splitting and then is self._whole
+
+    def witnessed(self, node: ir.Quantifier, body: ir.Expr, context: Context, then: Continuation) -> None:
+        was_certain = self._is_certain
+        domains = self.fair.domains(node) if self._is_disjunct(then) and body is node.body else None
+        self._is_certain = domains is not None
+        for local, domain in (domains or {}).items():
+            binding = context.env[local]
+            assert isinstance(binding, bindings.Atom)
+            self._witnesses[binding] = _Witness(binding, domain)
+        super().witnessed(node, body, context, then)
+        self._is_certain = was_certain
+
+    def called(self, node: ir.Call, context: Context, then: Continuation) -> None:
+        call = self._call(node, context) if self._is_disjunct(then) and node.target not in context.env else None
+        if call is None:
+            super().called(node, context, then)
+            return
+        witnesses = _witnesses_of([call])
+        for values in product(*(witness.domain for witness in witnesses)):
+            self.fair.enumerated.add((call.definition, call.values(dict(zip(witnesses, values, strict=True)))))
+        self._calls.append(call)
+        super().called(node, context, then)
+        self._calls.pop()
+
+    def _call(self, node: ir.Call, context: Context) -> _Call | None:
+        definition = self.fair.definition(node)
+        if definition is None or definition not in self.fair.conditions:
+            return None
+        given = [self._argument(arg, context) for arg in node.args]
+        call = _Call(definition, [one for one in given if one is not None])
+        count = math.prod(len(witness.domain) for witness in _witnesses_of([*self._calls, call]))
+        return call if len(call.arguments) == len(given) and count <= MOST_INSTANCES else None
+
+    def _argument(self, node: ir.Argument, context: Context) -> _Witness | Value | None:
+        if not isinstance(node, ir.LocalRef):
+            return self.fair.constant(node)
+        binding = context.env.get(node.local)
+        if isinstance(binding, Deferred):
+            return self._argument(binding.expr, binding.context)
+        return self._witnesses.get(binding) if isinstance(binding, bindings.Atom) else None
+
+    def _finish(self) -> None:
+        unit, used = self.emitter.unit, _witnesses_of(self._calls)
+        witnesses = [witness for witness in used if self._matters(witness, used)]
+        labels = self._labels(witnesses, {witness: witness.domain[0] for witness in used})
+        if isinstance(labels, int):
+            finish_state(self, labels)
+            return
+        finish_state(self, unit.label_index(self))
+        text = unit.embed(labels).text
+        for witness in witnesses:
+            text = f"apply({text}, {self.emitter.known(witness.binding.py).boxed})"
+        self.statement(f"relabel({text})")
+
+    def _conditions(self, chosen: Chosen) -> Conditions:
+        known = self.fair.conditions
+        return NO_CONDITIONS.union(*(known[call.definition].get(call.values(chosen), ()) for call in self._calls))
+
+    def _matters(self, witness: _Witness, used: Sequence[_Witness]) -> bool:
+        """Whether the conditions of a step depend on the value of a witness."""
+        choices = (dict(zip(used, values, strict=True)) for values in product(*(one.domain for one in used)))
+        return any(self._conditions(one) != self._conditions({**one, witness: witness.domain[0]}) for one in choices)
+
+    def _labels(self, witnesses: Sequence[_Witness], chosen: Chosen) -> Value:
+        """The label of a step, as a function of each witness in turn."""
+        if not witnesses:
+            return self.emitter.unit.label_index(self, self._conditions(chosen))
+        first, *rest = witnesses
+        return core.function({value: self._labels(rest, {**chosen, first: value}) for value in first.domain})

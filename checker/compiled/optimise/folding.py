@@ -1,0 +1,73 @@
+"""Which constants Python evaluates for the compiled engine, and which large sets it leaves to the search."""
+
+from __future__ import annotations
+
+from ....model.semantics import ir
+from ....model.values.core import Value
+from ....model.values.enumeration import LargeEnumeration, enumerating_at_most
+from ...analysis.reachable import nodes_of, searched
+from ...interpreted.library import effect_of
+from ...interpreted.program import Program
+from .effects import foreign_places
+
+MOST_ENUMERATED = 50_000
+"""Elements that Python goes through in one loop of a constant set. More take it longer than compiling does."""
+SET_FORMS = (ir.SetMap, ir.SetFilter, ir.SetEnumeration, ir.RecordSet, ir.Times)
+SET_OPERATORS = frozenset({r"\cup", r"\cap", "\\", "UNION", "SUBSET", "FunctionSet", "Seq"})
+
+
+class Folding:
+    """The constants of one program. Numbers and other small results of large sets are always evaluated."""
+
+    def __init__(self, program: Program, *, leaves_large: bool = True) -> None:
+        self.program = program
+        self.leaves_large = leaves_large
+        self._large: dict[ir.Node, bool] = {}
+
+    def value(self, node: ir.Node) -> Value | None:
+        """The value of a closed expression; None if it is not closed, has no value or is large."""
+        return None if self.is_large(node) else self.program.constant_value(node)
+
+    def is_large(self, node: ir.Node) -> bool:
+        """Whether an expression is a constant set that the search builds."""
+        if not self.leaves_large or not self.program.analysis.is_closed(node):
+            return False
+        if isinstance(node, ir.Call) and not node.args and (body := self._body(node)) is not None:
+            return self.is_large(body) and self.is_pure(node)
+        if node not in self._large:
+            self._large[node] = self._is_set(node) and self.is_pure(node) and self._is_abandoned(node)
+        return self._large[node]
+
+    def has_large_constant(self) -> bool:
+        """Whether the search needs a set that is large."""
+        program = self.program
+        return any(
+            isinstance(node, ir.Node) and self.is_large(node) for node in nodes_of(program, *searched(program.problem))
+        )
+
+    def _body(self, call: ir.Call) -> ir.Expr | None:
+        target = self.program.resolve(call.target)
+        return target.body if isinstance(target, ir.Definition) and not target.is_recursive else None
+
+    def _is_set(self, node: ir.Node | None) -> bool:
+        if isinstance(node, ir.Call):
+            return self._is_set(self._body(node))
+        if isinstance(node, ir.Let):
+            return self._is_set(node.body)
+        return isinstance(node, SET_FORMS) or (isinstance(node, ir.Builtin) and node.operator.name in SET_OPERATORS)
+
+    def is_pure(self, node: ir.Node) -> bool:
+        """Whether it does not matter when, how often and by which engine an expression is evaluated."""
+        if self.program.strings.traits(node, in_constants=True).suggests_creation:
+            return False
+        if any(isinstance(part, ir.Definition) and effect_of(part) for part in nodes_of(self.program, node)):
+            return False
+        return not any(foreign_places(self.program, [node], in_constants=True))
+
+    def _is_abandoned(self, node: ir.Node) -> bool:
+        try:
+            with enumerating_at_most(MOST_ENUMERATED):
+                self.program.constant_value(node)
+        except LargeEnumeration:
+            return True
+        return False

@@ -1,0 +1,1 @@
+"""Compiles generated C++ and caches the results."""

@@ -1,0 +1,29 @@
+"""Commands for setuptools that put the compiled runtime into a wheel. pyproject.toml names them."""
+
+from __future__ import annotations
+
+import subprocess
+import sys
+
+from setuptools.command.bdist_wheel import bdist_wheel
+from setuptools.command.build_py import build_py
+
+PREBUILD = "from comitia.checker.compiled.toolchain.build import prebuild; prebuild()"
+
+
+class BuildWithRuntime(build_py):
+    """Compiles the runtime, except for an editable install."""
+
+    def run(self) -> None:
+        super().run()
+        if not self.editable_mode:
+            program = f"import sys; sys.path.insert(0, sys.argv[1]); {PREBUILD}"
+            subprocess.run([sys.executable, "-B", "-c", program, self.build_lib], check=True)
+
+
+class PlatformWheel(bdist_wheel):
+    """The wheel holds object files, so it gets a platform tag."""
+
+    def finalize_options(self) -> None:
+        super().finalize_options()
+        self.root_is_pure = False
