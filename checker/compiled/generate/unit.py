@@ -29,10 +29,7 @@ from ..optimise.fair_actions import NO_CONDITIONS, Conditions, FairActions, Labe
 from ..optimise.folding import Folding
 from ..optimise.layouts import Array, Layout, Layouts, Mask, Numbers, Values
 from ..toolchain.translation import HEADERS, Translation
-from . import functions as emit_functions  # noqa: F401  # they register with the emitter
-from . import logic
-from . import operators
-from . import sets
+from . import functions, logic, operators, sets  # noqa: F401  # they register with the emitter
 from .actions import CppWalk, finish_state
 from .bits import words_of
 from .callbacks import Site
@@ -551,7 +548,7 @@ def kind_of_form(expr: ir.Expr) -> str | None:
     if not isinstance(expr, ir.Builtin):
         return None
     key = (expr.operator.module, expr.operator.name)
-    if key in emit_operators.TESTS:
+    if key in operators.TESTS:
         return "bool"
     return "seq" if key in NATIVES and NATIVES[key].kind == "seq" else None
 

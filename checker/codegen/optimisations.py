@@ -1,0 +1,53 @@
+"""A switch for each optimisation. No switch changes a verdict or a count, so a difference locates a bug."""
+
+from __future__ import annotations
+
+import os
+from typing import NamedTuple
+
+from ...model.diagnostics import InputError
+
+DISABLE_VARIABLE = "COMITIA_DISABLE"
+"""The environment variable that lists the optimisations to switch off, separated by commas."""
+
+
+class Optimisations(NamedTuple):
+    """The optimisations that the generators and the compiled search may use. docs/architecture.md describes them."""
+
+    # Both engines
+    inlining: bool = True
+    shared_continuations: bool = True
+    field_prefilter: bool = True
+    invariant_cache: bool = True
+    # The compiled engine
+    constant_folding: bool = True
+    packed_states: bool = True
+    bit_sets: bool = True
+    dropped_type_tests: bool = True
+    dropped_bounds_checks: bool = True
+    bit_set_prefilter: bool = True
+    subset_pruning: bool = True
+    memoisation: bool = True
+    refinement_cache: bool = True
+    application_reuse: bool = True
+    merged_except: bool = True
+    outlining: bool = True
+    parallel_compilation: bool = True
+    fairness_labels: bool = True
+    compiled_assumptions: bool = True
+    skipping_repeated_steps: bool = True
+    symmetry_without_permuting: bool = True
+
+    def without(self, *names: str) -> Optimisations:
+        """Return a copy with the named optimisations switched off."""
+        return self._replace(**dict.fromkeys(names, False))
+
+
+def configured() -> Optimisations:
+    """Return all optimisations except those that the environment switches off."""
+    names = os.environ.get(DISABLE_VARIABLE, "").replace(",", " ").split()
+    for name in names:
+        if name not in Optimisations._fields:
+            known = ", ".join(Optimisations._fields)
+            raise InputError(f"{DISABLE_VARIABLE} names the unknown optimisation `{name}`", hint=f"use one of {known}")
+    return Optimisations().without(*names)

@@ -1,0 +1,312 @@
+"""The code tree: the typed expressions and statements that both generators build.
+
+A generator never inspects generated text. It asks the nodes instead: their class, their type and the names they use.
+Each target language has its own primitives, and a printer for statements that does nothing but print.
+
+    total = Name("total_1", "i64")
+    Let(total, prim("add({}, {})", StateWord("s", 0), Const(1)))     # C++: i64 total_1 = add(s[0], 1);
+"""
+
+from __future__ import annotations
+
+from collections.abc import Iterable, Iterator, Sequence
+from enum import Enum
+from typing import Any
+
+
+class Role(Enum):
+    """What a name holds."""
+
+    VALUE = "value"
+    NEXT = "next"
+    """The next value of a variable."""
+    SLOT = "slot"
+    """A lazy value that may not have been evaluated yet. The code that needs it first fills it."""
+    THUNK = "thunk"
+    """A closure that evaluates a lazy value."""
+    FUNCTION = "function"
+    GLOBAL = "global"
+    """A constant, table or function that is visible in the whole generated module."""
+
+
+class Expr:
+    """An expression of the target language. Expressions are immutable, and equal if they print the same."""
+
+    __slots__ = ("_printed",)
+    _printed: str
+
+    @property
+    def operands(self) -> Sequence[Expr]:
+        return ()
+
+    def __eq__(self, other: object) -> bool:
+        return isinstance(other, Expr) and self._printed == other._printed
+
+    def __hash__(self) -> int:
+        return hash(self._printed)
+
+    def __repr__(self) -> str:
+        return f"{type(self).__name__}({self._printed!r})"
+
+    def __format__(self, specification: str) -> str:
+        return self._printed
+
+    def __str__(self) -> str:
+        return format(self)
+
+
+def printed(expression: Expr) -> str:
+    """Return the source text of an expression. Only printers need it."""
+    return expression._printed
+
+
+class Name(Expr):
+    """An identifier, with its type in the target language. Python names have no type."""
+
+    __slots__ = ("is_mutable", "role", "type")
+
+    def __init__(self, identifier: str, type: str = "", role: Role = Role.VALUE, *, is_mutable: bool = False) -> None:
+        self._printed = identifier
+        self.type = type
+        self.role = role
+        self.is_mutable = is_mutable
+
+
+class Const(Expr):
+    """A literal. `literal` is its spelling, if that differs from `str(value)`."""
+
+    __slots__ = ("value",)
+
+    def __init__(self, value: Any, literal: str | None = None) -> None:
+        self._printed = str(value) if literal is None else literal
+        self.value = value
+
+
+class StateWord(Expr):
+    """The component at `index` of a state."""
+
+    __slots__ = ("index", "state")
+
+    def __init__(self, state: Name, index: int) -> None:
+        self._printed = f"{state._printed}[{index}]"
+        self.state = state
+        self.index = index
+
+    @property
+    def operands(self) -> Sequence[Expr]:
+        return (self.state,)
+
+
+class Prim(Expr):
+    """A primitive of the target language, applied to operands.
+
+    `form` is its spelling, with `{}` or `{0}` for operands as in `str.format`. It never contains a local name.
+    `op` names the primitive, for the passes that look for it.
+    """
+
+    __slots__ = ("_operands", "form", "op")
+
+    def __init__(self, form: str, operands: Sequence[Expr], op: str = "") -> None:
+        self._printed = form.format(*[operand._printed for operand in operands])
+        self._operands = operands
+        self.form = form
+        self.op = op
+
+    @property
+    def operands(self) -> Sequence[Expr]:
+        return self._operands
+
+
+class Scoped(Expr):
+    """An expression that binds names of its own, such as a lambda or a comprehension."""
+
+    __slots__ = ("body", "names")
+
+    def __init__(self, names: Sequence[Name], body: Expr) -> None:
+        self._printed = body._printed
+        self.names = names
+        self.body = body
+
+    @property
+    def operands(self) -> Sequence[Expr]:
+        return (self.body,)
+
+
+def _operand(value: Expr | int | str) -> Expr:
+    return value if isinstance(value, Expr) else Const(value)
+
+
+def prim(form: str, *operands: Expr | int, op: str = "") -> Prim:
+    """Apply the primitive that is spelled `form`. An integer operand stands for its literal."""
+    return Prim(form, [_operand(operand) for operand in operands], op)
+
+
+def join(separator: str, operands: Iterable[Expr | int]) -> Prim:
+    """Combine operands with an infix operator, or with the comma of a list."""
+    items = [_operand(operand) for operand in operands]
+    return Prim(separator.join(["{}"] * len(items)), items, separator.strip())
+
+
+def call(function: Expr | str, *arguments: Expr | int) -> Prim:
+    """Call a function. A string names a function of the runtime, and becomes the `op` of the result."""
+    places = ", ".join(["{}"] * len(arguments))
+    if isinstance(function, str):
+        return prim(f"{function}({places})", *arguments, op=function)
+    return prim(f"{{}}({places})", function, *arguments, op="call")
+
+
+def subexpressions(expression: Expr) -> Iterator[Expr]:
+    """Yield an expression and everything in it, from left to right."""
+    stack = [expression]
+    while stack:
+        yield (node := stack.pop())
+        stack.extend(reversed(node.operands))
+
+
+class Statement:
+    """A statement. The passes know a statement only by these four properties, so a generator may add its own kinds."""
+
+    __slots__ = ("place",)
+    place: Any
+    """The place in the specification that the statement comes from, if the generator records it."""
+
+    @property
+    def reads(self) -> Sequence[Expr]:
+        """The expressions of the statement itself, without those of its body."""
+        return ()
+
+    @property
+    def declares(self) -> Sequence[Name]:
+        """The names that are in scope after the statement."""
+        return ()
+
+    @property
+    def binds(self) -> Sequence[Name]:
+        """The names that are in scope only in the body."""
+        return ()
+
+    @property
+    def body(self) -> Sequence[Statement]:
+        return ()
+
+
+class Let(Statement):
+    """Declares a name, with an initial value or without one."""
+
+    __slots__ = ("name", "value")
+
+    def __init__(self, name: Name, value: Expr | None = None) -> None:
+        self.name = name
+        self.value = value
+
+    @property
+    def reads(self) -> Sequence[Expr]:
+        return () if self.value is None else (self.value,)
+
+    @property
+    def declares(self) -> Sequence[Name]:
+        return (self.name,)
+
+
+class Set(Statement):
+    """Assigns to a declared name, or to a part of one."""
+
+    __slots__ = ("target", "value")
+
+    def __init__(self, target: Expr, value: Expr) -> None:
+        self.target = target
+        self.value = value
+
+    @property
+    def reads(self) -> Sequence[Expr]:
+        return (self.target, self.value)
+
+
+class Do(Statement):
+    """Executes a primitive for its effect: a call, a jump or a conditional exit."""
+
+    __slots__ = ("effect",)
+
+    def __init__(self, effect: Expr) -> None:
+        self.effect = effect
+
+    @property
+    def reads(self) -> Sequence[Expr]:
+        return (self.effect,)
+
+
+class Return(Statement):
+    """Leaves the innermost function."""
+
+    __slots__ = ("value",)
+
+    def __init__(self, value: Expr | None = None) -> None:
+        self.value = value
+
+    @property
+    def reads(self) -> Sequence[Expr]:
+        return () if self.value is None else (self.value,)
+
+
+class Block(Statement):
+    """Nested statements under a header, such as `else` or `try`. The header may bind names for them."""
+
+    __slots__ = ("header", "names", "statements")
+
+    def __init__(self, header: Expr | None = None, names: Sequence[Name] = ()) -> None:
+        self.header = header
+        self.names = names
+        self.statements: list[Statement] = []
+
+    @property
+    def reads(self) -> Sequence[Expr]:
+        return () if self.header is None else (Scoped(self.names, self.header),)
+
+    @property
+    def binds(self) -> Sequence[Name]:
+        return self.names
+
+    @property
+    def body(self) -> Sequence[Statement]:
+        return self.statements
+
+
+class If(Block):
+    """Executes its body if the condition, which is its header, holds."""
+
+    __slots__ = ()
+
+
+class Loop(Block):
+    """Repeats its body. The header is a primitive that iterates `names` over a domain."""
+
+    __slots__ = ()
+
+
+class Func(Block):
+    """Defines a function with the parameters `names`. The header is its signature."""
+
+    __slots__ = ("name",)
+
+    def __init__(self, name: Name, header: Expr, parameters: Sequence[Name] = ()) -> None:
+        super().__init__(header, parameters)
+        self.name = name
+
+    @property
+    def declares(self) -> Sequence[Name]:
+        return (self.name,)
+
+    @property
+    def binds(self) -> Sequence[Name]:
+        return (self.name, *self.names)
+
+    @property
+    def reads(self) -> Sequence[Expr]:
+        return () if self.header is None else (Scoped(self.binds, self.header),)
+
+
+def statements_in(statements: Iterable[Statement]) -> Iterator[Statement]:
+    """Yield the statements and those nested in them, in the order of the text."""
+    for statement in statements:
+        yield statement
+        yield from statements_in(statement.body)
