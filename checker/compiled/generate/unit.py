@@ -29,7 +29,9 @@ from ..optimise.fair_actions import NO_CONDITIONS, Conditions, FairActions, Labe
 from ..optimise.folding import Folding
 from ..optimise.layouts import Array, Layout, Layouts, Mask, Numbers, Values
 from ..toolchain.translation import HEADERS, Translation
-from . import functions, logic, operators, sets  # noqa: F401  # they register with the emitter
+from . import functions as _functions  # noqa: F401  # these modules register with the emitter
+from . import logic, operators  # noqa: F401
+from . import sets as _sets  # noqa: F401
 from .actions import CppWalk, finish_state
 from .bits import words_of
 from .callbacks import Site
