@@ -27,6 +27,8 @@ class Kind(Enum):
     """A definition without parameters."""
     OTHER = auto()
     """Any other name that an INSTANCE imports."""
+    INSTANCE = auto()
+    """The name of an instance, which only a named INSTANCE imports."""
     MODULE = auto()
 
 
@@ -164,7 +166,9 @@ class SymbolTables:
         has_parameters = any(entry.kind in (Kind.VARIABLE, Kind.CONSTANT) for entry in table.values())
         for name in hash_order(table):
             entry = table[name]
-            if entry.kind in (Kind.VALUE, Kind.OTHER) and not entry.is_local:
-                yield prefix + name, Kind.OTHER if unit.params else entry.kind, None if has_parameters else entry
+            is_imported = entry.kind in (Kind.VALUE, Kind.OTHER) or (entry.kind is Kind.INSTANCE and prefix)
+            if is_imported and not entry.is_local:
+                kind = Kind.OTHER if unit.params and entry.kind is Kind.VALUE else entry.kind
+                yield prefix + name, kind, None if has_parameters else entry
         if unit.name is not None:
-            yield unit.name.name, Kind.OTHER, None
+            yield unit.name.name, Kind.INSTANCE, None

@@ -75,7 +75,9 @@ class Site(Struct, frozen=False):
 def _kind(symbol: Symbol) -> str:
     if is_declaration(symbol):
         return "variable" if isinstance(symbol, ir.Variable) else "constant"
-    return "instance" if isinstance(symbol, InstanceName) else "definition"
+    if isinstance(symbol, InstanceName):
+        return "instance"
+    return "statement" if _is_statement(symbol) else "definition"
 
 
 # --- modules ---------------------------------------------------------------------------------------------------------
@@ -145,6 +147,8 @@ def _merge(site: Site, name: str, symbol: Symbol, span: Span, *, is_lent: bool =
     """SANY's rule (Context.java, mergeExtendContext): of two declarations or two definitions the first one counts."""
     previous = site.scope.names.get(name)
     was_lent = name in site.scope.lent
+    if isinstance(previous, InstanceName) and isinstance(symbol, InstanceName):
+        was_lent = is_lent = False
     if previous is None or (was_lent and not is_lent):
         assert site.names is not None
         site.scope.define(name, symbol, is_lent=is_lent)
@@ -289,11 +293,9 @@ def _define_recursive(
         fresh = tuple(ir.Local(p.name, p.arity, p.span) for p in params)
         symbol.definition.params = symbol.definition.params[:own] + fresh
         symbol.definition.span = unit.span
-        symbol.definition.is_local = unit.is_local
     del site.undefined[name]
-    symbol.params, symbol.span, symbol.unit, symbol.is_local = params, unit.span, unit, unit.is_local
-    if unit.is_local and site.names is not None:
-        site.names.exported.pop(name, None)
+    # SANY ignores LOCAL here: the RECURSIVE declaration has already exported the name.
+    symbol.params, symbol.span, symbol.unit = params, unit.span, unit
     _resolve(site, symbol)
 
 
@@ -329,12 +331,7 @@ def _statement(site: Site, unit: tree.Assumption | tree.Theorem) -> None:
             ir.Assumption(unit.name, expr, unit.span)
         )
     if unit.name is not None:
-        previous = site.scope.taken(unit.name)
-        if previous is not None and site.is_checked:
-            raise clash(unit.name, previous, unit.span)
-        symbol = _defined(site, unit.name, (), unit.span, unit)
-        site.scope.define(unit.name, symbol)
-        site.names.exported[unit.name] = symbol
+        site.add(unit.name, _defined(site, unit.name, (), unit.span, unit), unit.span, is_local=False)
 
 
 # --- INSTANCE and LET ------------------------------------------------------------------------------------------------
@@ -344,12 +341,16 @@ def _instance(site: Site, unit: tree.Instance) -> None:
     found = instance(site.elaborator, site, unit)
     if unit.name is None:
         for name, symbol in found.exported.items():
-            if not _lends(site, unit.module.name, symbol):
+            # SANY imports the definitions `I!Op` of a named instance, but does not reserve the name `I`.
+            if not isinstance(symbol, InstanceName) and not _lends(site, unit.module.name, symbol):
                 site.add(name, symbol, unit.span, unit.is_local)
             elif site.scope.lookup(name) is None:
                 site.add(name, symbol, unit.span, unit.is_local)
                 site.scope.define(name, symbol, is_lent=True)
         return
+    earlier = site.scope.names.get(unit.name.name)
+    if isinstance(earlier, InstanceName):  # its definitions `I!Op` came first, even if its name is not reserved
+        site.scope.define(unit.name.name, earlier)
     site.add(unit.name.name, found, unit.name.span, unit.is_local)
 
 

@@ -119,6 +119,12 @@ def test_conflict_between_extended_modules() -> None:
     assert "comes from two of the modules extended" in module.warnings[0]
 
 
+@pytest.mark.parametrize(("own", "imported"), [("x == 1", "THEOREM x == TRUE"), ("THEOREM x == TRUE", "x == 1")])
+def test_a_theorem_and_an_imported_definition_clash(own: str, imported: str) -> None:
+    with pytest.raises(SemanticError, match="`x` is already defined"):
+        resolved(f"{own}\nINSTANCE A", A=imported)
+
+
 def test_a_variable_declared_by_two_extended_modules_is_one() -> None:
     module = resolved("EXTENDS A, B\nf == <<a, b>>", A="EXTENDS RealTime\nVARIABLE x\na == x", B="VARIABLE x\nb == x")
     assert [v.name for v in module.variables] == ["now", "x"]
