@@ -55,6 +55,18 @@ def test_the_recorded_result_is_that_of_tlc(name, tmp_path):
     assert summary(theirs.verdict, theirs) == ("error" if isinstance(corner.result, BeyondTlc) else corner.result)
 
 
+@pytest.mark.parametrize("place", ["Init", "Next"])
+def test_a_lazy_element_that_cannot_be_expanded_is_a_located_error(engine, place, tmp_path):
+    """The compiled search never expands the set and finds the violation. The interpreter fails to replay it."""
+    parts = {"Init": "x = 0 /\\ y = 0", "Next": "x' = 1 /\\ y' = y"}
+    parts[place] += r" /\ \E s \in {{t \in SUBSET {1} : Head(<<>>) = x}} : TRUE"
+    body = f"Init == {parts['Init']}\nNext == {parts['Next']}\nInv == x = 0"
+    module = Corner(body, "INIT Init NEXT Next INVARIANT Inv", "").write(tmp_path)
+    error = engine.check(load_problem(find_target(str(module)))).error
+    assert (error.message, error.exit_code) == ("Head of the empty sequence", 75)
+    assert error.span is not None
+
+
 def command_output(hash_seed, *arguments):
     command = [Path(sys.executable).with_name("comitia"), *arguments]
     return subprocess.run(

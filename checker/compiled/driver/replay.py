@@ -155,9 +155,14 @@ def _label_of(state: State, ordinal: int, enumerate_states: Callable[..., None],
             first = found[1] if first is None else first
         place += 1
 
-    # What was found before a failure is what the compiled search saw too.
-    with suppress(_Reached, EvaluationError):
-        enumerate_states(*arguments, find)
+    try:
+        with suppress(_Reached):
+            enumerate_states(*arguments, find)
+    except EvaluationError:
+        # A failure after the state was found does not affect this step. One before it is reported: the interpreter
+        # expands some sets that the compiled engine leaves lazy.
+        if first is None:
+            raise
     return first
 
 
