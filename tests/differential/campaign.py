@@ -21,7 +21,7 @@ from typing import Any
 
 from .generator.specs import FOCUSES, Spec, generate
 from .runner.bench import RUNS, UNCOMPILED, Bench, Setup
-from .runner.comparison import TLC, Difference, differences
+from .runner.comparison import TLC, Difference, differences, with_workarounds
 from .runner.outcome import TIMEOUT, Outcome
 from .runner.shrinking import shrink
 
@@ -120,6 +120,7 @@ class Campaign:
             outcomes |= bench.run(spec, [TLC], is_tlc_alone=True)
             before, found = found, differences(spec, outcomes)
             is_shared_wrong = before != found
+        found = with_workarounds(spec, outcomes, found, lambda rewritten: bench.run(rewritten, [TLC])[TLC])
         real = next((one for one in found if one.rule is None), None)
         if real is not None:
             self._report(seed, spec, real, outcomes, bench)

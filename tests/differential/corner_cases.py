@@ -333,4 +333,60 @@ CLOSURES = {
     ),
 }
 
-CORNERS = BINDERS | {f"ENABLED {name}": one for name, one in ENABLED.items()} | ASSIGNMENTS | REPLACEMENTS | CLOSURES
+INNER = "INSTANCE Inner WITH u <- x, v <- y\n"
+NAMES = {
+    "a definition that is RECURSIVE and LOCAL": Corner(
+        COUNT + INNER + "Inv == Down(x) = 0",
+        INVARIANT,
+        "pass 13 9 5",
+        "RECURSIVE Down(_) LOCAL Down(n) == IF n = 0 THEN 0 ELSE Down(n - 1)",
+    ),
+    "two theorems of one name": Corner(
+        COUNT + INNER + "THEOREM T == FALSE\nInv == x < 0 \\/ T", INVARIANT, "pass 13 9 5", "THEOREM T == TRUE"
+    ),
+    "a definition after an imported instance of that name": Corner(
+        COUNT + INNER + "I == 2\nInv == x <= I", INVARIANT, "pass 13 9 5", "I == INSTANCE Naturals"
+    ),
+    "a variable after an imported instance of that name": Corner(
+        INNER + "VARIABLE I\nInit == x = 0 /\\ y = 0 /\\ I = 0\nNext == I' = 1 /\\ UNCHANGED <<x, y>>",
+        SEARCH,
+        "pass 3 2 2",
+        "I == INSTANCE Naturals",
+    ),
+    "an imported instance with the name of a variable": Corner(
+        COUNT + INNER, SEARCH, "pass 13 9 5", "x == INSTANCE Naturals"
+    ),
+    "an instance after an imported instance of that name": Corner(
+        COUNT + "---- MODULE Other ----\nOp == 2\n====\n" + INNER + "I == INSTANCE Other\nInv == x < 0 \\/ I!Op = 1",
+        INVARIANT,
+        "pass 13 9 5",
+        "---- MODULE First ----\nOp == 1\n====\nI == INSTANCE First",
+    ),
+}
+
+FAIRNESS = {
+    "a record field compared with a bit of a packed set": Corner(
+        r"""Init == x = {} /\ y = 0
+Next == x' \in SUBSET (0..2) /\ y' = y
+Spec == Init /\ [][Next]_<<x, y>> /\ LET r == [f |-> FALSE] IN SF_x(r.f # (1 \in x) /\ x' = {} /\ y' = y)
+P == []<>(1 \notin x)""",
+        PROPERTY,
+        "pass 65 8 2",
+    ),
+    "a subscript that the action of an instance assigns in part": Corner(
+        COUNT + "I == INSTANCE Inner WITH u <- x, v <- x\nP == I!Fair",
+        PROPERTY,
+        BeyondTlc("pass 13 9 5"),
+        "Fair == WF_<<u, v>>(u < 2 /\\ u' = u + 1)",
+    ),
+}
+
+CORNERS = (
+    BINDERS
+    | {f"ENABLED {name}": one for name, one in ENABLED.items()}
+    | ASSIGNMENTS
+    | REPLACEMENTS
+    | CLOSURES
+    | NAMES
+    | FAIRNESS
+)

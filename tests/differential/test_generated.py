@@ -19,7 +19,7 @@ from comitia.model.diagnostics import InputError
 from . import campaign
 from .generator.specs import Spec, generate
 from .runner.bench import RUNS, Bench, Setup
-from .runner.comparison import TLC, differences
+from .runner.comparison import TLC, WORKAROUNDS, differences, with_workarounds
 from .runner.outcome import INTERNAL, Outcome
 from .runner.shrinking import shrink
 
@@ -97,6 +97,19 @@ def test_a_spec_depends_on_its_seed_alone() -> None:
 def test_a_difference_is_reported(run: str, outcome: Outcome, kinds: list[str]) -> None:
     found = differences(generate(0), {TLC: PASSED, "interpreted": PASSED, run: outcome})
     assert [(one.kind, one.rule) for one in found] == [(kind, None) for kind in kinds]
+
+
+@pytest.mark.parametrize(("again", "is_tolerated"), [(PASSED, True), (Outcome("invariant", 12), False)])
+def test_a_workaround_counts_only_if_tlc_then_agrees(again: Outcome, is_tolerated: bool) -> None:
+    spec = Spec({"Main.tla": "A == [[f EXCEPT ![1][2] = 0][1] EXCEPT ![2] = 1]", "Main.cfg": ""}, "counts")
+    outcomes = {TLC: replace(PASSED, generated=4), "interpreted": PASSED}
+
+    def run_tlc(rewritten: Spec) -> Outcome:
+        assert rewritten.files["Main.tla"] == "A == [([f EXCEPT ![1][2] = 0] @@ <<>>)[1] EXCEPT ![2] = 1]"
+        return again
+
+    (found,) = with_workarounds(spec, outcomes, differences(spec, outcomes), run_tlc)
+    assert (found.rule in WORKAROUNDS) == is_tolerated
 
 
 def test_shrinking_keeps_the_failure_and_drops_the_rest() -> None:

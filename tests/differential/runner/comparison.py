@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import re
 from collections.abc import Callable
-from dataclasses import dataclass
+from dataclasses import dataclass, replace
 
 from ..generator.specs import Spec
 from .outcome import INTERNAL, TIMEOUT, Outcome
@@ -15,6 +15,12 @@ REFUSED = 150
 ASSUMPTION = 10
 """The exit code for an assumption that is false or has no value. TLC's verdict is the same for both."""
 SAFETY_VIOLATIONS = ("invariant", "action", "deadlock")
+PRIME_LEVEL_ERROR = re.compile(
+    r"line (?P<line>\d+), col (?P<start>\d+) to line (?P=line), col (?P<end>\d+) of module (?P<module>\w+)\s+"
+    r"Level error in applying operator ':"
+)
+UNNAMED_CALL = "events cannot name the call"
+"""Starts the message for an action that a trace may not name, and names the tolerance for it."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -69,9 +75,22 @@ def _stores_infinite_set(spec: Spec, ours: Outcome, theirs: Outcome) -> bool:
     return is_stored and ours.message.startswith("a value cannot be handed to the compiled engine")
 
 
-def _reuses_instance_name(spec: Spec, ours: Outcome, theirs: Outcome) -> bool:
-    is_instance = any("Twice == INSTANCE" in spec.files.get(name, "") for name in ("One.tla", "Two.tla"))
-    return is_instance and theirs.exit_code != REFUSED and ours.message.startswith("`Twice` is already defined")
+def _leaves_subscript_open(spec: Spec, ours: Outcome, theirs: Outcome) -> bool:
+    is_instance = any("INSTANCE M" in text for text in spec.files.values())
+    return is_instance and ours.verdict != "error" and "does not specify the primed value" in theirs.message
+
+
+def _primes_let_in_recursion(spec: Spec, ours: Outcome, theirs: Outcome) -> bool:
+    place = PRIME_LEVEL_ERROR.search(theirs.message)
+    if place is None or f"{place['module']}.tla" not in spec.files:
+        return False
+    line = spec.files[f"{place['module']}.tla"].splitlines()[int(place["line"]) - 1]
+    primed = re.fullmatch(r"\(?(\w+)\)?'", line[int(place["start"]) - 1 : int(place["end"])])
+    return primed is not None and re.search(rf"RECURSIVE .*LET {primed[1]} == [^']*? IN ", line) is not None
+
+
+def _also_violated_finitely(spec: Spec, ours: Outcome, theirs: Outcome) -> bool:
+    return ours.verdict == theirs.verdict == "property" and (ours.exit_code, theirs.exit_code) == (13, 12)
 
 
 TOLERANCES: dict[str, Callable[[Spec, Outcome, Outcome], bool]] = {
@@ -82,10 +101,64 @@ TOLERANCES: dict[str, Callable[[Spec, Outcome, Outcome], bool]] = {
     "TLCEval of what reads variables only through a replacement": _evaluates_without_state,
     "a selector of a LET definition": _selects_let_definition,
     "an infinite set in a register, in the compiled engine": _stores_infinite_set,
-    "the name of an instance, from an instanced module": _reuses_instance_name,
+    "a subscript of fairness in an instance, which the action assigns only in part": _leaves_subscript_open,
+    "a primed LET definition in a recursive operator": _primes_let_in_recursion,
+    "both a finite and an infinite behaviour violate a property": _also_violated_finitely,
     "the exit code of an Assert that fails outside Next": _fails_in_assert,
 }
 """The rows of docs/differences-from-tlc.md that generated specs can meet. The generator avoids the others."""
+
+
+def _with_eager_except(text: str) -> str:
+    """Rewrite `[f EXCEPT …][a]` to `([f EXCEPT …] @@ <<>>)[a]`, which makes TLC apply the EXCEPT."""
+    levels = [""]
+    for piece in re.split(r"(\[|\]\[?)", text):
+        if piece.startswith("]") and len(levels) > 1:
+            inside = levels.pop()
+            levels[-1] += f"([{inside}] @@ <<>>)" if piece == "][" and " EXCEPT " in inside else f"[{inside}]"
+        elif piece != "[":
+            levels[-1] += piece
+        if piece in ("[", "]["):
+            levels.append("")
+    return "[".join(levels)
+
+
+def _with_unsplit_next(text: str) -> str:
+    """Make Next a conjunction, so that TLC does not split it into actions and evaluate their arguments early."""
+    return re.sub(r"(?m)^Next == (.*)$", r"Next == TRUE /\\ (\1)", text)
+
+
+def _with_expanded_element(text: str) -> str:
+    """Make TLC expand the set that `rare.partial_loop` puts into another set. `Value` ignores its argument."""
+    return re.sub(r"\\in \{(\w+)!Value\(", r"\\in {TLCEval(\1!Value(0))} \\cup {\1!Value(", text)
+
+
+WORKAROUNDS: dict[str, tuple[str, Callable[[str], str]]] = {
+    "TLC ignores an EXCEPT in a conjunct": ("", _with_eager_except),
+    "TLC evaluates a constant disjunction in an argument beforehand": ("other counts", _with_unsplit_next),
+    "TLC does not expand a set that is an element of a set": ("error instead of", _with_expanded_element),
+}
+"""Documented differences that outcomes alone do not identify: how their kind starts, and a rewriting of a module.
+
+The rewriting keeps the meaning of the spec and avoids TLC's behaviour. See `with_workarounds`.
+"""
+
+
+def with_workarounds(
+    spec: Spec, outcomes: dict[str, Outcome], found: list[Difference], run_tlc: Callable[[Spec], Outcome]
+) -> list[Difference]:
+    """Tolerate a difference if TLC agrees with Comitia once a workaround is applied to TLC's copy of the spec."""
+
+    def explained(one: Difference) -> Difference:
+        for rule, (kind, rewrite) in WORKAROUNDS.items():
+            files = {name: rewrite(text) for name, text in spec.files.items()}
+            if one.kind.startswith(kind) and files != spec.files:
+                theirs = run_tlc(Spec(files, spec.focus))
+                if theirs.exit_code != REFUSED and disagreement(outcomes[one.run], theirs) is None:
+                    return replace(one, rule=rule)
+        return one
+
+    return [explained(one) if one.reference == TLC and one.rule is None else one for one in found]
 
 
 def disagreement(ours: Outcome, theirs: Outcome) -> str | None:
@@ -132,7 +205,8 @@ def differences(spec: Spec, outcomes: dict[str, Outcome]) -> list[Difference]:
             if ours.verdict != "pass" and (
                 ours.verdict == "wrong" or outcomes.get("interpreted", ours).verdict == "pass"
             ):
-                found.append(Difference(run, "interpreted", f"trace validation: {summary}"))
+                rule = UNNAMED_CALL if summary.startswith(UNNAMED_CALL) else None
+                found.append(Difference(run, "interpreted", f"trace validation: {summary}", rule))
         elif run != "translated" and theirs and theirs.verdict != TIMEOUT and (kind := disagreement(ours, theirs)):
             rule = next((name for name, applies in TOLERANCES.items() if applies(spec, ours, theirs)), None)
             found.append(Difference(run, TLC, kind, rule))

@@ -20,6 +20,8 @@ HERE = Path(__file__).parent
 END = b"\n@@EXIT "
 TLC_SECONDS = 15
 GRACE_SECONDS = 10
+MESSAGE_CHARACTERS = 3000
+"""TLC lists the positions of nested expressions before it gives the cause of an error."""
 WORKER_SECONDS = 600
 """A worker limits each run itself. This only catches one that hangs, and leaves time to compile the runtime."""
 JAVA_OPTIONS = (
@@ -124,7 +126,7 @@ def _tlc_outcome(output: str, code: int) -> Outcome:
     is_initial = result.verdict == "action" and "by the initial state" in output
     verdict = "property" if is_initial else str(result.verdict)
     counts = (result.generated, result.distinct, result.depth)
-    return Outcome(verdict, code, *counts, len(result.states) or 1, result.violated, message[:600])
+    return Outcome(verdict, code, *counts, len(result.states) or 1, result.violated, message[:MESSAGE_CHARACTERS])
 
 
 class Comitia:
