@@ -32,46 +32,14 @@ MEASURED = {
     "model/semantics": ("model/semantics/*",),
     "model/properties.py": ("model/properties.py",),
     "checker/liveness": ("checker/liveness/*",),
-    "Python generator": tuple(
-        f"checker/interpreted/{name}.py"
-        for name in [
-            "action_tests",
-            "actions",
-            "applications",
-            "arguments",
-            "bindings",
-            "branching",
-            "builtins",
-            "continuations",
-            "expressions",
-            "membership",
-            "narrowing",
-            "nesting",
-            "nodes",
-            "parts",
-            "predicates",
-            "quantifiers",
-            "walk",
-            "writer",
-        ]
+    "Python generator": (
+        "checker/interpreted/generate/*",
+        "checker/interpreted/arguments.py",
+        "checker/interpreted/predicates.py",
+        "checker/interpreted/quantifiers.py",
+        "checker/codegen/*",
     ),
-    "C++ generator": tuple(
-        f"checker/compiled/{name}.py"
-        for name in [
-            "emit*",
-            "cpp",
-            "fair_actions",
-            "field_sieves",
-            "folding",
-            "layouts",
-            "narrowing",
-            "notation",
-            "outlining",
-            "sifting",
-            "unit",
-            "writer",
-        ]
-    ),
+    "C++ generator": ("checker/compiled/generate/*", "checker/compiled/optimise/*", "checker/compiled/notation.py"),
 }
 """The groups of files whose branch coverage --coverage reports."""
 
