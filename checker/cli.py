@@ -19,12 +19,12 @@ import click
 from ..model.diagnostics import InputError, InternalError, MemoryExhausted, SpecError
 from ..model.structs import replace
 from .catalog import Settings, Target, catalog, find_target
-from .check_options import ENGINES, Wishes, check_options
-from .check_options import read as read_options
-from .interrupts import STOP_REQUESTS, exit_code_of
-from .output import STANDARD_OUTPUT, require_output, require_output_folder, write_json, write_output
-from .target_options import settings_options, target_options
-from .tlc_flags import refuse_tlc_flags
+from .commands.check_options import ENGINES, Wishes, check_options
+from .commands.check_options import read as read_options
+from .commands.interrupts import STOP_REQUESTS, exit_code_of
+from .commands.output import STANDARD_OUTPUT, require_output, require_output_folder, write_json, write_output
+from .commands.target_options import settings_options, target_options
+from .commands.tlc_flags import refuse_tlc_flags
 from .workers import workers_option
 
 if TYPE_CHECKING:
@@ -36,10 +36,10 @@ if TYPE_CHECKING:
 
 DIFFERENT_FROM_TLC = 1
 MOUNTED = {
-    "export": ".export:export",
-    "kills": ".kills:kills",
+    "export": ".commands.export:export",
+    "kills": ".commands.kills:kills",
     "prove": ".symbolic.commands:prove",
-    "sweep": ".sweep:sweep",
+    "sweep": ".commands.sweep:sweep",
     "simulate": "..impl.commands:simulate",
     "attack": "..impl.commands:attack",
     "measure": "..impl.commands:measure",
@@ -48,7 +48,7 @@ MOUNTED = {
     "client": "..impl.service_commands:client",
     "merge": "..impl.service_commands:merge",
     "coverage": ".conformance.coverage_command:coverage",
-    "scenarios": ".scenarios:scenarios",
+    "scenarios": ".commands.scenarios:scenarios",
     "validate": ".conformance.commands:validate",
 }
 """Commands that live elsewhere: name → module (relative to this package) and attribute; no module, no command."""
@@ -355,8 +355,8 @@ def tlc(
     """
     import tempfile
 
+    from .commands.export import files_for_tlc
     from .engine import Limits, Options
-    from .export import files_for_tlc
     from .tlc import run_tlc
 
     found = find_target(target, config, library)

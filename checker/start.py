@@ -9,8 +9,8 @@ import sys
 from collections.abc import Callable
 
 from ..model.gc_pause import gc_paused
-from .interrupts import STOP_REQUESTS, exit_code_of
-from .streams import finish_streams, prepare_streams
+from .commands.interrupts import STOP_REQUESTS, exit_code_of
+from .commands.streams import finish_streams, prepare_streams
 
 CHECK_ALLOCATIONS = 500_000
 """New objects between two garbage collections. Most checks end sooner, and nearly all their objects stay in use."""

@@ -10,8 +10,8 @@ from typing import Any
 
 import click
 
-from ..output import STANDARD_OUTPUT, require_output, write_json, write_output
-from ..target_options import library_option
+from ..commands.output import STANDARD_OUTPUT, require_output, write_json, write_output
+from ..commands.target_options import library_option
 from ..workers import workers_option_with
 from .batch import Judge, Judgement, followed, judgements, traces_of
 from .coverage import coverage_object, merged, percentage

@@ -6,7 +6,7 @@ from pathlib import Path
 
 import click
 
-from ..output import require_output, write_json
+from ..commands.output import require_output, write_json
 from .coverage import coverage_lines, coverage_object, merged, percentage, read_coverage
 
 BELOW_MINIMUM = 2

@@ -24,7 +24,9 @@ from ...model.values.core import Value
 from ...model.values.order import rank_of, string_order
 from ...model.writing import open_output
 from ..analysis.reachable import nodes_of, searched
-from ..checkpoint import (
+from ..engine import Checkpointing, Options
+from ..result import Verdict
+from ..runs.checkpoint_header import (
     FILE,
     check_header,
     computed_strings,
@@ -40,8 +42,6 @@ from ..checkpoint import (
     restart_warning,
     warnings_about,
 )
-from ..engine import Checkpointing, Options
-from ..result import Verdict
 from .library.registers import Registers
 from .predicates import compile_predicates
 from .program import Program, State

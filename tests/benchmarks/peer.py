@@ -12,7 +12,7 @@ from pathlib import Path
 from threading import Timer
 
 from comitia.checker.catalog import Target
-from comitia.checker.export import exported
+from comitia.checker.commands.export import exported
 from comitia.checker.tlc import FIGURES, parse_output, staged
 
 from .corpus import Model

@@ -8,8 +8,8 @@ import pytest
 from click.testing import CliRunner
 from comitia.checker.catalog import Target, find_target
 from comitia.checker.cli import main, run_check
+from comitia.checker.commands.export import exported, write
 from comitia.checker.engine import Limits
-from comitia.checker.export import exported, write
 from comitia.checker.interpreted.engine import InterpretedEngine
 from comitia.checker.result import CheckResult
 from comitia.model.structs import replace

@@ -6,10 +6,10 @@ from pathlib import Path
 
 import pytest
 from click.testing import CliRunner
-from comitia.checker import kills
 from comitia.checker.catalog import catalog
 from comitia.checker.cli import main
-from comitia.checker.kills import AS_EXPECTED, END, NOT_AS_EXPECTED, SEEDED, TABLES, Row, Table
+from comitia.checker.commands import kills
+from comitia.checker.commands.kills import AS_EXPECTED, END, NOT_AS_EXPECTED, SEEDED, TABLES, Row, Table
 from comitia.checker.result import CheckResult, Stats, Verdict
 from comitia.model.diagnostics import InputError
 

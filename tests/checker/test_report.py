@@ -9,8 +9,8 @@ from pathlib import Path
 
 import click
 import pytest
+from comitia.checker.commands.output import write_json
 from comitia.checker.difference import Change, changes, state_changes
-from comitia.checker.output import write_json
 from comitia.checker.report.itf import to_itf
 from comitia.checker.report.json_report import report_object
 from comitia.checker.report.progress import ERASE_LINE, ProgressLine, progress_text

@@ -13,8 +13,8 @@ import re
 from pathlib import Path
 
 from comitia.checker.catalog import catalog
+from comitia.checker.commands.kills import check, with_table
 from comitia.checker.conformance.validation import Validator, Verdict
-from comitia.checker.kills import check, with_table
 from comitia.impl.simulator.raft import SCENARIOS, ServiceScenario, simulate
 
 from ..impl.raft.seeded import SEEDED_BUGS, SeededBug

@@ -14,10 +14,10 @@ import pytest
 from comitia.checker import tlc
 from comitia.checker.catalog import CatalogModel, catalog, find_target
 from comitia.checker.cli import run_check
+from comitia.checker.commands.export import files_for_tlc
 from comitia.checker.compiled.engine import CompiledEngine
 from comitia.checker.compiled.toolchain.build import FLAGS_VARIABLE
 from comitia.checker.engine import Limits
-from comitia.checker.export import files_for_tlc
 from comitia.checker.interpreted.engine import InterpretedEngine
 from comitia.checker.result import CheckResult, Verdict
 from comitia.model.diagnostics import InputError

@@ -8,8 +8,8 @@ import pytest
 from comitia.checker import tlc
 from comitia.checker.catalog import Target, find_target
 from comitia.checker.cli import run_check
+from comitia.checker.commands.export import exported, write
 from comitia.checker.engine import Limits
-from comitia.checker.export import exported, write
 from comitia.checker.interpreted.engine import InterpretedEngine
 from comitia.model.diagnostics import InputError
 

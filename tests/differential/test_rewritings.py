@@ -15,8 +15,8 @@ from tempfile import TemporaryDirectory
 
 import pytest
 from comitia.checker.catalog import CatalogModel, catalog, find_target
+from comitia.checker.commands.export import files_for_tlc
 from comitia.checker.engine import Limits
-from comitia.checker.export import files_for_tlc
 from comitia.checker.result import Verdict
 
 from .examples import Example, examples

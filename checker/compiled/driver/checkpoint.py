@@ -21,7 +21,10 @@ from typing import Any
 from ....model.diagnostics import InputError
 from ....model.problem import Problem
 from ....model.values.order import set_string_order
-from ...checkpoint import (
+from ...engine import Checkpointing, Options
+from ...interpreted.checkpoint import literal_strings
+from ...interpreted.program import Program
+from ...runs.checkpoint_header import (
     FILE,
     check_header,
     computed_strings,
@@ -38,9 +41,6 @@ from ...checkpoint import (
     restart_warning,
     warnings_about,
 )
-from ...engine import Checkpointing, Options
-from ...interpreted.checkpoint import literal_strings
-from ...interpreted.program import Program
 from ..generate.unit import Unit
 from ..optimise.layouts import Layouts
 from .process import Saving

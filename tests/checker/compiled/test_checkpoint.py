@@ -12,7 +12,6 @@ from itertools import cycle
 from pathlib import Path
 
 import pytest
-from comitia.checker.checkpoint import FILE
 from comitia.checker.compiled import auto
 from comitia.checker.compiled.auto import AutoEngine
 from comitia.checker.compiled.driver.checkpoint import writer_of
@@ -21,6 +20,7 @@ from comitia.checker.compiled.toolchain import build
 from comitia.checker.engine import FINGERPRINTS, Checkpointing, Interruption, Limits, Options
 from comitia.checker.interpreted.engine import InterpretedEngine
 from comitia.checker.result import CheckResult, Stats, Verdict
+from comitia.checker.runs.checkpoint_header import FILE
 from comitia.model.problem import Problem
 from comitia.model.structs import replace
 

@@ -7,7 +7,6 @@ from pathlib import Path
 
 import pytest
 from comitia.checker.catalog import find_target
-from comitia.checker.checkpoint import FILE, line_of
 from comitia.checker.compiled.engine import CompiledEngine
 from comitia.checker.compiled.toolchain import build
 from comitia.checker.engine import Checkpointing, Engine, Limits, Options
@@ -15,6 +14,7 @@ from comitia.checker.interpreted.checkpoint import pickled, unpickled
 from comitia.checker.interpreted.engine import InterpretedEngine
 from comitia.checker.interpreted.vacuity import NO_TYPES
 from comitia.checker.loading import load_problem
+from comitia.checker.runs.checkpoint_header import FILE, line_of
 
 FILES = Path(__file__).parents[2] / "testdata" / "checkpoints"
 ENGINES: dict[str, Engine] = {"interpreted": InterpretedEngine(), "compiled": CompiledEngine(2)}

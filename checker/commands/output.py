@@ -11,8 +11,8 @@ from collections.abc import Iterable, Iterator
 from contextlib import contextmanager
 from pathlib import Path
 
-from ..model.diagnostics import InputError
-from ..model.writing import require_writable, require_writable_folder, write_text
+from ...model.diagnostics import InputError
+from ...model.writing import require_writable, require_writable_folder, write_text
 
 STANDARD_OUTPUT = "-"
 

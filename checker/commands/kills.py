@@ -21,11 +21,11 @@ from typing import Any
 
 import click
 
-from ..model.diagnostics import InputError, did_you_mean
-from .catalog import CatalogModel, Target, catalog, find_target
-from .engine import Limits
+from ...model.diagnostics import InputError, did_you_mean
+from ..catalog import CatalogModel, Target, catalog, find_target
+from ..engine import Limits
+from ..result import CheckResult, Verdict
 from .output import require_output, write_output
-from .result import CheckResult, Verdict
 from .target_options import settings_options, target_options
 from .variants import Checking, checking_options, combinations, read_checking, settings_of
 

@@ -18,11 +18,11 @@ from collections.abc import Iterable, Mapping, Sequence
 from pathlib import Path
 from typing import Any
 
-from ..model.diagnostics import InputError
-from ..model.modules.interning import tokens
-from ..model.problem import Problem
-from ..model.source import Source, Span
-from .engine import Options
+from ...model.diagnostics import InputError
+from ...model.modules.interning import tokens
+from ...model.problem import Problem
+from ...model.source import Source, Span
+from ..engine import Options
 
 FORMAT, VERSION = "comitia checkpoint", 4
 FIRST_WITH_NAMES = 4

@@ -5,13 +5,13 @@ from __future__ import annotations
 import re
 from collections.abc import Iterable, Mapping
 
-from ..model.semantics import ir
-from ..model.semantics.operators import FALLBACK, STANDARD
-from ..model.semantics.references import NUMBER_SETS
-from ..model.source import Source
-from ..model.syntax import tree
-from ..model.syntax.lexer import MODULE_START, Lexer
-from ..model.syntax.parser import parse_module
+from ...model.semantics import ir
+from ...model.semantics.operators import FALLBACK, STANDARD
+from ...model.semantics.references import NUMBER_SETS
+from ...model.source import Source
+from ...model.syntax import tree
+from ...model.syntax.lexer import MODULE_START, Lexer
+from ...model.syntax.parser import parse_module
 from .proof_libraries import PROOF_LIBRARIES, without_proofs
 
 MODULE_NAME = re.compile(MODULE_START.pattern + r"\s+(\w+)")

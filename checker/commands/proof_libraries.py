@@ -7,11 +7,11 @@ from __future__ import annotations
 
 from collections.abc import Iterator
 
-from ..model.semantics.operators import EXPORTS, FALLBACK, Operator
-from ..model.source import Source
-from ..model.syntax import tree
-from ..model.syntax.lexer import Lexer
-from ..model.syntax.parser import parse_module
+from ...model.semantics.operators import EXPORTS, FALLBACK, Operator
+from ...model.source import Source
+from ...model.syntax import tree
+from ...model.syntax.lexer import Lexer
+from ...model.syntax.parser import parse_module
 
 PROOF_LIBRARIES = ("TLAPS", "FiniteSetTheorems", "SequenceTheorems", "NaturalsInduction", "WellFoundedInduction")
 BOUNDARIES = ("BEGIN_MODULE", "END_MODULE", "SEPARATOR")

@@ -8,10 +8,10 @@ from typing import Any
 
 import click
 
-from .catalog import find_target
+from ..catalog import find_target
+from ..report.json_report import error_object
+from ..result import CheckResult, Verdict
 from .output import STANDARD_OUTPUT, require_output, write_json
-from .report.json_report import error_object
-from .result import CheckResult, Verdict
 from .target_options import settings_options, target_options
 from .variants import checking_options, combinations, read_checking, settings_of
 

@@ -17,26 +17,26 @@ from pathlib import Path
 
 import click
 
-from ..model.build import build_problem
-from ..model.config import Assignment, Expression, ModelConfig, Replacement, read_config
-from ..model.diagnostics import InputError, UnsupportedError
-from ..model.modules.library import SUFFIX
-from ..model.modules.loader import load_module
-from ..model.problem import Problem
-from ..model.semantics import ir
-from ..model.semantics.operators import FALLBACK
-from ..model.source import Span
-from ..model.syntax.lexer import IDENTIFIER as IDENTIFIER_PATTERN
-from ..model.syntax.words import KEYWORDS
-from ..model.values import cardinality, is_set, model_value, show
-from .catalog import NO_SETTINGS, Target, find_target
-from .interpreted.failures import constant_value
-from .interpreted.program import Program
-from .loading import configuration
+from ...model.build import build_problem
+from ...model.config import Assignment, Expression, ModelConfig, Replacement, read_config
+from ...model.diagnostics import InputError, UnsupportedError
+from ...model.modules.library import SUFFIX
+from ...model.modules.loader import load_module
+from ...model.problem import Problem
+from ...model.semantics import ir
+from ...model.semantics.operators import FALLBACK
+from ...model.source import Span
+from ...model.syntax.lexer import IDENTIFIER as IDENTIFIER_PATTERN
+from ...model.syntax.words import KEYWORDS
+from ...model.values import cardinality, is_set, model_value, show
+from ..catalog import NO_SETTINGS, Target, find_target
+from ..interpreted.failures import constant_value
+from ..interpreted.program import Program
+from ..loading import configuration
+from ..settings import expressions
 from .module_copies import module_copies
 from .output import told, write_output
 from .proof_libraries import PROOF_LIBRARIES, stand_in
-from .settings import expressions
 from .target_options import target_options
 
 BLANK_LINES = re.compile(r"\A(?:[ \t]*\n)+")

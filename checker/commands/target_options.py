@@ -9,7 +9,7 @@ from pathlib import Path
 
 import click
 
-from ..model.files import is_folder
+from ...model.files import is_folder
 
 CONSTANT = re.compile(r"\s*([A-Za-z0-9_]+)\s*(?:=|<-)\s*(?=\S)")
 """What an assignment begins with."""

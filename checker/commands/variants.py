@@ -9,15 +9,15 @@ from typing import Any
 
 import click
 
-from ..model.diagnostics import SpecError
-from ..model.structs import Struct
-from .catalog import Settings, Target, assignment
+from ...model.diagnostics import SpecError
+from ...model.structs import Struct
+from ..catalog import Settings, Target, assignment
+from ..cli import make_engine, run_check, run_simulation
+from ..engine import Limits, Options, Simulation
+from ..result import CheckResult, Stats, Verdict
+from ..workers import workers_option
 from .check_options import ENGINES, read_simulation, simulation_options
-from .cli import make_engine, run_check, run_simulation
-from .engine import Limits, Options, Simulation
-from .result import CheckResult, Stats, Verdict
 from .target_options import CONSTANT
-from .workers import workers_option
 
 RANGE = re.compile(r"\s*(-?[0-9]+)\s*\.\.\s*(-?[0-9]+)\s*")
 PART = re.compile(r'"(?:[^"\\]|\\.)*"|<<|>>|.', re.DOTALL)

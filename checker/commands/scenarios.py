@@ -7,10 +7,10 @@ from pathlib import Path
 
 import click
 
-from .catalog import find_target
-from .conformance.mapping import Mapping, mapping_beside, read_mapping
-from .conformance.scenarios import Graph, Planner, scenario_lines
-from .loading import load_problem
+from ..catalog import find_target
+from ..conformance.mapping import Mapping, mapping_beside, read_mapping
+from ..conformance.scenarios import Graph, Planner, scenario_lines
+from ..loading import load_problem
 from .output import STANDARD_OUTPUT, require_output, write_output
 from .target_options import target_options
 

@@ -8,9 +8,9 @@ from typing import Any
 
 import click
 
-from ..model.structs import Struct
-from .engine import FINGERPRINTS, Checkpointing, Interruption, Limits, Options, Simulation
-from .workers import workers_option
+from ...model.structs import Struct
+from ..engine import FINGERPRINTS, Checkpointing, Interruption, Limits, Options, Simulation
+from ..workers import workers_option
 
 ENGINES = ("auto", "interpreted", "compiled")
 GRAPH_ENDINGS = (".dot", ".graphml", ".ndjson")
