@@ -14,6 +14,7 @@ from ...codegen.bindings import Binding, Context
 from ...codegen.continuations import ASSIGNED
 from ...codegen.coverage import Coverage
 from ...codegen.reentry import Entry
+from ...codegen.tree import Statement
 from ...codegen.walk import Instances, Walk
 from ..optimise.layouts import Array, Layout, Values
 from ..optimise.subset_pruning import narrowed
@@ -25,8 +26,9 @@ from .encoding import coded, is_direct
 from .memo import is_made, recalled
 from .outlining import outlined
 from .packed import component, fitted
+from .printer import lines_of
 from .sets import Domain, loop_domain
-from .writer import Line, Writer
+from .writer import Writer
 
 DECLARATION = re.compile(r"V (v_\d+) = (.*);")
 NEXT_VALUE = re.compile(rf"{ASSIGNED}(\d+)")
@@ -77,10 +79,14 @@ class CppWalk(Walk):
         if self.is_test or not self._outlined(title, lines):
             writer.replay(lines)
 
-    def _hoist_applications(self, lines: list[Line]) -> None:
+    def _hoist_applications(self, lines: list[Statement]) -> None:
         """Move the applications that begin a disjunct, such as `pc[self]`, before it: later disjuncts reuse them."""
-        while (found := DECLARATION.fullmatch(lines[1].text)) and found[2] in self.emitter.applications:
-            self.emitter.writer.replay([lines.pop(1)], -1)
+        while (
+            lines[0].body
+            and (found := DECLARATION.fullmatch(lines_of(lines[0].body[:1])[0]))
+            and found[2] in self.emitter.applications
+        ):
+            self.emitter.writer.replay([lines[0].body.pop(0)], -1)
             self.emitter.writer.remember(found[2], found[1])
 
     def _title(self) -> str:
@@ -92,7 +98,7 @@ class CppWalk(Walk):
             return node.target.name
         return "path" if self.action is None else self.action.name
 
-    def _outlined(self, hint: str, lines: Sequence[Line]) -> bool:
+    def _outlined(self, hint: str, lines: Sequence[Statement]) -> bool:
         """Whether these lines, a path that is complete, have become a function, and a call of it."""
         unit, writer = self.emitter.unit, self.emitter.writer
         found = outlined(lines, writer.declared)

@@ -1,57 +1,111 @@
-"""C++ text of the value of an expression, and what it is held as."""
+"""The operands of generated C++: a value with its representation, the domain of a loop, and common constants.
+
+Spell each call of a runtime function with `tree.call`, because cost estimates read the `op` of a primitive. The names
+of generated functions and tables have the role GLOBAL.
+"""
 
 from __future__ import annotations
 
-from typing import NamedTuple
+from typing import Final, NamedTuple
 
 from ...codegen.bindings import Atom
 from ...codegen.bindings import Py as Bound
+from ...codegen.tree import Const, Expr, Name, Role, call, prim
 from ..optimise.layouts import Layout, Mask, Values
 from .bits import mask_type
 
+Kind = str | Layout | None
+"""How a value is represented. "int" is an i64 and "bool" a bool. A layout means a packed value: a u64 or Bits.
+Anything else is a V, which may be known to be a "set", a "str" or a "seq" (a sequence or a string)."""
+
+TRUE: Final = Const(True, "true")
+FALSE: Final = Const(False, "false")
+UNSET: Final = Const(None, "UNSET")
+NULLPTR: Final = Const(None, "nullptr")
+CURRENT_STATE: Final = Name("s", "const V*")
+NEXT_STATE: Final = Name("t", "const V*")
+
+
+class Integer(Const):
+    """A constant of type i64."""
+
+    __slots__ = ()
+
+    def __init__(self, value: int) -> None:
+        super().__init__(value, f"i64({value})")
+
+
+def global_name(identifier: str, type: str = "") -> Name:
+    """Return the name of something that every function can see."""
+    return Name(identifier, type, Role.GLOBAL)
+
+
+def layout_name(layout: Layout) -> Name:
+    """Return the name of the run-time description of a layout."""
+    return global_name(layout.name, "Layout")
+
+
+def type_of(kind: Kind) -> str:
+    """Return the C++ type that holds values of a kind."""
+    if isinstance(kind, Layout):
+        return mask_type(kind.element) if isinstance(kind, Mask) else "u64"
+    return "i64" if kind == "int" else "bool" if kind == "bool" else "V"
+
 
 class Cpp(NamedTuple):
-    """C++ text of a value. `kind`: int (an i64), bool (a bool); a layout (the code of a value, a u64 or Bits); set,
-    str, seq (sequence or string) or None (a V).
+    """A TLA+ value in generated C++. `simple` means that the expression can be repeated at no cost."""
 
-    `simple`: the text may be repeated at no cost.
-    """
-
-    text: str
-    kind: str | Layout | None = None
+    expr: Expr
+    kind: Kind = None
     simple: bool = False
 
     @property
-    def type(self) -> str:
-        if isinstance(self.kind, Layout):
-            return mask_type(self.kind.element) if isinstance(self.kind, Mask) else "u64"
-        return {"int": "i64", "bool": "bool"}.get(self.kind or "", "V")
+    def text(self) -> str:
+        return str(self.expr)
 
     @property
-    def boxed(self) -> str:
-        """The text as a V."""
+    def type(self) -> str:
+        return type_of(self.kind)
+
+    @property
+    def boxed(self) -> Expr:
+        """The value as a V. For an enumeration, this is a primitive with the op "enumerated"."""
+        if isinstance(self.expr, str):
+            return str(self._replace(expr=Const(self.expr)).boxed)
         if self.kind == "int":
-            return f"integer({self.text})"
+            return call("integer", self.expr)
         if self.kind == "bool":
-            return f"boolean({self.text})"
+            return call("boolean", self.expr)
         if isinstance(self.kind, Values):
-            return f"{self.kind.name}.values[{self.text}]"
+            return prim("{}.values[{}]", layout_name(self.kind), self.expr, op="enumerated")
         if isinstance(self.kind, Layout):
-            return f"unpacked({self.kind.name}, {self.text})"
-        return self.text
+            return call("unpacked", layout_name(self.kind), self.expr)
+        return self.expr
 
 
-def equality(left: Cpp, right: Cpp) -> str:
-    """`left = right`. Kinds that TLC does not compare are an error."""
+class Codes(NamedTuple):
+    """A set of packed values of one layout, as a bit set."""
+
+    element: Layout
+    mask: Expr
+
+
+Domain = tuple[Expr, ...] | Codes
+"""The domain of a loop: one expression for a set, two for the bounds of an interval, or a bit set."""
+
+
+def equality(left: Cpp, right: Cpp) -> Expr:
+    """Return the test `left = right`. It fails at run time on values that TLC refuses to compare."""
+    if isinstance(left.expr, str):
+        return str(equality(left._replace(expr=Const(left.expr)), right))
     if isinstance(left.kind, Layout) and left.kind is right.kind and left.kind.compares:
-        return f"({left.text} == {right.text})"
+        return prim("({} == {})", left.expr, right.expr)
     if {left.kind, right.kind} == {"int", "bool"} or isinstance(left.kind, Layout) or isinstance(right.kind, Layout):
-        return f"equal({left.boxed}, {right.boxed})"
-    # The text of a truth may have an integer type, as a bit of a mask has, which selects no overload.
-    operands = (f"bool({one.text})" if one.kind == "bool" else one.text for one in (left, right))
-    return f"equal({', '.join(operands)})"
+        return call("equal", left.boxed, right.boxed)
+    # A Boolean expression may have an integer type, as a bit of a bit set has. That would match no overload.
+    return call("equal", *(call("bool", one.expr) if one.kind == "bool" else one.expr for one in (left, right)))
 
 
 def atom(cpp: Cpp) -> Atom:
-    """A name bound to a value that exists."""
+    """Return the binding of a name to a value that is already evaluated."""
     return Atom(Bound(*cpp))

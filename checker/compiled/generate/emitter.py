@@ -37,6 +37,7 @@ from ...codegen.bindings import (
 )
 from ...codegen.bindings import Py as Bound
 from ...codegen.coverage import Point
+from ...codegen.tree import Name, Statement
 from ...interpreted.library import native_of
 from ..optimise.layouts import Layout, Mask, Numbers, Truths
 from .bit_sets import code_loop
@@ -44,7 +45,7 @@ from .bits import mask_type, words_of
 from .cpp import Cpp, atom
 from .memo import is_worth_recalling, recalled
 from .packed import Codes, component, decoded, fitted, layout_of
-from .writer import Line, Writer
+from .writer import Writer
 
 if TYPE_CHECKING:
     from .sets import Domain
@@ -97,6 +98,10 @@ class Emitter(Binder[Cpp]):
     def fresh(self, hint: str = "w") -> str:
         return self.unit.fresh(hint)
 
+    def name(self, hint: str = "w", type: str = "V", *, is_mutable: bool = False) -> Name:
+        """Return a new local name of a C++ type."""
+        return Name(self.unit.fresh(hint), type, is_mutable=is_mutable)
+
     def keep(self, cpp: Cpp, hint: str = "w") -> Cpp:
         """The value under a name of its own, by a statement."""
         if cpp.simple:
@@ -139,14 +144,14 @@ class Emitter(Binder[Cpp]):
             if result is None:
                 result = self.fresh("q")
                 self.writer.write(f"bool {result} = {'false' if is_and else 'true'};")
-            condition = word.join(parts)
+            condition = word.join(map(str, parts))
             block = self.writer.block(f"if ({condition if is_and else f'!({condition})'})")
             block.__enter__()
             opened.append(block)
             self.writer.scopes[-1].update(scope)
             self.writer.replay(lines, self.writer.indent - at_indent)
             parts = [text]
-        joined = parts[0] if len(parts) == 1 else f"({word.join(parts)})"
+        joined = parts[0] if len(parts) == 1 else f"({word.join(map(str, parts))})"
         if result is None:
             return joined
         self.writer.write(f"{result} = {joined};")
@@ -157,7 +162,7 @@ class Emitter(Binder[Cpp]):
     def select(self, condition: str, emit_then: Callable[[], Cpp], emit_else: Callable[[], Cpp]) -> Cpp:
         """`IF condition THEN … ELSE …` for values."""
         indent = self.writer.indent
-        sides: list[tuple[Cpp, list[Line]]] = []
+        sides: list[tuple[Cpp, list[Statement]]] = []
         for emit in (emit_then, emit_else):
             made: list[Cpp] = []
 
@@ -243,12 +248,12 @@ class Emitter(Binder[Cpp]):
                 self.guard(*inlined, fail, action)
                 return
         with self.at(node, context):
-            text = self.test(node, context)
+            text = str(self.test(node, context))
             coverage = self.unit.coverage
             point = None if coverage is None else coverage.conjunct(node, action)
             if text != "true":
                 if point is None:
-                    self.writer.write(f"if (!({text})) {fail}")
+                    self.writer.when(f"!({text})", fail)
                     return
                 with self.writer.block(f"if (!({text}))"):
                     self.record(point, holds=False)
@@ -493,7 +498,7 @@ class Emitter(Binder[Cpp]):
         if facts.primed:
             texts.append(self.state_array(primed=True))
         texts.extend(self.passed_arguments(definition, args, context))
-        return self.in_order(Cpp(f"{function.name}({', '.join(texts)})", function.kind))
+        return self.in_order(Cpp(f"{function.name}({', '.join(map(str, texts))})", function.kind))
 
     def parameters(self, definition: ir.Definition) -> tuple[list[tuple[str, str]], dict[object, Binding]]:
         """The types and names of a C++ function's parameters, and what they are bound to: see `passed_arguments`."""
@@ -647,7 +652,7 @@ class Emitter(Binder[Cpp]):
             return
         name = self.fresh(hint)
         if len(domain) == 2:
-            low, high = domain
+            low, high = map(str, domain)
             if (first := CONSTANT_NUMBER.fullmatch(low)) and (last := CONSTANT_NUMBER.fullmatch(high)):
                 self.unit.ranges[name] = range(int(first[1]), int(last[1]) + 1)
             header = f"for (i64 {name} = {low}; {name} <= {high}; {name}++)"

@@ -94,11 +94,11 @@ def unchanged(emitter: Emitter, node: ir.Unchanged, context: Context) -> str:
     variables = variables_of(emitter.program, node.expr)
     if variables and not context.primed and all(map(emitter.has_both_values, variables)):
         pairs = [(emitter.variable(index, primed=False), emitter.variable(index, primed=True)) for index in variables]
-        return f"({' && '.join(equality(*pair) for pair in pairs if pair[0] != pair[1]) or 'true'})"
+        return f"({' && '.join(str(equality(*pair)) for pair in pairs if pair[0] != pair[1]) or 'true'})"
     parts = node.expr.elements if isinstance(node.expr, ir.Tuple) and node.expr.elements else (node.expr,)
     now = [emitter.keep(emitter.value(part, context)) for part in parts]
     following = [emitter.keep(emitter.value(part, context.under_prime())) for part in parts]
-    return f"({' && '.join(map(equality, now, following))})"
+    return f"({' && '.join(map(str, map(equality, now, following)))})"
 
 
 @emits_test(ir.ActionSubscript)

@@ -10,8 +10,10 @@ from collections.abc import Sequence
 from functools import lru_cache
 
 from ....model.structs import Struct
+from ...codegen.tree import Statement
 from ..optimise.layouts import MOST_WORDS
-from .writer import DECLARED, Line
+from .printer import lines_of
+from .writer import DECLARED
 
 SHORTEST_LINES = 25
 """What has fewer lines stays where it is."""
@@ -33,21 +35,23 @@ class Outlined(Struct, eq=True):
     arguments: str
 
 
-def outlined(lines: Sequence[Line], known: dict[str, str]) -> Outlined | None:
+def outlined(statements: Sequence[Statement], known: dict[str, str]) -> Outlined | None:
     """How to write the lines as a function of their own; None where that is not worth it, or cannot be done.
 
     `known`: the types of the names that may be declared around them.
     """
+    lines = lines_of(statements)
     if len(lines) < SHORTEST_LINES:
         return None
     read: dict[str, str] = {}
     declared: dict[str, int] = {}  # with the depth of the outermost block that declares each, innermost last
     for line in lines:
-        while declared and next(reversed(declared.values())) > line.indent:
+        indent = (len(line) - len(line.lstrip())) // 4
+        while declared and next(reversed(declared.values())) > indent:
             declared.popitem()
-        declarations, uses = _scanned(line.text)
+        declarations, uses = _scanned(line)
         for name, is_inner in declarations:
-            declared.setdefault(name, line.indent + is_inner)
+            declared.setdefault(name, indent + is_inner)
         for name, is_local in uses:
             if name in declared:
                 continue

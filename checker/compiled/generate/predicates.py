@@ -17,6 +17,7 @@ from ...interpreted.predicates import MAX_KEY, MIN_SIZE, conjuncts
 from ...interpreted.program import NO_VALUES, Values
 from .cpp import Cpp, atom
 from .emitter import Emitter
+from .printer import lines_of
 from .refinement import emit_mapped_test, mapping_of
 from .writer import Writer
 
@@ -87,7 +88,7 @@ def _conjunct(unit: Unit, conjunct: ir.Expr, title: str, arguments: str) -> str 
     if reads is None and mapping is None:
         return f"{emit_test(unit, conjunct, title, is_action=is_action)}({arguments})"
     known, test = _test(unit, remembered, title, is_action=is_action)
-    if square is None and [line.text for line in test.lines[1:-1]] == [HOLDS]:
+    if square is None and lines_of(test.finished().body) == [HOLDS]:
         return None
     unit.add_function(test)
     if square is None and mapping is None and _is_cheap(test):
@@ -106,10 +107,10 @@ def _conjunct(unit: Unit, conjunct: ir.Expr, title: str, arguments: str) -> str 
 
 def _is_cheap(test: Writer) -> bool:
     """Whether to evaluate a test takes no longer than to look it up."""
-    texts = [line.text for line in test.lines[1:]]
-    loops = [line for line in test.lines[1:] if line.text.startswith("for ")]
+    texts = lines_of(test.statements)[1:]
+    loops = [line for line in texts if line.lstrip().startswith("for ")]
     called = {name for text in texts for name in CALLED.findall(text)}
-    return len(texts) <= CHEAP_LINES and called <= CHEAP and all(line.indent == 1 for line in loops)
+    return len(texts) <= CHEAP_LINES and called <= CHEAP and all(line.startswith("    for ") for line in loops)
 
 
 def emit_test(unit: Unit, node: ir.Expr, title: str, *, is_action: bool, values: Values = NO_VALUES) -> str:

@@ -18,6 +18,7 @@ from ....model.values.order import rank_of, string_order
 from ...analysis.conjuncts import variables_of
 from ...codegen.bindings import INLINE_SIZE, Context
 from ...codegen.coverage import Coverage, Point
+from ...codegen.optimisations import configured
 from ...interpreted.library import native_of
 from ...interpreted.program import Label, Program
 from ...interpreted.program import Values as Bound
@@ -41,6 +42,7 @@ from .encoding import coded
 from .memo import is_recalled, write_recall
 from .natives import NATIVES, Native
 from .predicates import emit_predicates
+from .printer import prototype_of, source_of
 from .temporal import Key, emit_questions
 from .writer import Writer
 
@@ -80,6 +82,7 @@ class Unit:
         creates_strings: bool = False,
     ) -> None:
         self.program = program
+        self.optimisations = configured()
         self.folds = folds
         """Whether closed expressions are evaluated now."""
         self.group = group
@@ -148,8 +151,8 @@ class Unit:
 
     def add_function(self, writer: Writer) -> None:
         """A function that is complete; its first line is its header."""
-        self._bodies.append(writer.text())
-        self.declare(writer.lines[0].text.removesuffix(" {") + ";")
+        self._bodies.append(source_of(writer.finished()))
+        self.declare(prototype_of(writer.finished()))
 
     def define(self, text: str) -> None:
         """What comes behind all functions."""

@@ -1,98 +1,182 @@
-"""C++ text under construction: lines at their indentation, open blocks, and what has been evaluated in each of them."""
+"""Builds the statements of a C++ function, and tracks which lazy values each open block has evaluated."""
 
 from __future__ import annotations
 
 import re
-from collections.abc import Iterator, Sequence
-from contextlib import contextmanager
+from collections.abc import Collection, Iterable, Iterator, Sequence
+from contextlib import AbstractContextManager, contextmanager
 
-from ....model.structs import Struct, field
 from ...codegen.bindings import SLOT
+from ...codegen.tree import Block, Const, Do, Expr, Func, If, Let, Loop, Name, Return, Set, Statement, join, prim
+from .printer import Closure, Construct, LetArray, Path, Raw, RawBlock, When, lines_of
 
-INDENT = "    "
 CLOSURE = "closure"
-"""Marks the scope of a function that captures by copy, and may outlive what it was made in."""
+"""The key that marks the scope of a lambda that captures by copy, and so may outlive the function that creates it."""
 DECLARED = re.compile(
     r"\b((?:const )?(?:V|i64|u64|u32|bool|Op|Thunk|Each|Subsets|FieldSieve|Collector|FunctionBuilder|Deeper|auto"
     r"|Continuation<\w+>|Bits<\d>|CodesIn<\d>)[*&]*) (\w+)(\[\])?"
 )
-"""A type and a name that is declared to have it, and whether it is an array."""
 
 
-class Line(Struct, frozen=False):
-    indent: int
-    text: str
+def _raw(value):
+    return Const(value) if isinstance(value, str) else value
 
 
-class Writer(Struct, frozen=False):
-    """Lines at their indentation."""
+class Writer:
+    """Appends statements to the innermost open block."""
 
-    lines: list[Line] = field(default_factory=list)
-    indent: int = 0
-    loops: int = 0
-    """How many loops enclose this point within the innermost function."""
-    scopes: list[dict[object, str]] = field(default_factory=lambda: [{}])
-    """For each open block, what has been evaluated in it: deferred binding → the C++ name that holds its value."""
-    declared: dict[str, str] = field(default_factory=dict)
-    """The names declared so far, with their types. Of names that are declared again the type is the same."""
+    indent = 0
 
-    def write(self, text: str) -> None:
-        for type_, name, array in DECLARED.findall(text):
+    def __init__(self) -> None:
+        self.statements: list[Statement] = []
+        self.loops = 0
+        """The number of open loops and paths within the innermost function."""
+        self.scopes: list[dict[object, Expr]] = [{}]
+        """For each open block, the lazy values that it has evaluated, and the expressions that hold them."""
+        self.declared: dict[str, str] = {}
+
+    def add(self, statement: Statement) -> None:
+        if isinstance(statement, str):
+            statement = Raw(statement)
+        for type_, name, array in DECLARED.findall(lines_of([statement])[0]):
             self.declared[name] = type_ + array
-        self.lines.append(Line(self.indent, text))
+        self.statements.append(statement)
+
+    write = add
+
+    def let(self, name: Name, value: Expr | None = None) -> Name:
+        """Declare a name with its type, and return it."""
+        self.add(Let(name, _raw(value)))
+        return name
+
+    def let_array(self, name: Name, items: Iterable[Expr]) -> Name:
+        """Declare an array, whose type is like `V[]` or `const V[]`, and return its name."""
+        self.add(LetArray(name, join(", ", items)))
+        return name
+
+    def construct(self, name: Name, *arguments: Expr | int) -> Name:
+        """Declare an object with the arguments of its constructor, and return its name."""
+        self.add(Construct(name, join(", ", arguments)))
+        return name
+
+    def set(self, target: Expr, value: Expr) -> None:
+        self.add(Set(_raw(target), _raw(value)))
+
+    def do(self, effect: Expr) -> None:
+        self.add(Do(_raw(effect)))
+
+    def return_(self, value: Expr | None = None) -> None:
+        self.add(Return(_raw(value)))
+
+    def when(self, condition: Expr, statement: Statement) -> None:
+        """Write `if (condition) statement` on one line."""
+        self.add(When(_raw(condition), Raw(statement) if isinstance(statement, str) else statement))
+
+    def if_(self, condition: Expr) -> AbstractContextManager[None]:
+        return self._open(If(_raw(condition)), self.loops)
+
+    def else_(self) -> AbstractContextManager[None]:
+        return self._open(Block(prim("else")), self.loops)
+
+    def loop(self, header: Expr, *names: Name) -> AbstractContextManager[None]:
+        """Open `for (header)`. The header declares `names`."""
+        return self._open(Loop(header, names), self.loops + 1)
+
+    def count(self, index: Name, limit: Expr | int) -> AbstractContextManager[None]:
+        """Open a loop in which `index` runs from 0 to just below `limit`."""
+        return self.loop(prim(index.type + " {0} = 0; {0} < {1}; {0}++", index, limit), index)
+
+    def path(self) -> AbstractContextManager[None]:
+        """Open a block that `continue` leaves."""
+        return self._open(Path(), self.loops + 1)
+
+    def func(
+        self, name: Name, result: str, parameters: Sequence[Name] = (), *, maybe_unused: Collection[Name] = ()
+    ) -> AbstractContextManager[None]:
+        """Open a top-level function. `result` is its return type, with any attributes."""
+        header = prim(f"static {result} {{}}({{}})", name, _parameter_list(parameters, maybe_unused))
+        return self._open(Func(name, header, parameters), 0)
+
+    def closure(
+        self,
+        name: Name,
+        result: str,
+        parameters: Sequence[Name] = (),
+        *,
+        maker: str = "",
+        arguments: Sequence[Expr] = (),
+        by_reference: bool = False,
+        maybe_unused: Collection[Name] = (),
+    ) -> AbstractContextManager[None]:
+        """Open a lambda that becomes the value of `name`, or the last argument of `maker(arguments..., lambda)`."""
+        capture = "&" if by_reference else "="
+        value = prim(f"[{capture}]({{}}) -> {result}", _parameter_list(parameters, maybe_unused))
+        if maker:
+            value = prim(maker + "({}", join(", ", [*arguments, value]), op=maker)
+        closure = Closure(name, prim(name.type + " {} = {}", name, value), parameters, is_argument=bool(maker))
+        return self._open(closure, 0, None if by_reference else name)
 
     @contextmanager
-    def block(self, header: str, end: str = "}") -> Iterator[None]:
-        """A block under `header`. What is evaluated in it is not known to be evaluated after it."""
-        self.write(f"{header} {{" if header else "{")
-        is_loop = header.startswith(("for ", "do"))
-        self.indent += 1
-        self.loops += is_loop
-        self.scopes.append({})
+    def _open(self, block: Block, loops: int, closure: Name | None = None) -> Iterator[None]:
+        self.add(block)
+        outside = self.statements, self.loops
+        self.statements, self.loops = block.statements, loops
+        self.scopes.append({} if closure is None else {CLOSURE: closure})
         yield
         self.scopes.pop()
-        self.loops -= is_loop
-        self.indent -= 1
-        self.write(end)
+        self.statements, self.loops = outside
+
+    def block(self, header: str, end: str = "}"):
+        block = RawBlock(Const(header) if header else None)
+        block.end = end
+        return self._open(block, self.loops + header.startswith(("for ", "do")))
+
+    def function(self, header: str, *, is_closure: bool = False, end: str = "};"):
+        block = RawBlock(Const(header))
+        block.end = end
+        return self._open(block, 0, Name("raw") if is_closure else None)
 
     @contextmanager
-    def function(self, header: str, *, is_closure: bool = False, end: str = "};") -> Iterator[None]:
-        """A function, whose loops are its own; the names evaluated around it stay readable in it."""
-        loops, self.loops = self.loops, 0
-        with self.block(header, end):
-            if is_closure:
-                self.scopes[-1][CLOSURE] = header
-            yield
-        self.loops = loops
+    def capture(self) -> Iterator[list[Statement]]:
+        """Collect the statements that are written meanwhile, so that the caller can replay or discard them."""
+        outside, self.statements = self.statements, []
+        yield self.statements
+        self.statements = outside
 
-    @contextmanager
-    def capture(self) -> Iterator[list[Line]]:
-        """Lines written meanwhile, to be replayed or thrown away."""
-        kept, self.lines = self.lines, []
-        captured = self.lines
-        yield captured
-        self.lines = kept
+    def replay(self, statements: Iterable[Statement], _deeper: int = 0) -> None:
+        """Append captured statements."""
+        self.statements.extend(statements)
 
-    def replay(self, lines: Sequence[Line], deeper: int = 0) -> None:
-        """Write captured lines again, `deeper` levels further in than they were captured."""
-        for line in lines:
-            self.lines.append(Line(line.indent + deeper, line.text))
+    def find(self, key: object) -> Expr | None:
+        """Return the expression that holds a lazy value, if the path to this point has evaluated or prepared it.
 
-    def find(self, binding: object) -> str | None:
-        """The name that holds the value of a deferred binding here, if it has been evaluated on the way here.
-
-        A slot cannot be filled from within a closure.
+        A slot outside a closure is not returned, because the closure only has a copy and cannot fill it.
         """
         is_captured = False
         for scope in reversed(self.scopes):
-            name = scope.get(binding)
-            if name is not None and not (is_captured and name.startswith(SLOT)):
-                return name
+            found = scope.get(key)
+            if found is not None and not (is_captured and str(found).startswith(SLOT)):
+                return found
             is_captured = is_captured or CLOSURE in scope
         return None
 
-    def remember(self, binding: object, name: str) -> None:
-        self.scopes[-1][binding] = name
+    def remember(self, key: object, value: Expr) -> None:
+        self.scopes[-1][key] = value
 
-    def text(self) -> str:
-        return "\n".join(INDENT * line.indent + line.text for line in self.lines) + "\n"
+    def finished(self) -> Func:
+        """Return the one top-level function that has been written."""
+        (function,) = self.statements
+        return function
+
+
+def _parameter_list(parameters: Sequence[Name], maybe_unused: Collection[Name]) -> Expr:
+    def declaration(name: Name) -> Expr:
+        if name == UNNAMED:
+            return prim(name.type)
+        return prim(("[[maybe_unused]] " if name in maybe_unused else "") + name.type + " {}", name)
+
+    return join(", ", map(declaration, parameters))
+
+
+UNNAMED = Name("")
+"""Equal to every parameter that has only a type."""

@@ -1,0 +1,167 @@
+"""The statements that only C++ has, and the printer for all statements."""
+
+from __future__ import annotations
+
+from collections.abc import Iterable, Sequence
+from typing import Final
+
+from ...codegen.tree import Block, Do, Expr, Func, If, Let, Loop, Name, Return, Set, Statement, prim, printed
+
+INDENT = "    "
+BREAK: Final = Do(prim("break"))
+CONTINUE: Final = Do(prim("continue"))
+
+
+class LetArray(Let):
+    """Declares an array. The type of the name ends in `[]`, and the value is the list of items."""
+
+    __slots__ = ()
+
+
+class Construct(Let):
+    """Declares an object. The value is the list of arguments of its constructor."""
+
+    __slots__ = ()
+
+
+class Group(Statement):
+    """Short statements in braces, printed on one line."""
+
+    __slots__ = ("statements",)
+
+    def __init__(self, *statements: Statement) -> None:
+        self.statements = statements
+
+    @property
+    def body(self) -> Sequence[Statement]:
+        return self.statements
+
+
+class When(Statement):
+    """An `if` with one short statement, printed on one line."""
+
+    __slots__ = ("condition", "statement")
+
+    def __init__(self, condition: Expr, statement: Statement) -> None:
+        self.condition = condition
+        self.statement = statement
+
+    @property
+    def reads(self) -> Sequence[Expr]:
+        return (self.condition,)
+
+    @property
+    def body(self) -> Sequence[Statement]:
+        return (self.statement,)
+
+
+class Path(Block):
+    """One alternative of an action: a `do { } while (0)`, which `continue` leaves."""
+
+    __slots__ = ()
+
+
+class Closure(Func):
+    """A lambda that initialises a local name. If it `is_argument`, the header ends inside a call."""
+
+    __slots__ = ("is_argument",)
+
+    def __init__(self, name: Name, header: Expr, parameters: Sequence[Name], *, is_argument: bool) -> None:
+        super().__init__(name, header, parameters)
+        self.is_argument = is_argument
+
+
+class Raw(Statement):
+    __slots__ = ("text",)
+
+    def __init__(self, text: str) -> None:
+        self.text = text
+
+
+class RawBlock(Block):
+    __slots__ = ("end",)
+
+
+def source_of(function: Func) -> str:
+    """Return the definition of a top-level function."""
+    return "\n".join(lines_of([function])) + "\n"
+
+
+def prototype_of(function: Func) -> str:
+    """Return the declaration of a top-level function."""
+    assert function.header is not None
+    return f"{printed(function.header)};"
+
+
+def line_count(statements: Iterable[Statement]) -> int:
+    """Return the number of lines that the statements take up when printed."""
+    return sum(2 + line_count(one.statements) if isinstance(one, Block) else 1 for one in statements)
+
+
+def lines_of(statements: Iterable[Statement]) -> list[str]:
+    """Return the printed lines of the statements."""
+    lines: list[str] = []
+    _print(statements, "", lines)
+    return lines
+
+
+def _print(statements: Iterable[Statement], indent: str, lines: list[str]) -> None:
+    for statement in statements:
+        if isinstance(statement, Block):
+            opening, closing = _brackets(statement)
+            lines.append(indent + opening)
+            _print(statement.statements, indent + INDENT, lines)
+            lines.append(indent + closing)
+        else:
+            lines.append(indent + _line(statement))
+
+
+def _brackets(block: Block) -> tuple[str, str]:
+    """Return the first and the last line of a block."""
+    if isinstance(block, Path):
+        return "do {", "} while (0);"
+    if block.header is None:
+        return "{", "}"
+    header = printed(block.header)
+    match block:
+        case RawBlock():
+            return f"{header} {{", block.end
+        case If():
+            return f"if ({header}) {{", "}"
+        case Loop():
+            return f"for ({header}) {{", "}"
+        case Closure():
+            return f"{header} {{", "});" if block.is_argument else "};"
+        case _:
+            return f"{header} {{", "}"
+
+
+def _line(statement: Statement) -> str:
+    match statement:
+        case Let():
+            return _declaration(statement)
+        case When():
+            return f"if ({printed(statement.condition)}) {_line(statement.statement)}"
+        case Do():
+            return f"{printed(statement.effect)};"
+        case Set():
+            return f"{printed(statement.target)} = {printed(statement.value)};"
+        case Return():
+            return "return;" if statement.value is None else f"return {printed(statement.value)};"
+        case Group():
+            return f"{{ {' '.join(map(_line, statement.statements))} }}"
+        case Raw():
+            return statement.text
+        case _:
+            raise AssertionError(f"C++ has no statement {type(statement).__name__}")
+
+
+def _declaration(let: Let) -> str:
+    type_, name = let.name.type, printed(let.name)
+    if let.value is None:
+        return f"{type_} {name};"
+    if isinstance(let, LetArray):
+        return f"{type_.removesuffix('[]')} {name}[] = {{{printed(let.value)}}};"
+    if isinstance(let, Construct):
+        return f"{type_} {name}({printed(let.value)});"
+    return f"{type_} {name} = {printed(let.value)};"
