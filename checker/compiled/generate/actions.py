@@ -106,7 +106,7 @@ class CppWalk(Walk):
             return False
         name = unit.fresh(hint)
         function = Writer()
-        with function.function(f"static APART void {name}({found.parameters})", end="}"):
+        with function.function(f"static NOINLINE void {name}({found.parameters})", end="}"):
             function.replay(lines, 1 - writer.indent)
         unit.add_function(function)
         writer.write(f"{name}({found.arguments});")
@@ -214,7 +214,7 @@ class CppWalk(Walk):
         if self.emitter.is_init and not self.is_test:
             loop = self.emitter.fresh("round")
             self.emitter.writer.write(f"InitialLoop {loop};")
-            self.emitter.writer.write(f"if ({loop}.passes_over({self.emitter.innermost})) continue;")
+            self.emitter.writer.write(f"if ({loop}.skips({self.emitter.innermost})) continue;")
 
     def require_member(self, argument: str, domain: Cpp) -> None:
         self.emitter.writer.write(f"if (!member({argument}, {domain.boxed})) outside_domain();")
@@ -225,7 +225,7 @@ class CppWalk(Walk):
         parameters += [f"{self._type(value)} {value}" for value in entry.handed]
         parameters.append(f"const Continuation<{self.returns}>* {entry.then}")
         with self._lambda(entry.name, [f"auto& {entry.name}", *parameters]):
-            self.emitter.writer.write(f"Deeper {self.emitter.fresh('deeper')};")
+            self.emitter.writer.write(f"DepthGuard {self.emitter.fresh('deeper')};")
             for name in (*(name for _, name in entry.parameters), *entry.handed, entry.then, entry.name):
                 self.emitter.writer.write(f"(void){name};")
             yield
@@ -309,7 +309,7 @@ def finish_state(walk: CppWalk, label: int) -> None:
         writer.write("incomplete();")
         return
     if emitter.is_init:
-        writer.write(f"if (is_passed_over()) {walk.fail()}")
+        writer.write(f"if (skips_initial_state()) {walk.fail()}")
         for index, name in sorted(walk.assigned.items()):
             if name.startswith(ASSIGNED) and emitter.unit.layout(index) is None:
                 writer.write(f"{name} = intern({name});")  # once for all rounds of inner loops

@@ -166,7 +166,7 @@ def _bit(emitter: Emitter, node: ir.Expr, layout: Mask, context: Context, among:
     element = layout.element
     if among is None and (made := constructed(emitter, node, element, context)) is not None:
         assert isinstance(element, Values)
-        return bit(element, f"fitting({code_text(emitter, made, element, compares=False)})")
+        return bit(element, f"checked_code({code_text(emitter, made, element, compares=False)})")
     if among is not None and (code := code_if_any(emitter, node, element, context)) is not None:
         return f"bit_of_word({code})" if words_of_mask(element) == 1 else bit(element, code)
     cpp = emitter.value(node, context)
@@ -328,7 +328,7 @@ def membership(emitter: Emitter, item: Cpp, value: Value | None, set_: Cpp) -> s
         known = recoded(emitter, item, layout.element)
         if known is not None:
             return f"has_bit({set_.text}, {known})"
-    return f"is_in_mask({layout.name}, {set_.text}, {item.boxed})"
+    return f"is_in_bit_set({layout.name}, {set_.text}, {item.boxed})"
 
 
 def constructed_member(emitter: Emitter, item: ir.Argument, node: ir.Expr, context: Context) -> str | None:

@@ -54,7 +54,7 @@ def _is_of_behaviour(key: Key, figure: str | None) -> bool:
 
 
 def _asked(emitter: Emitter, site: Site, texts: Sequence[str], *, is_of_behaviour: bool = False) -> Cpp:
-    function = "foreign_of_behaviour" if is_of_behaviour else "foreign"
+    function = "host_callback_with_trace" if is_of_behaviour else "host_callback"
     return emitter.in_order(Cpp(f"{function}({', '.join([str(emitter.unit.foreign_site(site)), *texts])})"))
 
 

@@ -582,7 +582,7 @@ class Emitter(Binder[Cpp]):
         header = f"Op* {name} = op([=](Op* {this}, const V* {arguments}) -> V"
         with self.writer.function(header, is_closure=True, end="});"):
             self.writer.remember(key, this)
-            self.writer.write(f"Deeper {self.fresh('deeper')};")
+            self.writer.write(f"DepthGuard {self.fresh('deeper')};")
             for index, (kind, text) in enumerate(typed):
                 word = f"{arguments}[{index}]"
                 self.writer.write(

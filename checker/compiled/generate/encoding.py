@@ -58,7 +58,7 @@ def coded(emitter: Emitter, node: ir.Expr, layout: Layout, context: Context) -> 
     if value is not None:
         code = layout.encode(value)
         text = mask_constant(layout.element, code or 0) if isinstance(layout, Mask) else f"u64({code or 0:#x})"
-        return text if code is not None else f"(misfit(), {text})"
+        return text if code is not None else f"(encoding_overflow(), {text})"
     match node:
         case ir.FunctionConstructor() if _is_over_keys(emitter, node, layout, context):
             return _coded_function(emitter, node, layout, context)

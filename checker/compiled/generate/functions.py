@@ -119,9 +119,9 @@ def sought(emitter: Emitter, node: ir.Argument, context: Context) -> Cpp:
         return emitter.value(node, context)
     items, size = value_list(emitter, node.elements, context), len(node.elements)
     site, value = emitter.unit.site(), emitter.fresh("v")
-    emitter.writer.write(f"V {value} = recalled({site}, {items});")
+    emitter.writer.write(f"V {value} = memo_lookup({site}, {items});")
     with emitter.writer.block(f"if (is_unset({value}))"):
-        emitter.writer.write(f"{value} = recall({site}, {items}, make_sequence({items}, {size}));")
+        emitter.writer.write(f"{value} = memo_store({site}, {items}, make_sequence({items}, {size}));")
     return Cpp(value, "seq", True)
 
 

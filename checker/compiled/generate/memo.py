@@ -101,16 +101,16 @@ def write_recall(
             writer.write(f"if ({' || '.join(f'is_unset({thunk}->value)' for thunk in thunks)}) return {call};")
         key = ", ".join(f"{word[1:]}->value" if word.startswith("?") else word for word in words)
         writer.write(f"const V key[] = {{{key}}};")
-        writer.write(f"V known = {'known_value' if reads_state else 'recalled'}({cached});")
+        writer.write(f"V known = {'definition_lookup' if reads_state else 'memo_lookup'}({cached});")
         known, value = WORDS_OF_TYPES[type_of_value]
         writer.write(f"if (LIKELY(!is_unset(known))) return {known};")
         writer.write(f"{type_of_value} value = {call};")
         if reads_state:
-            writer.write(f"keep_value({cached}, {value});")
+            writer.write(f"definition_store({cached}, {value});")
         elif type_of_value == "V":
-            writer.write(f"if (is_small(value)) return recall({cached}, value);")
+            writer.write(f"if (is_small(value)) return memo_store({cached}, value);")
         else:
-            writer.write(f"recall({cached}, {value});")
+            writer.write(f"memo_store({cached}, {value});")
         writer.write("return value;")
     unit.add_function(writer)
 
@@ -323,13 +323,14 @@ def recalled_elements(emitter: Emitter, node: ir.Expr, context: Context) -> str 
     if words is None:
         return None
     emitter.share_long_values(node, context)
-    return f"elements_of({_looked_up(emitter, words, lambda: emitter.value(node, context).boxed, 'recall_elements')})"
+    elements = _looked_up(emitter, words, lambda: emitter.value(node, context).boxed, "memo_store_elements")
+    return f"memo_elements({elements})"
 
 
-def _looked_up(emitter: Emitter, words: Sequence[str], emit: Callable[[], str], keep: str = "recall") -> str:
+def _looked_up(emitter: Emitter, words: Sequence[str], emit: Callable[[], str], keep: str = "memo_store") -> str:
     site, key, value = emitter.unit.site(), emitter.fresh("k"), emitter.fresh("v")
     emitter.writer.write(f"const V {key}[] = {{{', '.join(words)}}};")
-    emitter.writer.write(f"V {value} = recalled({site}, {key});")
+    emitter.writer.write(f"V {value} = memo_lookup({site}, {key});")
     with emitter.writer.block(f"if (is_unset({value}))"), _recalling(emitter, frozenset(words)):
         text = emit()
         emitter.writer.write(f"{value} = {keep}({site}, {key}, {text});")

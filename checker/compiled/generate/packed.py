@@ -59,9 +59,9 @@ def fitted(layout: Layout, cpp: Cpp) -> str:
     if isinstance(layout, Truths) and cpp.kind == "bool":
         return f"u64({cpp.text})"
     if isinstance(layout, Numbers) and cpp.kind == "int":
-        return f"coded_number({cpp.text}, {layout.low}, {layout.count})"
+        return f"encode_number({cpp.text}, {layout.low}, {layout.count})"
     words = words_of(layout)
-    return f"coded({layout.name}, {cpp.boxed})" if words == 1 else f"coded_bits<{words}>({layout.name}, {cpp.boxed})"
+    return f"encode({layout.name}, {cpp.boxed})" if words == 1 else f"encode_bits<{words}>({layout.name}, {cpp.boxed})"
 
 
 def constant_code(layout: Layout, code: int) -> str:

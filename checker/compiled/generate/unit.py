@@ -261,7 +261,7 @@ class Unit:
             with emitter.writer.function(f"static V {name}()", end="}"):
                 emitter.writer.write("static __thread V value;")
                 emitter.writer.write("if (LIKELY(u64(value) != 0)) return value;")
-                emitter.writer.write("Permanently stays;")
+                emitter.writer.write("PermanentScope permanent_scope;")
                 text = emitter.value(node, Context({})).boxed
                 is_written_out = type(self.folding.value(node)) is frozenset or self.folding.is_large(node)
                 emitter.writer.write(f"return value = {f'shared_constant({text})' if is_written_out else text};")
@@ -346,7 +346,7 @@ class Unit:
             for name in [*(["s"] * has_state), *(["t"] * facts.primed), *(name for _, name in typed)]:
                 emitter.writer.write(f"(void){name};")
             if definition.is_recursive:
-                emitter.writer.write("Deeper deeper;")
+                emitter.writer.write("DepthGuard deeper;")
             if layout is not None:
                 emitter.writer.write(f"return {coded(emitter, definition.body, layout, Context(env))};")
             elif kind == "bool":
@@ -452,7 +452,7 @@ class Unit:
             f"static V C[{len(self._constants) + 1}];",
             f"static const Domain* D[{len(self._domains) + 1}];",
             f"static __thread Memo memos[{self._memos + 1}];",
-            f"static __thread Site sites[{self._sites + 1}];",
+            f"static __thread MemoSite sites[{self._sites + 1}];",
             f"static Layout L[{len(self.layouts.all) + 1}];",
         ]
         return Translation("\n".join(head), [*tables, *self._declarations], self._bodies, "\n".join(tail))
@@ -511,9 +511,9 @@ class Unit:
             case Numbers():
                 return f"make_numbers({layout.name}, {layout.low}, {layout.count});"
             case Values():
-                return f"make_values({layout.name}, {self._constant(encode(core.sequence(layout.values)))});"
+                return f"make_enumeration({layout.name}, {self._constant(encode(core.sequence(layout.values)))});"
             case Mask():
-                return f"make_mask({layout.name}, {layout.element.name});"
+                return f"make_bit_set({layout.name}, {layout.element.name});"
             case Array():
                 parts = f"parts_{layout.number}"
                 listed = ", ".join(f"&{part.name}" for part in layout.parts)
@@ -523,7 +523,7 @@ class Unit:
                     f"make_array({layout.name}, {keys}, {parts}, {len(layout.parts)});"
                 )
             case _:
-                return f"make_truths({layout.name});"
+                return f"make_booleans({layout.name});"
 
     def _permutations(self) -> list[int]:
         """Row by row the place of what each permutation makes of the places up to the last moved one; the first row is

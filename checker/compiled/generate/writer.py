@@ -13,8 +13,8 @@ from .printer import Closure, Construct, LetArray, Path, Raw, RawBlock, When, li
 CLOSURE = "closure"
 """The key that marks the scope of a lambda that captures by copy, and so may outlive the function that creates it."""
 DECLARED = re.compile(
-    r"\b((?:const )?(?:V|i64|u64|u32|bool|Op|Thunk|Each|Subsets|FieldSieve|Collector|FunctionBuilder|Deeper|auto"
-    r"|Continuation<\w+>|Bits<\d>|CodesIn<\d>)[*&]*) (\w+)(\[\])?"
+    r"\b((?:const )?(?:V|i64|u64|u32|bool|Op|Thunk|Each|Subsets|FieldPrefilter|Collector|FunctionBuilder"
+    r"|DepthGuard|auto|Continuation<\w+>|Bits<\d>|CodesIn<\d>)[*&]*) (\w+)(\[\])?"
 )
 
 

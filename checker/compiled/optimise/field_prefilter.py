@@ -1,7 +1,7 @@
 """Loops over sets of records whose bodies begin by comparing a field: `\\E m \\in msgs : m.type = "1b" /\\ …`.
 
 The runtime remembers for which elements of an interned set the comparison is plainly FALSE, and the loop skips these
-(`FieldSieve` in `runtime/sets.hpp`). The body stays whole, so it meets every error that it would meet otherwise.
+(`FieldPrefilter` in `runtime/sets.hpp`). The body stays whole, so it meets every error that it would meet otherwise.
 """
 
 from __future__ import annotations
@@ -64,5 +64,5 @@ def sifted_set(emitter: Emitter, node: FieldSifted, values: str, context: Contex
     key, wanted = (emitter.value(one, context).boxed for one in (node.key, node.wanted))
     point = None if coverage is None else coverage.conjunct(node.predicate, node.action)
     failed = "NO_HIT" if point is None else 2 * emitter.unit.place_of(point) + 1
-    emitter.writer.write(f"FieldSieve {name};")
-    return f"{name}.sift({values}, {key}, {wanted}, {failed})"
+    emitter.writer.write(f"FieldPrefilter {name};")
+    return f"{name}.filter({values}, {key}, {wanted}, {failed})"

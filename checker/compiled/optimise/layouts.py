@@ -10,7 +10,7 @@ A layout numbers the values of a type from 0, so that what is held is a number, 
                  tuples and records
 
 What the types of a model are is inferred (`model.types`); whether a value fits is looked at wherever one is encoded,
-and where one does not (`runtime/layouts.hpp`, `misfit`) the model is compiled again without layouts.
+and where one does not (`runtime/layouts.hpp`, `encoding_overflow`) the model is compiled again without layouts.
 """
 
 from __future__ import annotations

@@ -11,18 +11,18 @@
 #include <string>
 #include <vector>
 
-#include "answer.hpp"
-#include "checkpoint.hpp"
-#include "fingerprints.hpp"
-#include "foreign.hpp"
-#include "graph.hpp"
-#include "initial.hpp"
-#include "locks.hpp"
-#include "queries.hpp"
-#include "run.hpp"
-#include "simulation.hpp"
-#include "states.hpp"
-#include "violations.hpp"
+#include "liveness/queries.hpp"
+#include "search/answer.hpp"
+#include "search/checkpoint.hpp"
+#include "search/fingerprints.hpp"
+#include "search/graph.hpp"
+#include "search/host_callbacks.hpp"
+#include "search/initial.hpp"
+#include "search/run.hpp"
+#include "search/simulation.hpp"
+#include "search/states.hpp"
+#include "search/violations.hpp"
+#include "values/locks.hpp"
 
 // --- behaviours ------------------------------------------------------------------------------------------------------
 
@@ -222,7 +222,7 @@ static void end_progress(pthread_t progress) {
 }
 
 void start_constants() {
-    Permanently stays;
+    PermanentScope stays;
     const char* text = SPECIFICATION.constants;
     for (u64 i = 0; i < SPECIFICATION.constant_count; i++) SPECIFICATION.constant_values[i] = read_value(text);
     SPECIFICATION.start();

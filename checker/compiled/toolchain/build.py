@@ -332,7 +332,7 @@ def _runtime_units(compiler: Compiler, obtain: Callable[[str, Make], Path]) -> l
 def runtime_digest() -> str:
     """Of the sources of the runtime."""
     digest = blake2b()
-    for path in sorted(entry.path for entry in os.scandir(RUNTIME)):
+    for path in sorted(os.path.join(folder, name) for folder, _, names in os.walk(RUNTIME) for name in names):
         with open(path, "rb", buffering=0) as file:
             digest.update(file.read())
     return digest.hexdigest()

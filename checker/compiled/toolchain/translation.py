@@ -6,7 +6,7 @@ from collections.abc import Sequence
 
 from ....model.structs import Struct
 
-HEADERS = '#include "library.hpp"\n#include "search.hpp"\n'
+HEADERS = '#include "prelude.hpp"\n'
 """What of the runtime a translation unit uses."""
 STATIC = "static "
 PART_CHARACTERS = 1_500

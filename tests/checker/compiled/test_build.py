@@ -62,7 +62,7 @@ def test_what_was_compiled_is_kept(compiler: build.Compiler, tmp_path: Path, mon
 def test_memory_is_fetched_ahead(compiler: build.Compiler, tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
     """To g++ 12 a function that only does so has no effect: its calls were left out, which nothing but time tells."""
     monkeypatch.delenv(build.FLAGS_VARIABLE, raising=False)
-    source, made = build.RUNTIME / "states.cpp", tmp_path / "states.s"
+    source, made = build.RUNTIME / "search" / "states.cpp", tmp_path / "states.s"
     build._compile(compiler, build.RUNTIME_OPTIMISATION, ["-S", str(source), "-o", str(made)])
     instructions = re.findall(r"\bprefetch|\bprfm", made.read_text())
     assert len(instructions) >= source.read_text().count(" fetch(") > 0

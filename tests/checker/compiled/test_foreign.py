@@ -310,4 +310,4 @@ def test_registers_are_not_handed_over_in_the_midst_of_a_search(tmp_path: Path, 
 def test_specifications_without_such_operators_have_no_trace_of_them(tmp_path: Path) -> None:
     plain = LEVELS.replace('TLCGet("level")', "0").replace("Len(ToJson(<<x, y>>))", "2")
     text = translation(problem(tmp_path, "INIT Init\nNEXT Next", plain), Options(vacuity=False))
-    assert "foreign" not in text and "Dependence::STATE" in text
+    assert "host_callback" not in text and "Dependence::STATE" in text

@@ -30,7 +30,7 @@ Late == ~(log = <<7, 1>> /\\ x = 3)
 # The queue without a search. States are their places.
 QUEUE = (
     """
-#include "frontier.cpp"
+#include "search/frontier.cpp"
 
 #include <cstdio>
 #include <thread>

@@ -37,7 +37,7 @@ def test_every_definition_that_is_implemented_is_one_that_the_interpreter_implem
 
 
 def test_every_function_exists_in_the_runtime_and_takes_the_arguments_of_its_row() -> None:
-    headers = "\n".join(path.read_text(encoding="utf-8") for path in sorted(RUNTIME.glob("*.hpp")))
+    headers = "\n".join(path.read_text(encoding="utf-8") for path in sorted(RUNTIME.rglob("*.hpp")))
     for key, native in NATIVES.items():
         declared = re.search(rf"^(?:inline )?(?:V|i64|bool) {native.function}\(([^)]*)\)", headers, re.MULTILINE)
         assert declared, f"{native.function} of {key} is not declared"

@@ -141,8 +141,8 @@ def test_what_is_looked_for_and_what_recursion_gives_is_recalled(
     posed = problem(tmp_path, f"INIT Init\nNEXT Next\nINVARIANT {invariant}\nCHECK_DEADLOCK FALSE", PATHS)
     options = Options(vacuity=False)
     written = translation(posed, options)
-    assert re.search(r" = recalled\(sites\[\d+\], l_\d+\);", written)
-    assert re.search(r" = recall\(sites\[\d+\], k_\d+, From_\d+\(", written)
+    assert re.search(r" = memo_lookup\(sites\[\d+\], l_\d+\);", written)
+    assert re.search(r" = memo_store\(sites\[\d+\], k_\d+, From_\d+\(", written)
     expected, found = (
         engine.check(posed, Limits(), None, options) for engine in (InterpretedEngine(), CompiledEngine(2))
     )
@@ -169,8 +169,8 @@ def test_recalling_changes_nothing(tmp_path: Path, more: str, flags: str, monkey
 
 def test_nothing_is_recalled_where_evaluations_are_counted(tmp_path: Path) -> None:
     posed = problem(tmp_path, CONFIG, VOTES)
-    assert " = recalled(" in translation(posed, Options())
-    assert " = recalled(" not in translation(posed, Options(coverage=True))
+    assert " = memo_lookup(" in translation(posed, Options())
+    assert " = memo_lookup(" not in translation(posed, Options(coverage=True))
 
 
 @pytest.mark.parametrize(("limit", "verdict"), [("5", Verdict.PASS), ("2", Verdict.ERROR)])
@@ -290,7 +290,7 @@ ASSUME TLCSet(1, 0)
 def test_cached_elements_and_repeated_steps_change_nothing(tmp_path, name, verdict):
     """Elements keep their order, and a property with side effects is evaluated on each repeated step."""
     posed = problem(tmp_path, f"INIT Init NEXT Next PROPERTIES {name}", WORDS)
-    assert ("elements_of(" in translation(posed, Options())) is (name != "Counts")
+    assert ("memo_elements(" in translation(posed, Options())) is (name != "Counts")
     found, expected = (engine.check(posed) for engine in (CompiledEngine(2), InterpretedEngine()))
     assert found.verdict is expected.verdict is verdict
     assert (str(found.error), behaviour(found)) == (str(expected.error), behaviour(expected))

@@ -18,7 +18,7 @@ pytestmark = pytest.mark.usefixtures("compiler")
 
 # Word n of a state varies in 8 * n bits, at a place that depends on the block. Some batches end inside a block.
 COMPRESSED = """
-#include "compressed.hpp"
+#include "search/compressed.hpp"
 
 #include <cstdio>
 

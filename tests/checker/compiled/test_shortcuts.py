@@ -275,5 +275,5 @@ Positive == \A m \in msgs : m.type = "a" /\ m.n # 2 => m.n > 0
 def test_a_loop_skips_only_elements_whose_field_plainly_differs(tmp_path, more, verdict):
     config = "CONSTANT Node = {a, b}\nSYMMETRY Symmetry\nINVARIANT Shape Positive"
     model = posed(tmp_path, f"CONSTANT Node\nSymmetry == Permutations(Node){MESSAGES % more}", config)
-    assert translation(model, Options()).count(".sift(") == 4
+    assert translation(model, Options()).count(".filter(") == 4
     assert agreed(model).verdict is verdict

@@ -18,7 +18,7 @@ TABLES = (
 static __thread unsigned turn;
 #define GIVE_WAY \\
     if (++turn % 4 == 0) sched_yield()
-#include "states.cpp"
+#include "search/states.cpp"
 
 #include <cstdio>
 #include <thread>

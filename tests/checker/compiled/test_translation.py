@@ -114,7 +114,7 @@ def test_how_it_is_cut_changes_nothing(tmp_path: Path, shortest_lines: int, monk
     monkeypatch.setattr(build, "processors", lambda: 3)
     posed = problem(tmp_path, WALK_CONFIG, WALK)
     options = Options(vacuity=False)
-    assert ("APART" in translation(posed, options)) == (shortest_lines < 100)
+    assert ("NOINLINE" in translation(posed, options)) == (shortest_lines < 100)
     expected, found = (engine.check(posed, options=options) for engine in (InterpretedEngine(), CompiledEngine(2)))
     assert found.error is None
     for attribute in ("verdict", "counterexample"):

@@ -1,0 +1,103 @@
+// The strongly connected components of the behaviour graph.
+#include "edges.hpp"
+
+#include <algorithm>
+
+#include "../search/run.hpp"
+
+static EdgeFacts graph_facts;
+static bool are_facts_known;
+
+// Gives each state a number that it shares with exactly the states of its strongly connected component. This is Pearce's
+// variant of Tarjan's algorithm: visited states count up from 1, and complete components count down from above them.
+// It also marks the states that share their component with others.
+static void find_components(EdgeFacts& facts) {
+    struct Visit {
+        u64 edge;
+        u32 state, order;
+    };
+    facts.components.assign(state_count, 0);
+    facts.returned.assign(state_count);
+    const u64* starts = edges.starts.data();
+    const u32* targets = edges.targets.data();
+    u32 *rank = facts.components.data(), visited = 0, component = ~u32(0);
+    std::vector<u32> open;
+    std::vector<Visit> callers;
+    auto enter = [&](u32 state) { return Visit{starts[state], state, rank[state] = ++visited}; };
+    auto close = [&](u32 root) {
+        for (u32 least = rank[root]; !open.empty() && rank[open.back()] >= least; open.pop_back()) {
+            rank[open.back()] = component;
+            facts.returned.set(open.back());
+            facts.returned.set(root);
+        }
+        visited = rank[root] - 1;
+        rank[root] = component--;
+    };
+    // Most edges lead to later states, so from the end most successors are complete already.
+    for (u32 start = u32(state_count); start-- > 0;) {
+        if (rank[start] != 0) continue;
+        for (Visit visit = enter(start);;) {
+            u64 end = starts[visit.state + 1] - 1;
+            u32 least = rank[visit.state];
+            for (; visit.edge < end && rank[targets[visit.edge]] != 0; visit.edge++)
+                least = std::min(least, rank[targets[visit.edge]]);
+            rank[visit.state] = least;
+            if (visit.edge < end) {
+                callers.push_back(Visit{visit});
+                visit = enter(targets[visit.edge]);
+                continue;
+            }
+            if (least == visit.order)
+                close(visit.state);
+            else
+                open.push_back(u32{visit.state});
+            if (callers.empty()) break;
+            visit = callers.back();
+            callers.pop_back();
+        }
+    }
+}
+
+static void index_sources(EdgeFacts& facts) {
+    facts.lasts.assign(edges.size());
+    facts.cyclic.assign(edges.size());
+    facts.sources.reserve(facts.lasts.words.size());
+    for (u64 state = 0; state < state_count; state++) facts.lasts.set(edges.stuttering(state));
+    u32 source = 0;
+    for (u64 lasts : facts.lasts.words) {
+        facts.sources.push_back(source);
+        source += u32(__builtin_popcountll(lasts));
+    }
+}
+
+static void mark_cycles(u32 worker) {
+    const u32 *components = graph_facts.components.data(), *targets = edges.targets.data();
+    const u64 words = graph_facts.cyclic.words.size();
+    for (u64 word = words * worker / options.workers; word < words * (worker + 1) / options.workers; word++) {
+        u64 lasts = graph_facts.lasts.words[word], source = graph_facts.sources[word], cyclic = 0;
+        for (u64 i = 0, count = std::min<u64>(64, edges.size() - word * 64); i < count; source += lasts >> i++ & 1)
+            cyclic |= u64(components[targets[word * 64 + i]] == components[source]) << i;
+        graph_facts.cyclic.words[word] = cyclic;
+    }
+}
+
+const EdgeFacts& edge_facts() {
+    if (are_facts_known) return graph_facts;
+    complete_edges();
+    run_on(std::min(options.workers, 2u), [](u32 worker) {
+        if (worker == 0) find_components(graph_facts);
+        if (worker == 1 || options.workers == 1) index_sources(graph_facts);
+    });
+    const std::vector<u64>& returned = graph_facts.returned.words;
+    if (keeps_all_steps || std::any_of(returned.begin(), returned.end(), [](u64 states) { return states != 0; }))
+        run_on(options.workers, mark_cycles);
+    else
+        graph_facts.cyclic = graph_facts.lasts;
+    are_facts_known = true;
+    return graph_facts;
+}
+
+void forget_edge_facts() {
+    graph_facts = EdgeFacts{};
+    are_facts_known = false;
+}

@@ -1,0 +1,398 @@
+// Predicates on all states, or on all steps, of the behaviour graph.
+#include "predicate_bits.hpp"
+
+#include <algorithm>
+#include <cstdio>
+#include <deque>
+#include <new>
+
+#include "../search/answer.hpp"
+#include "../values/closures.hpp"
+#include "../values/locks.hpp"
+#include "labels.hpp"
+#include "queries.hpp"
+
+// --- predicates ------------------------------------------------------------------------------------------------------
+
+enum class PredicateForm : u32 {
+    ALL,      // of so many parts
+    ANY,
+    NOT,      // of one part
+    TRUTHS,   // those of that number
+    CHANGES,  // of some of so many variables
+    TEST,     // of that number, whether it reads what the step leads to, and the variables it reads
+    STEP,     // more than stuttering
+    CYCLIC,   // an edge on a cycle
+    TAKEN,    // by a step with one of so many labels
+    ENABLED,  // a step with one of so many labels changes some of so many variables
+    FORMS,
+};
+
+struct Predicate {
+    PredicateForm form;
+    u32 number;  // of truths, or a test
+    bool reads_following;
+    std::vector<u32> words;  // that it reads, of a state
+    LabelSet labels;
+    std::vector<Predicate> parts;
+    u32 memo;  // a test's, among those of a worker
+};
+
+class Reading {
+public:
+    u32 tests = 0;
+
+    explicit Reading(const std::vector<u32>& numbers) : numbers(numbers) {}
+
+    bool next(u32& number) {
+        if (at == numbers.size()) return false;
+        number = numbers[at++];
+        return true;
+    }
+    bool is_over() const { return at == numbers.size(); }
+    bool predicate(Predicate& read, bool of_edges);
+
+private:
+    const std::vector<u32>& numbers;
+    u64 at = 0;
+
+    bool variables(std::vector<u32>& words);
+    bool labels(LabelSet& set);
+};
+
+bool Reading::labels(LabelSet& set) {
+    u32 count, label;
+    if (!next(count)) return false;
+    set.has.resize(SPECIFICATION.labels);
+    for (u32 i = 0; i < count; i++) {
+        if (!next(label) || label >= SPECIFICATION.labels) return false;
+        set.has[label] = true;
+        set.bits |= bit_of_label(label);
+    }
+    return true;
+}
+
+bool Reading::variables(std::vector<u32>& words) {
+    u32 count, variable;
+    if (!next(count)) return false;
+    for (u32 i = 0; i < count; i++) {
+        if (!next(variable) || variable >= SPECIFICATION.variables) return false;
+        for (u32 word = SPECIFICATION.starts[variable]; word < SPECIFICATION.starts[variable + 1]; word++)
+            words.push_back(word);
+    }
+    return true;
+}
+
+bool Reading::predicate(Predicate& read, bool of_edges) {
+    u32 form, count = 1, following;
+    if (!next(form) || form >= u32(PredicateForm::FORMS)) return false;
+    read.form = PredicateForm(form);
+    switch (read.form) {
+        case PredicateForm::ALL:
+        case PredicateForm::ANY:
+            if (!next(count)) return false;
+            [[fallthrough]];
+        case PredicateForm::NOT:
+            for (u32 i = 0; i < count; i++) {
+                read.parts.emplace_back();
+                if (!predicate(read.parts.back(), of_edges)) return false;
+            }
+            return true;
+        case PredicateForm::TRUTHS:
+            if (!next(read.number) || !are_known(read.number)) return false;
+            return of_edges || !truths_of(read.number).of_edges;
+        case PredicateForm::CHANGES: return of_edges && variables(read.words);
+        case PredicateForm::TEST:
+            read.memo = tests++;
+            if (!next(read.number) || !next(following)) return false;
+            read.reads_following = following != 0;
+            return (of_edges || !read.reads_following) && variables(read.words);
+        case PredicateForm::TAKEN: return of_edges && labels(read.labels);
+        case PredicateForm::ENABLED: return !of_edges && labels(read.labels) && variables(read.words);
+        default: return of_edges;
+    }
+}
+
+// What a test was for the words that it reads. An entry gives way to another; where it has been of little
+// use, the next ones are not looked for.
+class TestMemo {
+public:
+    u64* find(const u64* key, u32 width) {
+        if (UNLIKELY(misses >= rows)) grow(width);
+        u64 hash = 0;
+        for (u32 i = 0; i < width; i++) hash = (hash ^ hash >> 32 ^ key[i]) * 0x9e3779b97f4a7c15u;
+        u64* row = table.data() + ((hash ^ hash >> 16) >> 32 & (rows - 1)) * (width + 1);
+        bool is_known = row[0] != UNKNOWN;
+        for (u32 i = 0; i < width; i++) is_known = is_known && row[i + 1] == key[i];
+        if (is_known) {
+            hits++;
+            return row;
+        }
+        for (u32 i = 0; i < width; i++) row[i + 1] = key[i];
+        row[0] = UNKNOWN;
+        misses++;
+        if (UNLIKELY(++missed == TRIAL)) look();
+        return row;
+    }
+
+    bool is_resting() {
+        if (resting == 0) return false;
+        resting--;
+        return true;
+    }
+
+private:
+    std::vector<u64> table;  // an outcome, then a key
+    u64 rows = 0, misses = 0;
+    u32 hits = 0, missed = 0, resting = 0;
+
+    COLD void grow(u32 width) {
+        misses = 0;
+        if (rows == MOST_ROWS) return;
+        rows = rows == 0 ? FIRST_ROWS : rows * 4;
+        table.assign(rows * (width + 1), UNKNOWN);
+    }
+
+    COLD void look() {
+        if (hits < missed / 2) resting = REST;
+        hits = missed = 0;
+    }
+};
+
+struct Evaluation {  // of a predicate, by all workers
+    const Predicate& predicate;
+    const EdgeFacts& facts;
+    Truths& truths;
+    u64 size;  // how many states or edges there are
+    u32 tests;
+    u64 next;
+    u64 failed;  // the first item on which it failed
+    Fault fault;
+    SpinLock lock;
+};
+
+class Evaluator {  // one worker's part
+public:
+    explicit Evaluator(const Evaluation& of)
+        : is_of_edges(of.truths.of_edges),
+          facts(of.facts),
+          memos(of.tests),
+          before(SPECIFICATION.words + 1, UNSET),
+          after(SPECIFICATION.words + 1, UNSET),
+          key(2 * SPECIFICATION.words + 1) {}
+
+    // Goes on to the 64 states or edges from `item` on.
+    void begin_word(u64 item) {
+        first = item;
+        knows_sources = false;
+    }
+
+    // Those of the `wanted` items on which a predicate holds, as bits. It is evaluated on no others.
+    u64 holds(const Predicate& predicate, u64 wanted) {
+        if (wanted == 0) return 0;
+        switch (predicate.form) {
+            case PredicateForm::ALL:
+                for (const Predicate& part : predicate.parts) wanted = holds(part, wanted);
+                return wanted;
+            case PredicateForm::ANY: {
+                u64 found = 0;
+                for (const Predicate& part : predicate.parts) found |= holds(part, wanted & ~found);
+                return found;
+            }
+            case PredicateForm::NOT: return wanted & ~holds(predicate.parts[0], wanted);
+            case PredicateForm::TRUTHS: {
+                const Truths& truths = truths_of(predicate.number);
+                if (truths.of_edges == is_of_edges) return wanted & truths.bits.words[first / 64];
+                return wanted & edges_from(truths.bits);
+            }
+            case PredicateForm::CYCLIC: return wanted & facts.cyclic.words[first / 64];
+            case PredicateForm::CHANGES:
+                if (!keeps_all_steps) wanted &= ~facts.lasts.words[first / 64];
+                if (!keeps_all_steps && predicate.words.size() == SPECIFICATION.words) return wanted;
+                return each(wanted, [&] { return differs_at(state, edges.end_of(state, edge), predicate.words); });
+            case PredicateForm::TEST: return each(wanted, [&] { return test(predicate); });
+            case PredicateForm::TAKEN:
+                return each(wanted, [&] { return has_step_to(state, edges.end_of(state, edge), predicate.labels); });
+            case PredicateForm::ENABLED:
+                return each(wanted, [&] { return has_changing_step(state, predicate.labels, predicate.words); });
+            default: return each(wanted, [&] { return edges.is_step(edge); });
+        }
+    }
+
+    u64 last_item() const { return edge; }  // the one that was evaluated last
+
+private:
+    const bool is_of_edges;
+    const EdgeFacts& facts;
+    u64 state, edge;  // the item being evaluated
+    u64 first;        // item of the word
+    u32 sources[64];  // of the edges of the word
+    bool knows_sources;
+    std::vector<TestMemo> memos;
+    std::vector<V> before, after;
+    u64 loaded = NO_STATE;  // the state in `before`, as far as `loaded_for` reads it
+    const Predicate* loaded_for = nullptr;
+    std::vector<u64> key;
+
+    void find_sources() {
+        u64 lasts = facts.lasts.words[first / 64];
+        for (u32 i = 0, source = facts.sources[first / 64]; i < 64; i++, source += lasts & 1, lasts >>= 1) sources[i] = source;
+        knows_sources = true;
+    }
+
+    // The edges of the word that begin at one of these states.
+    u64 edges_from(const BitArray& states) const {
+        u64 lasts = facts.lasts.words[first / 64], found = 0, done = 0;
+        for (u64 source = facts.sources[first / 64]; done != ~u64(0) && source < state_count; source++) {
+            u64 until_last = lasts ^ (lasts - 1);
+            found |= (until_last ^ done) & -u64(states[source]);
+            done = until_last;
+            lasts &= lasts - 1;
+        }
+        return found;
+    }
+
+    template <class Test>
+    u64 each(u64 wanted, Test holds_here) {
+        if (is_of_edges && !knows_sources) find_sources();
+        u64 found = 0;
+        for (; wanted != 0; wanted &= wanted - 1) {
+            u32 bit = u32(__builtin_ctzll(wanted));
+            edge = first + bit;
+            state = is_of_edges ? sources[bit] : edge;
+            found |= u64(holds_here()) << bit;
+        }
+        return found;
+    }
+
+    bool test(const Predicate& predicate) {
+        TestMemo& memo = memos[predicate.memo];
+        load(predicate);
+        if (memo.is_resting()) return evaluate(predicate);
+        u32 width = 0;
+        for (u32 word : predicate.words) key[width++] = u64(before[word]);
+        if (predicate.reads_following)
+            for (u32 word : predicate.words) key[width++] = u64(after[word]);
+        u64* row = memo.find(key.data(), width);
+        if (row[0] == UNKNOWN) row[0] = evaluate(predicate) ? HOLDS : FAILS;
+        return row[0] == HOLDS;
+    }
+
+    void load(const Predicate& predicate) {
+        if (loaded != state || loaded_for != &predicate)
+            for (u32 word : predicate.words) before[word] = recorded_states.at(state, word);
+        loaded = state;
+        loaded_for = &predicate;
+        if (!is_of_edges) return;
+        u64 end = predicate.reads_following ? edges.end_of(state, edge) : state;
+        for (u32 word : predicate.words) after[word] = end == state ? before[word] : word_at(end, word);
+    }
+
+    bool evaluate(const Predicate& predicate) {
+        reset(arena);
+        depth = 0;
+        if (!is_of_edges) return SPECIFICATION.state_tests[predicate.number](before.data(), predicate.number);
+        return SPECIFICATION.step_tests[predicate.number](before.data(), after.data(), predicate.number);
+    }
+};
+
+constexpr u64 PER_BLOCK = LABEL_BLOCK;  // no two blocks share a word of bits
+
+static void note_failure(Evaluation& evaluation, u64 item, const Fault& fault) {
+    Holding holding(evaluation.lock);
+    __atomic_store_n(&evaluation.next, evaluation.size, __ATOMIC_RELAXED);
+    if (item >= evaluation.failed) return;
+    evaluation.failed = item;
+    evaluation.fault = fault;
+}
+
+// After a fault, the items before the failing one are evaluated again: a later part may fail on one of them.
+static void evaluate_word(Evaluation& evaluation, Evaluator& evaluator, u64 first, u64 count) {
+    try {
+        u64 wanted = count >= 64 ? ~u64(0) : (u64(1) << count) - 1;
+        evaluation.truths.bits.words[first / 64] = evaluator.holds(evaluation.predicate, wanted);
+    } catch (const Fault& fault) {
+        note_failure(evaluation, evaluator.last_item(), fault);
+        evaluate_word(evaluation, evaluator, first, evaluator.last_item() - first);
+    }
+}
+
+static void evaluate_blocks(Evaluation& evaluation) {
+    Evaluator evaluator(evaluation);
+    u64 start;
+    while ((start = __atomic_fetch_add(&evaluation.next, PER_BLOCK, __ATOMIC_RELAXED)) < evaluation.size) {
+        for (u64 first = start; first < std::min(start + PER_BLOCK, evaluation.size); first += 64) {
+            evaluator.begin_word(first);
+            evaluate_word(evaluation, evaluator, first, evaluation.size - first);
+        }
+    }
+    merge_hits();
+}
+
+static void evaluate(Evaluation& evaluation, u32 workers) {
+    static Evaluation* shared;
+    shared = &evaluation;
+    expect_label_questions();
+    run_on(evaluation.size > PER_BLOCK ? workers : 1, [](u32) { evaluate_blocks(*shared); });
+}
+
+// --- what is kept ----------------------------------------------------------------------------------------------------
+
+static std::deque<Truths> all_truths;
+
+bool are_known(u32 number) { return number < all_truths.size(); }
+
+const Truths& truths_of(u32 number) { return all_truths[number]; }
+
+void forget_truths() {
+    all_truths.clear();
+    forget_found_again();
+    forget_edge_facts();
+}
+
+// The bits of edges in the order of `interpreted.behaviours.behaviour_graph`: by origin, then one for each target.
+static BitArray by_target(const BitArray& bits) {
+    BitArray sorted;
+    sorted.assign(edges.size());
+    std::vector<std::pair<u32, bool>> row;
+    for (u64 state = 0, count = 0; state < state_count; state++, row.clear()) {
+        for (u64 edge = edges.starts[state]; edge < edges.starts[state + 1]; edge++)
+            row.push_back({edges.targets[edge], bits[edge]});
+        std::sort(row.begin(), row.end());
+        for (u64 i = 0; i < row.size(); i++) {
+            if (row[i].second) sorted.set(count);
+            count += i + 1 == row.size() || row[i + 1].first != row[i].first;
+        }
+    }
+    return sorted;
+}
+
+bool serve_bits(u32 number) {
+    if (!are_known(number)) return false;
+    const Truths& truths = all_truths[number];
+    const std::vector<u64> words = (truths.of_edges && !keeps_images ? by_target(truths.bits) : truths.bits).words;
+    return answer_bytes(words.data(), words.size() * sizeof(u64));
+}
+
+bool serve_truths(u32 workers, u64 number, const std::vector<u32>& asked) {
+    Reading reading(asked);
+    Predicate predicate;
+    u32 of_edges;
+    if (number != all_truths.size() || !reading.next(of_edges)) return false;
+    if (!reading.predicate(predicate, of_edges != 0) || !reading.is_over()) return false;
+    const EdgeFacts& facts = edge_facts();
+    Truths truths{of_edges != 0, {}};
+    u64 size = truths.of_edges ? edges.size() : state_count;
+    truths.bits.assign(size);
+    Evaluation evaluation{predicate, facts, truths, size, reading.tests, 0, size, Fault{FaultKind::EVALUATION, ""}, {}};
+    evaluate(evaluation, workers);
+    if (evaluation.failed < size) {
+        u64 state = truths.of_edges ? edges.state_of(evaluation.failed) : evaluation.failed;
+        u64 target = truths.of_edges ? edges.targets[evaluation.failed] : state;
+        std::printf("{\"failed\":[%llu,%llu],\"fault\":\"%s\",\"what\":\"%s\"}\n", (unsigned long long)state,
+                    (unsigned long long)target, name_of_fault(evaluation.fault.kind), evaluation.fault.what);
+        return std::fflush(stdout) == 0;
+    }
+    all_truths.push_back(std::move(truths));
+    return answer_bytes("", 0);
+}

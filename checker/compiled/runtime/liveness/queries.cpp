@@ -1,0 +1,182 @@
+// Answers questions about the behaviour graph.
+//
+// A line `WHAT NUMBER COUNT` asks, a line `{"bytes":N}` and N bytes answer. Numbers are 32 bits wide.
+#include "queries.hpp"
+
+#include <pthread.h>
+
+#include <cstdio>
+#include <memory>
+
+#include "../search/answer.hpp"
+#include "../search/host_callbacks.hpp"
+#include "../values/closures.hpp"
+#include "../values/text.hpp"
+#include "fairness.hpp"
+
+bool answer_bytes(const void* bytes, u64 size) {
+    report_new_strings();  // the interpreter confirms the answer, and must have them in the same order
+    std::printf("{\"bytes\":%llu}\n", (unsigned long long)size);
+    std::fwrite(bytes, 1, size, stdout);
+    return std::fflush(stdout) == 0;
+}
+
+bool answer_numbers(const std::vector<u32>& numbers) {
+    return answer_bytes(numbers.data(), numbers.size() * sizeof(u32));
+}
+
+static std::vector<std::unique_ptr<Components>> numbered;  // by variable, once they were asked for
+
+static u32 words_of_variable(u32 variable) { return SPECIFICATION.starts[variable + 1] - SPECIFICATION.starts[variable]; }
+
+static const Components& components_of(u32 variable) {
+    numbered.resize(SPECIFICATION.variables);
+    if (numbered[variable] == nullptr)
+        numbered[variable] = std::make_unique<Components>(SPECIFICATION.starts[variable], words_of_variable(variable));
+    return *numbered[variable];
+}
+
+static bool answer_components(u32 variable) {
+    Text text;
+    u32 count = words_of_variable(variable);
+    const std::vector<u64>& words = components_of(variable).values.keys;
+    for (u64 at = 0; at < words.size(); at += count) {
+        V component[MOST_WORDS];
+        for (u32 i = 0; i < count; i++) component[i] = V{words[at + i]};
+        write_value(text, value_of_component(variable, component));
+        text.add("\n");
+    }
+    return answer_bytes(text.bytes, text.size);
+}
+
+// --- predicates on states and steps ----------------------------------------------------------------------------------
+
+struct Question {
+    u32 test;
+    bool of_steps;
+    std::vector<u32> states;  // of steps: where they begin
+    std::vector<u32> ends;    // of steps: a state's number, or the number of states and that of the step whose image it is
+    std::vector<u8> truths;
+    u64 next;
+    u64 failed;  // the first item on which the evaluation failed
+    Fault fault;
+    pthread_mutex_t lock;
+};
+
+constexpr u64 PER_TURN = 256;
+
+static bool is_true(const Question& question, u64 item, V* state, V* following) {
+    reset(arena);
+    depth = 0;
+    recorded_states.load(question.states[item], state);
+    if (!question.of_steps) return SPECIFICATION.state_tests[question.test](state, question.test);
+    for (u32 word = 0; word < SPECIFICATION.words; word++) following[word] = word_at(question.ends[item], word);
+    return SPECIFICATION.step_tests[question.test](state, following, question.test);
+}
+
+static void note_failure(Question& question, u64 item, const Fault& fault) {
+    pthread_mutex_lock(&question.lock);
+    if (item < question.failed) {
+        question.failed = item;
+        question.fault = fault;
+    }
+    pthread_mutex_unlock(&question.lock);
+}
+
+static void answer_items(Question& question) {
+    std::vector<V> state(SPECIFICATION.words + 1), following(SPECIFICATION.words + 1);
+    u64 size = question.states.size(), start;
+    while ((start = __atomic_fetch_add(&question.next, PER_TURN, __ATOMIC_RELAXED)) < size) {
+        for (u64 item = start; item < size && item < start + PER_TURN; item++) {
+            try {
+                question.truths[item] = is_true(question, item, state.data(), following.data());
+            } catch (const Fault& fault) {
+                note_failure(question, item, fault);
+                size = 0;
+            }
+        }
+    }
+    merge_hits();
+}
+
+static void answer_truths(Question& question, u32 workers) {
+    static Question* shared;
+    shared = &question;
+    u64 size = question.states.size();
+    run_on(size > PER_TURN ? workers : 1, [](u32) { answer_items(*shared); });
+    if (question.failed < size) {
+        std::printf("{\"failed\":%llu,\"fault\":\"%s\",\"what\":\"%s\"}\n", (unsigned long long)question.failed,
+                    name_of_fault(question.fault.kind), question.fault.what);
+        std::fflush(stdout);
+        return;
+    }
+    answer_bytes(question.truths.data(), question.truths.size());
+}
+
+static bool read_numbers(std::vector<u32>& numbers, u64 count) {
+    numbers.resize(count);
+    return std::fread(numbers.data(), sizeof(u32), count, stdin) == count;
+}
+
+// `test N of COUNT`, then the numbers of states, and of what steps lead to.
+static bool serve_test(u32 workers, u32 test, u64 count, bool of_steps) {
+    Question question{test, of_steps, {}, {}, std::vector<u8>(count), 0, ~u64(0), Fault{FaultKind::EVALUATION, ""},
+                      PTHREAD_MUTEX_INITIALIZER};
+    if (!read_numbers(question.states, count)) return false;
+    if (of_steps && !read_numbers(question.ends, count)) return false;
+    answer_truths(question, workers);
+    return true;
+}
+
+// The steps between some states: by turns the number of one, where it begins, where it ends, and its label.
+static bool answer_between(const std::vector<u32>& states) {
+    std::vector<bool> chosen(state_count);
+    for (u32 state : states) {
+        if (state >= state_count) return false;
+        chosen[state] = true;
+    }
+    std::vector<u32> found;
+    for_steps([&](u64 state, u64 edge) {
+        if (chosen[state] && chosen[edges.targets[edge]])
+            found.insert(found.end(), {u32(edge - state), u32(state), edges.targets[edge], edges.labels[edge]});
+    });
+    return answer_numbers(found);
+}
+
+static bool serve(u32 workers, const char* what, u64 number, u64 count) {
+    std::vector<u32> asked;
+    if (std::strcmp(what, "states") == 0) return serve_test(workers, u32(number), count, false);
+    if (std::strcmp(what, "steps") == 0) return serve_test(workers, u32(number), count, true);
+    if (std::strcmp(what, "truths") == 0) return read_numbers(asked, count) && serve_truths(workers, number, asked);
+    if (std::strcmp(what, "bits") == 0) return serve_bits(u32(number));
+    if (std::strcmp(what, "fair") == 0) return read_numbers(asked, count) && serve_fairness(workers, asked);
+    if (std::strcmp(what, "between") == 0) return read_numbers(asked, count) && answer_between(asked);
+    if (std::strcmp(what, "column") == 0) return answer_numbers(components_of(u32(number)).of_states);
+    if (std::strcmp(what, "image") == 0) return answer_numbers(components_of(u32(number)).of_images);
+    if (std::strcmp(what, "components") == 0) return answer_components(u32(number));
+    if (std::strcmp(what, "origins") == 0) return answer_numbers(step_origins());
+    if (std::strcmp(what, "targets") == 0) return answer_numbers(step_targets());
+    if (std::strcmp(what, "labels") == 0) return answer_numbers(step_labels());
+    if (std::strcmp(what, "parents") == 0) return answer_numbers(state_parents());
+    if (std::strcmp(what, "parent_labels") == 0) return answer_numbers(state_labels());
+    if (std::strcmp(what, "hits") == 0) return answer_bytes(all_hits, SPECIFICATION.points * 2 * sizeof(u64));
+    return false;
+}
+
+void forget_answers() {
+    forget_truths();
+    numbered.clear();
+}
+
+u64 serve_graph(u32 workers) {
+    char line[128], what[32];
+    unsigned long long number, count;
+    while (std::fgets(line, sizeof line, stdin) != nullptr) {
+        if (std::sscanf(line, "%31s %llu %llu", what, &number, &count) != 3) return 0;
+        if (std::strcmp(what, "continue") == 0) return number;
+        bool is_answered = false;
+        or_give_up([&] { is_answered = serve(workers, what, number, count); });
+        if (!is_answered) return 0;
+    }
+    return 0;
+}

@@ -1,0 +1,118 @@
+// Millions of states in little memory, each readable by its number.
+//
+// States are kept in blocks. Within a block, each word of a state takes only the bytes that its distance from the least
+// value of that word needs (frame-of-reference encoding).
+#pragma once
+
+#include "../values/rows.hpp"
+#include "search.hpp"
+
+class CompressedStates {
+public:
+    u64 size() const { return count; }
+
+    INLINED V at(u64 number, u32 word) const {
+        const Column* block = blocks[number / BLOCK];
+        const Column& column = block[word];
+        u64 distance;
+        std::memcpy(&distance, bytes_of(block) + column.offset + number % BLOCK * column.bytes, sizeof distance);
+        return V{column.least + ((distance & MASKS[column.bytes]) << column.shift)};
+    }
+
+    void load(u64 number, V* state) const {
+        for (u32 word = 0; word < SPECIFICATION.words; word++) state[word] = at(number, word);
+    }
+
+    // Makes room for more states. Any number of workers then call `fill`.
+    void grow(u64 more) {
+        first_new = count;
+        next_block = count / BLOCK;
+        count += more;
+        blocks.resize((count + BLOCK - 1) / BLOCK);
+    }
+
+    // `state_at` takes an index among the new states.
+    template <class StateAt>
+    void fill(StateAt state_at) {
+        const u32 words = SPECIFICATION.words;
+        for (u64 number; (number = __atomic_fetch_add(&next_block, 1, __ATOMIC_RELAXED)) < blocks.size();) {
+            Column*& block = blocks[number];
+            if (block == nullptr) block = open_block();
+            u64 *cells = cells_of(block), end = std::min(count, (number + 1) * BLOCK);
+            for (u64 at = std::max(first_new, number * BLOCK); at < end; at++) {
+                const V* state = state_at(at - first_new);
+                for (u32 word = 0; word < words; word++) cells[word * STRIDE + at % BLOCK] = u64(state[word]);
+            }
+            if (end % BLOCK == 0) block = compressed(block);
+        }
+    }
+
+private:
+    static constexpr u64 BLOCK = 512;
+    static constexpr u64 STRIDE = BLOCK + 8;  // so that the columns of an open block fall into different cache sets
+    static constexpr u64 MASKS[] = {0,            0xff,           0xffff,           0xffffff, 0xffffffff,
+                                    0xffffffffff, 0xffffffffffff, 0xffffffffffffff, ~u64(0)};
+
+    // One word of all states of a block. A block is its columns, followed by their data.
+    struct Column {
+        u64 least;
+        u32 offset;  // of its data in the block
+        u8 bytes;    // for each state
+        u8 shift;    // the low bits that are 0 in all distances
+    };
+
+    std::vector<Column*> blocks;
+    u64 count = 0, first_new = 0, next_block = 0;
+
+    static u64 header_bytes() { return SPECIFICATION.words * sizeof(Column); }
+    static const u8* bytes_of(const Column* block) { return reinterpret_cast<const u8*>(block); }
+    static u64* cells_of(Column* open) { return reinterpret_cast<u64*>(open + SPECIFICATION.words); }
+
+    // Reads and writes are 8 bytes wide, so a block has spare bytes at its end.
+    static Column* new_block(u64 bytes) {
+        void* memory = std::malloc(bytes + sizeof(u64));
+        if (memory == nullptr) throw Fault{FaultKind::MEMORY, "out of memory"};
+        return static_cast<Column*>(memory);
+    }
+
+    // A block that is not full yet holds whole words.
+    static Column* open_block() {
+        Column* block = new_block(header_bytes() + SPECIFICATION.words * STRIDE * sizeof(u64));
+        for (u32 word = 0; word < SPECIFICATION.words; word++)
+            block[word] = Column{0, u32(header_bytes() + word * STRIDE * sizeof(u64)), sizeof(u64), 0};
+        return block;
+    }
+
+    static Column column_for(const u64* cells, u64 offset) {
+        u64 least = cells[0], greatest = cells[0], differing = 0;
+        for (u64 i = 1; i < BLOCK; i++) {
+            least = std::min(least, cells[i]);
+            greatest = std::max(greatest, cells[i]);
+            differing |= cells[i] ^ cells[0];
+        }
+        if (differing == 0) return Column{least, u32(offset), 0, 0};
+        int shift = __builtin_ctzll(differing), bits = 64 - __builtin_clzll((greatest - least) >> shift);
+        return Column{least, u32(offset), u8((bits + 7) / 8), u8(shift)};
+    }
+
+    // Frees the open block.
+    static Column* compressed(Column* open) {
+        u64 size = header_bytes();
+        for (u32 word = 0; word < SPECIFICATION.words; word++) {
+            open[word] = column_for(cells_of(open) + word * STRIDE, size);
+            size += BLOCK * open[word].bytes;
+        }
+        Column* block = new_block(size);
+        for (u32 word = 0; word < SPECIFICATION.words; word++) {
+            const Column column = block[word] = open[word];
+            const u64* cells = cells_of(open) + word * STRIDE;
+            u8* to = reinterpret_cast<u8*>(block) + column.offset;
+            for (u64 i = 0; i < BLOCK && column.bytes != 0; i++, to += column.bytes) {
+                u64 distance = (cells[i] - column.least) >> column.shift;
+                std::memcpy(to, &distance, sizeof distance);
+            }
+        }
+        std::free(open);
+        return block;
+    }
+};

@@ -1,0 +1,508 @@
+// Fingerprints of states. Under SYMMETRY nothing is permuted: an interned component knows its hash under each permutation.
+#include "fingerprints.hpp"
+
+#include <algorithm>
+#include <cstdlib>
+#include <vector>
+
+#include "kinds.hpp"
+
+constexpr u64 VARIABLE_FACTOR = 0xa0761d6478bd642fu;
+
+static u64 variable_term(u32 variable, u64 hash) { return mix(hash + (variable + 1) * VARIABLE_FACTOR); }
+
+// What is left of a fingerprint: all, but in tests of what tells states apart beside it.
+#ifndef FINGERPRINT_MASK
+#define FINGERPRINT_MASK ~u64(0)
+#endif
+
+static u64 finished(u64 sum) {
+    u64 hash = mix(sum) & FINGERPRINT_MASK;
+    return hash == 0 ? 1 : hash;
+}
+
+// --- symmetry --------------------------------------------------------------------------------------------------------
+
+static u64* const UNMOVED = reinterpret_cast<u64*>(8);  // every permutation leaves the hash as it is
+
+static u64 atom_hash(V v, u32 permutation) {
+    if (tag_of(v) != MODEL || place_of(v) >= SPECIFICATION.permuted_places) return mix(u64(v));
+    return mix(u64(model_value(SPECIFICATION.permutations[permutation * SPECIFICATION.permuted_places + place_of(v)])));
+}
+
+static u64* hashes_of(Object* object);
+
+static u64 permuted_hash(V v, u32 permutation) {
+    if (!is_pointer(v)) return atom_hash(v, permutation);
+    const u64* hashes = hashes_of(object_of(v));
+    return hashes == UNMOVED ? hash_of(v) : hashes[permutation];
+}
+
+static u64* new_hashes() {
+    PermanentScope stays;
+    return static_cast<u64*>(allocate(SPECIFICATION.permutation_count * sizeof(u64)));
+}
+
+NOINLINE static u64* compute_hashes(V model) {
+    u32 count = SPECIFICATION.permutation_count;
+    u64* hashes = new_hashes();
+    for (u32 i = 0; i < count; i++) hashes[i] = atom_hash(model, i);
+    return std::count(hashes, hashes + count, hashes[0]) == count ? UNMOVED : hashes;
+}
+
+// The hashes of an interned value under all permutations, or UNMOVED.
+static const u64* hashes_of(V v) {
+    if (is_pointer(v)) return hashes_of(object_of(v));
+    if (tag_of(v) != MODEL || place_of(v) >= SPECIFICATION.permuted_places) return UNMOVED;
+    static __thread u64** of_models;
+    if (UNLIKELY(of_models == nullptr)) of_models = static_cast<u64**>(zeroed(SPECIFICATION.permuted_places * sizeof(u64*)));
+    u64*& known = of_models[place_of(v)];
+    return LIKELY(known != nullptr) ? known : known = compute_hashes(v);
+}
+
+static bool is_moved(V v) { return hashes_of(v) != UNMOVED; }
+
+// Adds what an item of an object contributes to its sum, under each permutation; to `common` if that is always the same.
+static void add_item(const Object* object, u32 item, u64* __restrict sums, u64& common) {
+    u32 count = SPECIFICATION.permutation_count;
+    V value = object->items()[item];
+    const u64* hashes = hashes_of(value);
+    auto add = [&](auto term) {
+        if (hashes == UNMOVED)
+            common += term(hash_of(value));
+        else
+            for (u32 i = 0; i < count; i++) sums[i] += term(hashes[i]);
+    };
+    if (object->kind == SET) return add(element_term);
+    if (object->kind == SEQUENCE) return add([item](u64 hash) { return place_term(item + 1, hash); });
+    const u64* keys = hashes_of(object->domain->keys[item]);
+    if (keys == UNMOVED) return add([mixed = object->domain->mixes[item]](u64 hash) { return pair_term(mixed, hash); });
+    u64 fixed = hashes == UNMOVED ? hash_of(value) : 0;
+    for (u32 i = 0; i < count; i++) sums[i] += pair_term(key_mix(keys[i]), hashes == UNMOVED ? fixed : hashes[i]);
+}
+
+NOINLINE static u64* compute_hashes(Object* object) {
+    u64 count = SPECIFICATION.permutation_count, common = salt_of(object->kind);
+    std::vector<u64> room(count);
+    u64 *sums = room.data(), *hashes = UNMOVED;
+    for (u32 item = 0; item < object->size; item++) add_item(object, item, sums, common);
+    if (u64(std::count(sums, sums + count, sums[0])) != count) {
+        hashes = new_hashes();
+        for (u64 i = 0; i < count; i++) hashes[i] = mix(sums[i] + common);
+    }
+    __atomic_store_n(&permuted_hashes(object), hashes, __ATOMIC_RELEASE);
+    return hashes;
+}
+
+static u64* hashes_of(Object* object) {
+    u64* known = __atomic_load_n(&permuted_hashes(object), __ATOMIC_ACQUIRE);
+    return LIKELY(known != nullptr) ? known : compute_hashes(object);
+}
+
+// --- the view of the least state -------------------------------------------------------------------------------------
+
+static V permuted(V v, u32 permutation);
+
+static V permuted_object(const Object* object, u32 permutation) {
+    u64 size = object->size;
+    V* items = static_cast<V*>(allocate((size + 1) * sizeof(V)));
+    for (u64 i = 0; i < size; i++) items[i] = permuted(object->items()[i], permutation);
+    if (object->kind == SET) return make_set(items, size);
+    if (object->kind == SEQUENCE) return make_sequence(items, size);
+    FunctionBuilder made(permuted(value_of(object->domain->set), permutation));
+    for (u64 i = 0; i < size; i++) {
+        i64 position = position_of(value_of(made.object), permuted(object->domain->keys[i], permutation));
+        made.object->items()[position] = items[i];
+    }
+    return value_of(made.object);
+}
+
+// The interned image of an interned value. States share most of their parts, so each worker remembers images.
+static V permuted(V v, u32 permutation) {
+    if (permutation == 0 || !is_moved(v)) return v;
+    if (!is_pointer(v))
+        return model_value(SPECIFICATION.permutations[permutation * SPECIFICATION.permuted_places + place_of(v)]);
+    struct Image {
+        V of, image;
+        u64 permutation;
+    };
+    constexpr u64 KEPT = 1 << 18;
+    static __thread Image* known;
+    if (UNLIKELY(known == nullptr)) known = static_cast<Image*>(new_rows(nullptr, KEPT, sizeof(Image)));
+    Image& kept = known[((u64(v) * SET_SALT >> 32) + permutation) % KEPT];
+    if (same(kept.of, v) && kept.permutation == permutation) return kept.image;
+    V image = intern(permuted_object(object_of(v), permutation));
+    kept = Image{v, image, permutation};
+    return image;
+}
+
+static int compare_strictly(V a, V b) {
+    met_incomparable = false;
+    int order = compare(a, b);
+    if (met_incomparable) incomparable();
+    return order;
+}
+
+// The elements of an image of a set, in order. They are sorted only as far as they are read, and no set is interned.
+struct SortedImage {
+    V* items;
+    u32 size, sorted, permutation;
+
+    void load(const Object* set, u32 by) {
+        if (items != nullptr && permutation == by) return;
+        if (items == nullptr) items = static_cast<V*>(allocate((set->size + 1) * sizeof(V)));
+        for (u32 i = 0; i < set->size; i++) items[i] = permuted(set->items()[i], by);
+        size = set->size;
+        sorted = 0;
+        permutation = by;
+    }
+
+    V at(u32 place) {
+        auto is_before = [](V a, V b) { return compare(a, b) < 0; };
+        if (place < sorted) return items[place];
+        if (place == 0)
+            std::iter_swap(items, std::min_element(items, items + size, is_before));
+        else
+            std::sort(items + sorted, items + size, is_before);
+        sorted = place == 0 ? 1 : size;
+        return items[place];
+    }
+};
+
+// Compares two images of one component. Those of a set of messages, or of a bag, mostly differ in their first elements.
+struct ImageOrder {
+    SortedImage one, other;
+
+    int compare_images(V v, u32 permutation, u32 least) {
+        const Object* keys = is_kind(v, FUNCTION) ? object_of(v)->domain->set : is_kind(v, SET) ? object_of(v) : nullptr;
+        if (keys != nullptr && keys->size > 1 && is_pointer(keys->items()[0])) {
+            if (one.permutation == least) std::swap(one, other);
+            one.load(keys, permutation);
+            other.load(keys, least);
+            for (u32 i = 0; i < keys->size; i++)
+                if (int order = compare_strictly(one.at(i), other.at(i))) return order;
+        }
+        return compare_strictly(permuted(v, permutation), permuted(v, least));
+    }
+};
+
+// The least, in TLC's order, of a state and its images. Only the components up to the first difference are permuted.
+static const V* least_image(const V* state) {
+    auto* orders = static_cast<ImageOrder*>(allocate(SPECIFICATION.words * sizeof(ImageOrder)));
+    std::fill_n(orders, SPECIFICATION.words, ImageOrder{});
+    u32 least = 0;
+    for (u32 permutation = 1; permutation < SPECIFICATION.permutation_count; permutation++) {
+        int order = 0;
+        for (u32 place = 0; place < SPECIFICATION.words && order == 0; place++) {
+            u32 i = SPECIFICATION.comparison_order[place];
+            order = orders[i].compare_images(state[i], permutation, least);
+        }
+        if (order < 0) least = permutation;
+    }
+    V* image = static_cast<V*>(allocate(SPECIFICATION.words * sizeof(V)));
+    for (u32 i = 0; i < SPECIFICATION.words; i++) image[i] = permuted(state[i], least);
+    return image;
+}
+
+static V view_of(const V* state) {
+    return SPECIFICATION.view(SPECIFICATION.permutation_count > 1 ? least_image(state) : state);
+}
+
+// --- sums ------------------------------------------------------------------------------------------------------------
+
+// For each permutation a sum over the components; the fingerprint is made of the sum of what is made of them. (The least
+// of them tells states apart too, but least hashes crowd at the front of a table, and have fewer bits to differ in.)
+struct Sums {
+    u64* of_state;      // by permutation
+    u64* terms;         // of each component, by permutation
+    u64* of_successor;  // of the state at hand
+    u64* known_terms;   // under symmetry: rows of a variable, a component, and its terms
+    u64* components;    // under symmetry: the words that `terms` belong to
+    u64* recent;        // under symmetry: rows of a fingerprint and the words of its state
+    u64 known_rows;
+};
+
+static __thread Sums sums;
+static __thread const V* before;  // the state whose sums are known, or null
+
+constexpr u64 RECENT_ROWS = 1 << 12;
+constexpr u64 KNOWN_TERMS = 1 << 17;
+
+// A word that a step sets. Hashing has a long latency, so the words of a whole batch are hashed in one loop.
+struct Change {
+    u64 seed;  // of the hash of the new value
+    u32 word, successor;
+};
+
+constexpr u32 MOST_CHANGES = 1024;
+static __thread Change* changes;  // with room for one more step
+static __thread u32 change_count;
+
+static void make_sums() {
+    u64 count = SPECIFICATION.permutation_count, words = SPECIFICATION.words;
+    auto row = [](u64 size) { return static_cast<u64*>(zeroed((size + 1) * sizeof(u64))); };
+    sums = Sums{row(count), row(count * words), row(count), nullptr, row(words), nullptr, 0};
+    changes = static_cast<Change*>(zeroed((MOST_CHANGES + words) * sizeof(Change)));
+    if (count == 1) return;
+    sums.recent = row(RECENT_ROWS * (words + 1));
+    sums.known_rows = std::clamp<u64>(KNOWN_TERMS / count, 16, 1024);
+    sums.known_terms = row(sums.known_rows * (count + 2));
+}
+
+// What a component adds, for each permutation.
+static void write_terms(u32 variable, V v, u64* terms) {
+    u32 count = SPECIFICATION.permutation_count;
+    const u64* hashes = hashes_of(v);
+    if (hashes != UNMOVED)
+        for (u32 i = 0; i < count; i++) terms[i] = variable_term(variable, hashes[i]);
+    else
+        std::fill(terms, terms + count, variable_term(variable, hash_of(v)));
+}
+
+// The same, valid until the next call. Few components recur in many states, so their terms are cached.
+static const u64* terms_of(u32 variable, V v) {
+    u64 at = ((u64(v) + variable * VARIABLE_FACTOR) * SET_SALT >> 32) * sums.known_rows >> 32;
+    u64* row = sums.known_terms + at * (SPECIFICATION.permutation_count + 2);
+    if (row[0] != variable || row[1] != u64(v)) {
+        write_terms(variable, v, row + 2);
+        row[0] = variable;
+        row[1] = u64(v);
+    }
+    return row + 2;
+}
+
+// Replaces one component's terms in the sums of all permutations. The two lines of the loop become one vector operation.
+static void replace_terms(u64* __restrict total, const u64* __restrict removed, const u64* __restrict added) {
+    u64 count = SPECIFICATION.permutation_count, i = 0;
+    for (; i + 1 < count; i += 2) {
+        total[i] += added[i] - removed[i];
+        total[i + 1] += added[i + 1] - removed[i + 1];
+    }
+    if (i < count) total[i] += added[i] - removed[i];
+}
+
+static u64 fingerprint_of(const u64* of_state) {
+    u32 count = SPECIFICATION.permutation_count;
+    if (count == 1) return finished(of_state[0]);
+    u64 sum = 0;
+    for (u32 i = 0; i < count; i++) sum += mix(of_state[i]);
+    return finished(sum);
+}
+
+INLINED static u64 term_of(u32 variable, V v) { return variable_term(variable, hash_of(v)); }
+
+// Without symmetry.
+static void add_up_alone(const V* state) {
+    u64 sum = 0;
+    for (u32 variable = 0; variable < SPECIFICATION.words; variable++)
+        sum += sums.terms[variable] = term_of(variable, state[variable]);
+    sums.of_state[0] = sum;
+}
+
+NOINLINE static void add_changes() {
+    u64* totals = successors.fingerprints;
+    for (const Change *change = changes, *end = changes + change_count; change != end; change++)
+        totals[change->successor] += variable_term(change->word, mix(change->seed));
+    change_count = 0;
+}
+
+void begin_fingerprint(u64 index, const V* values, const u32* words, u32 count) {
+    u64 total = sums.of_state[0];
+    const u64* terms = sums.terms;
+    if (UNLIKELY(change_count >= MOST_CHANGES)) add_changes();
+    Change* added = changes + change_count;
+    change_count += count;
+    for (u32 i = 0; i < count; i++) {
+        V value = values[i];
+        total -= terms[words[i]];
+        u64 seed = is_pointer(value) ? sum_of(object_of(value)) + salt_of(object_of(value)->kind) : u64(value);
+        added[i] = Change{seed, words[i], u32(index)};
+    }
+    successors.fingerprints[index] = total;
+}
+
+void finish_fingerprints() {
+    add_changes();
+    for (u64 *sum = successors.fingerprints, *end = sum + successors.size; sum != end; sum++) *sum = finished(*sum);
+}
+
+static void add_up(const V* state) {
+    u32 count = SPECIFICATION.permutation_count;
+    if (sums.terms == nullptr) make_sums();
+    if (count == 1) return add_up_alone(state);
+    // Neighbours in a level share most components. These are interned, and no value is the word 0.
+    for (u32 variable = 0; variable < SPECIFICATION.words; variable++) {
+        if (sums.components[variable] == u64(state[variable])) continue;
+        u64* terms = sums.terms + variable * u64(count);
+        const u64* added = terms_of(variable, state[variable]);
+        replace_terms(sums.of_state, terms, added);
+        std::copy_n(added, count, terms);
+        sums.components[variable] = u64(state[variable]);
+    }
+}
+
+u64 fingerprint(const V* state) {
+    before = nullptr;
+    add_up(state);
+    return fingerprint_of(sums.of_state);
+}
+
+void expect_successors() { before = nullptr; }
+
+u64 fingerprint_of_symmetric_successor(const V* state, const V* successor) {
+    u32 count = SPECIFICATION.permutation_count, words = SPECIFICATION.words;
+    if (UNLIKELY(sums.terms == nullptr)) make_sums();
+    // Actions that commute produce the very same state again soon.
+    u64 hash = 0;
+    for (u32 i = 0; i < words; i++) hash = (hash ^ u64(successor[i])) * SET_SALT;
+    u64* recent = sums.recent + (hash >> 48) % RECENT_ROWS * (words + 1);
+    u64 difference = 0;
+    for (u32 i = 0; i < words; i++) difference |= recent[i + 1] ^ u64(successor[i]);
+    if (difference == 0 && recent[0] != 0) return recent[0];
+    if (before != state) add_up(state);
+    before = state;
+    std::copy(sums.of_state, sums.of_state + count, sums.of_successor);
+    for (u32 variable = 0; variable < SPECIFICATION.words; variable++) {
+        if (same(state[variable], successor[variable])) continue;
+        replace_terms(sums.of_successor, sums.terms + variable * u64(count), terms_of(variable, successor[variable]));
+    }
+    std::memcpy(recent + 1, successor, words * sizeof(V));
+    return recent[0] = fingerprint_of(sums.of_successor);
+}
+
+// --- further words ---------------------------------------------------------------------------------------------------
+
+Identity identity = Identity::WORD;
+constexpr u64 SECOND_FACTOR = 0x8ebc6af09c88c6e3u;
+
+u32 further_words() {
+    if (identity == Identity::WORD) return 0;
+    if (identity == Identity::TWO_WORDS || SPECIFICATION.view != nullptr) return 1;
+    return SPECIFICATION.words;
+}
+
+// Of all permutations that give the least hash the least words: equal for all states that are one.
+static void write_least_words(const V* state, u64* words) {
+    u32 width = further_words();
+    u64 least = ~u64(0);
+    bool is_first = true;
+    u64* other = static_cast<u64*>(allocate(width * sizeof(u64)));
+    for (u32 permutation = 0; permutation < SPECIFICATION.permutation_count; permutation++) {
+        u64 sum = 0, second = 0;
+        for (u32 i = 0; i < SPECIFICATION.words; i++) {
+            u64 term = variable_term(i, permuted_hash(state[i], permutation));
+            sum += term;
+            second += mix(term * SECOND_FACTOR);
+        }
+        u64 hash = finished(sum);
+        if (hash > least) continue;
+        is_first = is_first || hash < least;
+        least = hash;
+        if (identity == Identity::TWO_WORDS)
+            other[0] = second;
+        else
+            for (u32 i = 0; i < width; i++) other[i] = u64(permuted(state[i], permutation));
+        if (is_first || std::lexicographical_compare(other, other + width, words, words + width))
+            std::memcpy(words, other, width * sizeof(u64));
+        is_first = false;
+    }
+}
+
+// A second hash of a value that is interned, which has nothing in common with the first but the value.
+static u64 second_hash(V v) {
+    if (!is_pointer(v)) return mix((u64(v) + 1) * SECOND_FACTOR);
+    const Object* object = object_of(v);
+    u64 known = __atomic_load_n(&second_hash_of(object_of(v)), __ATOMIC_RELAXED);
+    if (LIKELY(known != 0)) return known;
+    u64 hash = object->kind == FUNCTION ? second_hash(value_of(object->domain->set)) : object->kind;
+    for (u32 i = 0; i < object->size; i++) hash = mix((hash ^ second_hash(object->items()[i])) * SECOND_FACTOR + i);
+    __atomic_store_n(&second_hash_of(object_of(v)), hash, __ATOMIC_RELAXED);
+    return hash;
+}
+
+static void write_further_words(const V* state, u64* words) {
+    if (SPECIFICATION.permutation_count > 1) {
+        write_least_words(state, words);
+    } else if (identity == Identity::EXACT) {
+        std::memcpy(words, state, SPECIFICATION.words * sizeof(V));
+    } else {
+        words[0] = 0;
+        for (u32 i = 0; i < SPECIFICATION.words; i++) words[0] = mix((words[0] ^ second_hash(state[i])) * SECOND_FACTOR + i);
+    }
+}
+
+static u64* room_for_words() { return static_cast<u64*>(allocate(further_words() * sizeof(u64))); }
+
+const u64* further_words_of(const V* state) {
+    if (identity == Identity::WORD) return nullptr;
+    u64* words = room_for_words();
+    write_further_words(state, words);
+    return words;
+}
+
+bool are_further_words_values() {
+    return identity == Identity::EXACT || (identity == Identity::TWO_WORDS && SPECIFICATION.view != nullptr);
+}
+
+// Under symmetry they are a state, one of those that are equal, and which of them depends on addresses.
+void found_again(u64* words) {
+    if (identity != Identity::EXACT || SPECIFICATION.view != nullptr || SPECIFICATION.permutation_count == 1) return;
+    reset(arena);
+    const u64* here = further_words_of(reinterpret_cast<const V*>(words));
+    std::copy(here, here + further_words(), words);
+}
+
+// --- a view that hides variables -------------------------------------------------------------------------------------
+
+bool hashes_orbits = true;
+constexpr V HIDDEN = FALSE_VALUE;  // stands for a variable that the view leaves out
+
+static const V* visible_part(const V* state) {
+    V* part = static_cast<V*>(allocate(SPECIFICATION.words * sizeof(V)));
+    for (u32 i = 0; i < SPECIFICATION.words; i++) part[i] = SPECIFICATION.viewed[i] ? state[i] : HIDDEN;
+    return part;
+}
+
+// Whether a hidden variable may decide which view the least image has: images are compared variable by variable.
+static bool depends_on_hidden(const V* state) {
+    bool is_hidden_moved = false;
+    for (u32 place = 0; place < SPECIFICATION.words; place++) {
+        u32 i = SPECIFICATION.comparison_order[place];
+        if (!SPECIFICATION.viewed[i])
+            is_hidden_moved = is_hidden_moved || is_moved(state[i]);
+        else if (is_hidden_moved && is_moved(state[i]))
+            return true;
+    }
+    return false;
+}
+
+// The error where TLC finds no least image.
+static void require_comparable_images(const V* state) {
+    for (u32 i = 0; i < SPECIFICATION.words; i++) {
+        if (!is_moved(state[i]) || compares_with_images(i, state[i])) continue;
+        least_image(state);
+        return;
+    }
+}
+
+// The view of the least image is nearly always the least image of the view. Then it stands for its whole orbit, whose
+// fingerprint needs no images. Any other view is known by its own hash.
+static u64 fingerprint_of_orbit(const V* state) {
+    if (!depends_on_hidden(state)) {
+        require_comparable_images(state);
+        return fingerprint(visible_part(state));
+    }
+    const V* part = visible_part(least_image(state));
+    if (std::equal(part, part + SPECIFICATION.words, least_image(part))) return fingerprint(part);
+    return finished(hash_of(SPECIFICATION.view(part)) + SECOND_FACTOR);
+}
+
+Known known_by_view(const V* state) {
+    bool has_orbits = SPECIFICATION.viewed != nullptr && SPECIFICATION.permutation_count > 1 && identity == Identity::WORD;
+    if (has_orbits && hashes_orbits) return Known{fingerprint_of_orbit(state), nullptr};
+    V view = view_of(state);
+    if (identity == Identity::WORD) return Known{finished(hash_of(view)), nullptr};
+    u64* words = room_for_words();
+    words[0] = u64(intern(view));
+    return Known{finished(hash_of(view)), words};
+}

@@ -1,0 +1,416 @@
+// Functions, sequences and records.
+#include "functions.hpp"
+
+#include <initializer_list>
+
+#include "interning.hpp"
+#include "specification.hpp"
+
+[[noreturn]] COLD void not_a_function() { fault("not a function"); }
+[[noreturn]] COLD void outside_domain() { fault("a function is applied outside its domain"); }
+[[noreturn]] COLD static void not_a_sequence() { fault("not a sequence"); }
+
+// --- application -----------------------------------------------------------------------------------------------------
+
+NOINLINE static i64 search_keys(const Domain* domain, V key) {
+    if (domain->lookup == BY_HASH) {
+        u64 last = domain->span - 1, slot = hash_of(key) & last;
+        for (; domain->positions[slot] != 0; slot = (slot + 1) & last) {
+            u32 position = domain->positions[slot] - 1u;
+            V known = domain->keys[position];
+            if (same(known, key) || (!is_word_of_value(key) && equal_values(known, key))) return position;
+        }
+        return -1;
+    }
+    u32 low = 0, high = domain->size;
+    while (low < high) {
+        u32 middle = (low + high) / 2;
+        int order = compare(domain->keys[middle], key);
+        if (order == 0) return middle;
+        if (order < 0)
+            low = middle + 1;
+        else
+            high = middle;
+    }
+    return -1;
+}
+
+// Functions of two arguments are common, and hashing a new pair is slow. So each worker remembers their positions.
+static i64 search_pair(const Domain* domain, V pair, V first, V second) {
+    struct Position {
+        const Domain* domain;
+        V first, second;
+        i64 position;
+    };
+    constexpr int KEPT_BITS = 10;
+    static __thread Position known[1 << KEPT_BITS];
+    Position& kept = known[((u64(first) + u64(domain)) * SET_SALT + u64(second) * PLACE_FACTOR) >> (64 - KEPT_BITS)];
+    if (kept.domain != domain || !same(kept.first, first) || !same(kept.second, second))
+        kept = Position{domain, first, second, search_keys(domain, pair)};
+    return kept.position;
+}
+
+NOINLINE i64 search_domain(const Domain* domain, V key) {
+    if (domain->lookup == BY_PLACE) return -1;
+    if (domain->lookup == BY_RANGE) return offset_in(domain, key) < domain->span ? i64(offset_in(domain, key)) : -1;
+    if (is_kind(key, SEQUENCE) && object_of(key)->size == 2) {
+        const V* items = object_of(key)->items();
+        if (is_word_of_value(items[0]) && is_word_of_value(items[1])) return search_pair(domain, key, items[0], items[1]);
+    }
+    // A loop over a domain asks for the same key again, or for the next one. That needs no hash and no index.
+    static __thread u32 last;
+    for (u32 position : {last, last + 1, 0u})
+        if (position < domain->size && same(domain->keys[position], key)) return last = position;
+    i64 position = search_keys(domain, key);
+    if (position >= 0) last = u32(position);
+    return position;
+}
+
+// The position of an argument from 1 where a table or arithmetic gives it; else 0.
+INLINED static u64 direct_position(V function, V argument) {
+    if (UNLIKELY(!is_pointer(function))) return 0;
+    const Object* object = object_of(function);
+    if (object->kind == FUNCTION) {
+        u64 offset = offset_in(object->domain, argument);
+        return LIKELY(offset < object->domain->places) ? object->domain->positions[offset] : 0;
+    }
+    u64 position = u64(int_of(argument));
+    return LIKELY(object->kind == SEQUENCE && is_int(argument) && position <= object->size) ? position : 0;
+}
+
+NOINLINE static V apply_slow(V function, V argument) {
+    if (is_kind(function, LAZY_FUNCTION)) return apply_lazy(object_of(function), argument);
+    if (!is_function(function)) not_a_function();
+    i64 position = position_of(function, argument);
+    if (position < 0) outside_domain();
+    return object_of(function)->items()[position];
+}
+
+V apply(V function, V argument) {
+    u64 position = direct_position(function, argument);
+    return LIKELY(position != 0) ? object_of(function)->items()[position - 1] : apply_slow(function, argument);
+}
+
+V apply(V function, i64 argument) {
+    if (LIKELY(is_kind(function, SEQUENCE))) {
+        Object* object = object_of(function);
+        if (LIKELY(u64(argument) - 1 < object->size)) return object->items()[argument - 1];
+    }
+    return apply(function, integer(argument));
+}
+
+// --- making ----------------------------------------------------------------------------------------------------------
+
+V make_sequence(const V* items, u64 size) {
+    Object* object = new_object(SEQUENCE, size);
+    copy_values(object->items(), items, size);
+    return value_of(object);
+}
+
+V make_record(const Domain* domain, const V* items) {
+    Object* object = new_function(domain);
+    copy_values(object->items(), items, domain->size);
+    return value_of(object);
+}
+
+// Whether a set in order is 1..n.
+static bool is_initial_segment(const Object* set) {
+    u32 n = set->size;
+    return n == 0 || (same(set->items()[0], integer(1)) && same(set->items()[n - 1], integer(n)) && is_int(set->items()[0]));
+}
+
+FunctionBuilder::FunctionBuilder(V set) {
+    Object* keys_set = explicit_set(set);
+    if (keys_set->flags & UNORDERED) incomparable();
+    size = keys_set->size;
+    if (is_initial_segment(keys_set)) {
+        object = new_object(SEQUENCE, size);
+        keys = keys_set->items();
+        return;
+    }
+    const Domain* domain = domain_of(value_of(keys_set));
+    object = new_function(domain);
+    keys = domain->keys;
+}
+
+V function_of_pairs(V* keys, V* values, u32 size) {
+    met_incomparable = false;
+    for (u32 i = 1; i < size; i++) {
+        V key = keys[i], value = values[i];
+        u32 at = i;
+        for (; at > 0 && compare(keys[at - 1], key) > 0; at--) {
+            keys[at] = keys[at - 1];
+            values[at] = values[at - 1];
+        }
+        keys[at] = key;
+        values[at] = value;
+    }
+    if (met_incomparable) incomparable();
+    Object* set = new_object(SET, size);
+    copy_values(set->items(), keys, size);
+    FunctionBuilder made(sorted_set(set, size));
+    copy_values(made.object->items(), values, size);
+    return value_of(made.object);
+}
+
+V with_item(V function, i64 position, V item) {
+    Object* old = object_of(function);
+    V before = old->items()[position];
+    if (same(before, item)) return function;
+    u64 sum = 0;
+    bool is_plain = (old->flags & (INTERNED | PLAIN)) && is_word_of_value(item);
+    if (old->flags & HASHED) {
+        u64 was = hash_of(before), is = hash_of(item);
+        if (old->kind == SEQUENCE)
+            sum = old->sum - place_term(u64(position) + 1, was) + place_term(u64(position) + 1, is);
+        else
+            sum = old->sum - pair_term(old->domain->mixes[position], was) + pair_term(old->domain->mixes[position], is);
+    }
+    Object* made = new_object(Kind(old->kind), old->size);
+    made->domain = old->domain;
+    copy_values(made->items(), old->items(), old->size);
+    made->items()[position] = item;
+    made->sum = sum;
+    made->flags |= old->flags & HASHED;
+    if (is_plain) made->flags |= PLAIN;
+    return value_of(made);
+}
+
+static const Object* key_set(V function) {
+    Object* object = object_of(function);
+    if (object->kind == FUNCTION) return object->domain->set;
+    return object_of(interval(1, object->size));
+}
+
+// The domain of a function that cannot be expanded; UNSET for any other value.
+static V infinite_domain(V function) {
+    if (!is_kind(function, LAZY_FUNCTION)) return UNSET;
+    V domain = static_cast<LazyFunction*>(object_of(function))->domain_set;
+    return is_finite(domain) ? UNSET : domain;
+}
+
+NOINLINE static bool is_updated_slow(V function, V argument) {
+    if (V domain = infinite_domain(function); !is_unset(domain)) return member(argument, domain);
+    V expanded = as_function(function);
+    if (position_of(expanded, argument) >= 0) return true;
+    member(argument, value_of(key_set(expanded)));
+    return false;
+}
+
+bool is_updated(V function, V argument) {
+    return LIKELY(direct_position(function, argument) != 0) || is_updated_slow(function, argument);
+}
+
+bool is_sequence_updated(V function, V argument) {
+    if (LIKELY(position_of(as_function(function), argument) >= 0)) return true;
+    if (!is_int(argument)) not_integer();
+    return false;
+}
+
+NOINLINE static V updated_slow(V function, V argument, V item) {
+    V domain = infinite_domain(function);
+    if (is_unset(domain)) return with_item(as_function(function), position_of(as_function(function), argument), item);
+    return lazy_function(domain, [=](V, V key) -> V {
+        return equal_values(key, argument) ? item : apply_lazy(object_of(function), key);
+    });
+}
+
+V updated(V function, V argument, V item) {
+    u64 position = direct_position(function, argument);
+    return LIKELY(position != 0) ? with_item(function, i64(position) - 1, item) : updated_slow(function, argument, item);
+}
+
+V updated(V function, V argument, V item, u32 hit) {
+    if (LIKELY(is_updated(function, argument))) return updated(function, argument, item);
+    if (hit != NO_HIT) hits[hit] = 1;
+    return function;
+}
+
+V domain_set(V function) {
+    if (is_kind(function, LAZY_FUNCTION)) {
+        // The arguments of a function that is written out are so too: it must not matter whether this one has been since.
+        V domain = static_cast<LazyFunction*>(object_of(function))->domain_set;
+        return is_kind(domain, INTERVAL) || !is_finite(domain) ? domain : intern(domain);
+    }
+    return value_of(key_set(as_function(function)));
+}
+
+V range_set(V function) {
+    V expanded = as_function(function);
+    Collector found;
+    for (u32 i = 0; i < object_of(expanded)->size; i++) found.add(object_of(expanded)->items()[i]);
+    return found.set();
+}
+
+V require_tuple(V value, u32 size) {
+    if (is_function(value)) value = as_function(value);
+    if (!is_kind(value, SEQUENCE) || object_of(value)->size != size) fault("a tuple of another form");
+    return value;
+}
+
+// --- sequences -------------------------------------------------------------------------------------------------------
+
+V as_sequence(V v) {
+    if (LIKELY(is_kind(v, SEQUENCE))) return v;
+    if (!is_function(v)) not_a_sequence();
+    v = as_function(v);
+    if (!is_kind(v, SEQUENCE)) not_a_sequence();
+    return v;
+}
+
+i64 length_slow(V v) {
+    if (tag_of(v) == STRING) return string_length(v);
+    return object_of(as_sequence(v))->size;
+}
+
+V spelled(V v) {
+    if (tag_of(v) != STRING) return as_sequence(v);
+    u64 count = u64(string_length(v));
+    Object* made = new_object(SEQUENCE, count);
+    for (u64 i = 0; i < count; i++) made->items()[i] = substring(v, i, i + 1);
+    return value_of(made);
+}
+
+V head(V sequence) {
+    Object* object = object_of(spelled(sequence));
+    if (object->size == 0) fault("Head of the empty sequence");
+    return object->items()[0];
+}
+
+V tail(V sequence) {
+    if (tag_of(sequence) == STRING && string_length(sequence) > 0)
+        return substring(sequence, 1, u64(string_length(sequence)));
+    Object* object = object_of(as_sequence(sequence));
+    if (object->size == 0) fault("Tail of the empty sequence");
+    return make_sequence(object->items() + 1, object->size - 1);
+}
+
+V append(V sequence, V item) {
+    if (tag_of(sequence) == STRING && tag_of(item) == STRING) return joined_strings(sequence, item);
+    Object* old = object_of(as_sequence(sequence));
+    u64 sum = 0;
+    bool is_plain = (old->flags & (INTERNED | PLAIN)) && is_word_of_value(item);
+    if (old->flags & HASHED) sum = old->sum + place_term(old->size + 1, hash_of(item));
+    Object* made = new_object(SEQUENCE, old->size + 1);
+    copy_values(made->items(), old->items(), old->size);
+    made->items()[old->size] = item;
+    made->sum = sum;
+    made->flags |= old->flags & HASHED;
+    if (is_plain) made->flags |= PLAIN;
+    return value_of(made);
+}
+
+V concatenate(V a, V b) {
+    if (tag_of(a) == STRING && tag_of(b) == STRING) return joined_strings(a, b);
+    Object *x = object_of(as_sequence(a)), *y = object_of(spelled(b));
+    Object* made = new_object(SEQUENCE, u64(x->size) + y->size);
+    copy_values(made->items(), x->items(), x->size);
+    copy_values(made->items() + x->size, y->items(), y->size);
+    return value_of(made);
+}
+
+V subsequence(V sequence, V low, V high) {
+    if (!is_int(low) || !is_int(high)) not_integer();
+    bool is_string = tag_of(sequence) == STRING;
+    if (!is_string) sequence = as_sequence(sequence);
+    i64 size = is_string ? string_length(sequence) : object_of(sequence)->size;
+    i64 first = int_of(low), last = int_of(high);
+    if (first > last) return is_string ? substring(sequence, 0, 0) : make_sequence(nullptr, 0);
+    if (first < 1 || last > size) fault("SubSeq beyond the sequence");
+    if (is_string) return substring(sequence, u64(first) - 1, u64(last));
+    return make_sequence(object_of(sequence)->items() + first - 1, u64(last - first) + 1);
+}
+
+// --- by rule ---------------------------------------------------------------------------------------------------------
+
+struct MemoEntry {
+    V argument;
+    V value;
+};
+
+// A hash table of arguments and their values.
+struct Remembered {
+    u64 size;
+    u64 capacity;
+    MemoEntry* entries;
+};
+
+bool has_finite_domain(V domain_set) { return is_kind(domain_set, SET) || is_finite(domain_set); }
+
+void init_lazy_function(LazyFunction* function, V domain_set) {
+    if (!is_set(domain_set)) not_enumerable();
+    function->sum = 0;
+    function->size = 0;
+    function->kind = LAZY_FUNCTION;
+    function->flags = is_permanent ? PERMANENT : 0;
+    function->detail = 0;
+    function->expanded = nullptr;
+    function->domain_set = domain_set;
+    function->memo = nullptr;
+}
+
+static MemoEntry* memo_entry(Remembered* memo, V argument) {
+    u64 at = hash_of(argument) & (memo->capacity - 1);
+    while (!is_unset(memo->entries[at].argument) && !equal_values(memo->entries[at].argument, argument))
+        at = (at + 1) & (memo->capacity - 1);
+    return &memo->entries[at];
+}
+
+static MemoEntry* new_entries(u64 capacity) {
+    auto* entries = static_cast<MemoEntry*>(allocate(capacity * sizeof(MemoEntry)));
+    for (u64 i = 0; i < capacity; i++) entries[i].argument = UNSET;
+    return entries;
+}
+
+static void remember(LazyFunction* function, V argument, V value) {
+    Remembered* memo = function->memo;
+    if (memo == nullptr) {
+        memo = function->memo = static_cast<Remembered*>(allocate(sizeof(Remembered)));
+        *memo = Remembered{0, 8, new_entries(8)};
+    } else if (memo->size * 2 >= memo->capacity) {
+        Remembered larger{memo->size, memo->capacity * 2, new_entries(memo->capacity * 2)};
+        for (u64 i = 0; i < memo->capacity; i++)
+            if (!is_unset(memo->entries[i].argument)) *memo_entry(&larger, memo->entries[i].argument) = memo->entries[i];
+        *memo = larger;
+    }
+    *memo_entry(memo, argument) = MemoEntry{argument, value};
+    memo->size++;
+}
+
+static V evaluate_rule(LazyFunction* function, V argument) {
+    DepthGuard deeper;
+    if (!member(argument, function->domain_set)) outside_domain();
+    V value = function->rule(function, written_out(argument));
+    remember(function, argument, value);
+    return value;
+}
+
+V apply_lazy(Object* object, V argument) {
+    auto* function = static_cast<LazyFunction*>(object);
+    if (function->memo != nullptr) {
+        MemoEntry* entry = memo_entry(function->memo, argument);
+        if (!is_unset(entry->argument)) return entry->value;
+    }
+    if (!(function->flags & PERMANENT)) return evaluate_rule(function, argument);
+    PermanentScope stays;  // what the function remembers must outlive the state at hand
+    return evaluate_rule(function, intern(argument));
+}
+
+V expand_function(V v) {
+    if (is_expanded_function(v)) return v;
+    if (!is_kind(v, LAZY_FUNCTION)) not_a_function();
+    auto* function = static_cast<LazyFunction*>(object_of(v));
+    if (function->expanded != nullptr) return value_of(function->expanded);
+    auto expand = [function]() {
+        FunctionBuilder made(function->domain_set);
+        for (u32 i = 0; i < made.size; i++) made.object->items()[i] = apply_lazy(function, made.keys[i]);
+        function->expanded = made.object;
+    };
+    if (function->flags & PERMANENT) {
+        PermanentScope stays;
+        expand();
+    } else {
+        expand();
+    }
+    return value_of(function->expanded);
+}

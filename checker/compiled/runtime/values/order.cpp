@@ -1,0 +1,237 @@
+// Equality and TLC's order of values (`compareTo` and `equals` of tlc2/value/impl).
+#include "order.hpp"
+
+#include "sets.hpp"
+#include "shapes.hpp"
+
+__thread bool met_incomparable;
+const char* model_types;
+
+[[noreturn]] COLD void incomparable() { fault("values that do not compare"); }
+
+// --- equality --------------------------------------------------------------------------------------------------------
+
+static bool equal_infinite(Object* a, Object* b) {
+    if (a->kind != b->kind || a->detail != b->detail || a->size != b->size) return false;
+    if (a->kind == FILTERED) return a == b;
+    for (u32 i = 0; i < a->size; i++)
+        if (!equal_values(a->items()[i], b->items()[i])) return false;
+    return true;
+}
+
+static bool equal_sets(V a, V b) {
+    bool finite = is_finite(a);
+    if (finite != is_finite(b)) return false;
+    if (!finite) return equal_infinite(object_of(a), object_of(b));
+    Object *x = explicit_set(a), *y = explicit_set(b);
+    if (x == y) return true;
+    if (x->size != y->size || sum_of(x) != sum_of(y)) return false;
+    for (u32 i = 0; i < x->size; i++)
+        if (!equal_values(x->items()[i], y->items()[i])) return false;
+    return true;
+}
+
+// Hashing a value only to compare it costs more than the comparison.
+static bool differ_by_known_sums(const Object* a, const Object* b) {
+    return (a->flags & b->flags & HASHED) && a->sum != b->sum;
+}
+
+bool equal_values(V a, V b) {
+    if (same(a, b)) return true;
+    if (!is_pointer(a) || !is_pointer(b)) return false;
+    Object *x = object_of(a), *y = object_of(b);
+    if (x->flags & y->flags & INTERNED) return false;
+    if (is_function(a)) {
+        if (!is_function(b)) return false;
+        x = object_of(as_function(a));
+        y = object_of(as_function(b));
+        if (x->kind != y->kind || x->size != y->size || differ_by_known_sums(x, y)) return false;
+        if (x->kind == FUNCTION && x->domain != y->domain) return false;
+    } else {
+        if (is_function(b)) return false;
+        if (x->kind != SET || y->kind != SET) return equal_sets(a, b);
+        if (x->size != y->size || differ_by_known_sums(x, y)) return false;
+    }
+    for (u32 i = 0; i < x->size; i++)
+        if (!same(x->items()[i], y->items()[i]) && !equal_values(x->items()[i], y->items()[i])) return false;
+    return true;
+}
+
+// The first pair of values that differ decides whether functions compare.
+static void functions_differ(Object* a, Object* b) {
+    if (a->size != b->size) return;
+    // Of atoms of one kind the first two that differ decide.
+    if (a->kind == FUNCTION && b->kind == FUNCTION && a->domain == b->domain) {
+        for (u32 i = 0; i < a->size; i++) {
+            V x = a->items()[i], y = b->items()[i];
+            if (same(x, y)) continue;
+            if (tag_of(x) == tag_of(y) && tag_of(x) != POINTER && tag_of(x) != MODEL) return;
+            break;
+        }
+    }
+    bool is_same_domain = a->kind == b->kind && (a->kind == SEQUENCE || a->domain == b->domain);
+    for (u32 i = 0; i < a->size; i++) {
+        V x, y;
+        if (is_same_domain) {
+            x = a->items()[i];
+            y = b->items()[i];
+        } else {
+            x = a->kind == SEQUENCE ? integer(i + 1) : a->domain->keys[i];
+            y = b->kind == SEQUENCE ? integer(i + 1) : b->domain->keys[i];
+        }
+        if (!equal_values(x, y)) {
+            differ(x, y);
+            return;
+        }
+    }
+}
+
+// The error for two sets that were not found to be equal, and may be: one is infinite, and not both have names.
+static void require_decidable(const Object* a, const Object* b) {
+    if (is_finite(value_of(a)) && is_finite(value_of(b))) return;
+    if (a->kind != INFINITE || b->kind != INFINITE)
+        fault("cannot tell whether two sets are equal of which one is infinite");
+}
+
+static void sets_differ(Object* a, Object* b) {
+    if (a->kind == SET) require_comparable(a);
+    if (b->kind == SET) require_comparable(b);
+    require_decidable(a, b);
+    if (a->kind != SET || b->kind != SET || a->size != b->size) return;
+    for (u32 i = 0; i < a->size; i++) {
+        V x = a->items()[i], y = b->items()[i];
+        if (!equal_values(x, y)) {
+            differ(x, y);
+            return;
+        }
+    }
+}
+
+bool differ(V a, V b) {
+    u64 tag = tag_of(a);
+    if (tag == tag_of(b) && (tag == INT || tag == BOOL || tag == STRING)) return false;
+    if (tag == MODEL || tag_of(b) == MODEL) {
+        if (is_untyped_model(a) || is_untyped_model(b) || same(model_type(a), model_type(b))) return false;
+        incomparable();
+    }
+    if (tag != POINTER || tag_of(b) != POINTER || is_function(a) != is_function(b)) incomparable();
+    if (is_function(a))
+        functions_differ(object_of(as_function(a)), object_of(as_function(b)));
+    else
+        sets_differ(object_of(a), object_of(b));
+    return false;
+}
+
+enum class Likeness { EQUAL, DIFFERENT, UNDECIDED };
+
+// Compares two different words item by item, up to the first difference. UNDECIDED: a part is lazy, or TLC may refuse it.
+static Likeness likeness(V a, V b) {
+    if (!is_pointer(a) || !is_pointer(b)) {
+        bool compare = (tag_of(a) == tag_of(b) && tag_of(a) != MODEL) || is_untyped_model(a) || is_untyped_model(b);
+        return compare ? Likeness::DIFFERENT : Likeness::UNDECIDED;
+    }
+    const Object *x = object_of(a), *y = object_of(b);
+    if (x->kind != y->kind || x->kind > FUNCTION || ((x->flags | y->flags) & UNORDERED)) return Likeness::UNDECIDED;
+    if (x->size != y->size || ((x->flags & y->flags & INTERNED) && compare_by_shape(a, b))) return Likeness::DIFFERENT;
+    if (x->kind == FUNCTION && x->domain != y->domain) return Likeness::UNDECIDED;
+    for (u32 i = 0; i < x->size; i++) {
+        if (same(x->items()[i], y->items()[i])) continue;
+        Likeness found = likeness(x->items()[i], y->items()[i]);
+        if (found != Likeness::EQUAL) return found;
+    }
+    return Likeness::EQUAL;
+}
+
+NOINLINE bool equal_slow(V a, V b) {
+    Likeness found = same(a, b) ? Likeness::EQUAL : likeness(a, b);
+    if (LIKELY(found != Likeness::UNDECIDED)) return found == Likeness::EQUAL;
+    return equal_values(a, b) || (!compare_by_shape(a, b) && differ(a, b));
+}
+
+bool equal(V a, V b) {
+    if (tag_of(a) == tag_of(b) && !is_pointer(a) && (tag_of(a) != MODEL || is_untyped_model(a))) return same(a, b);
+    if (same(a, b)) return true;
+    if (is_kind(a, SET) && is_kind(b, SET)) {  // often a test for the empty set
+        const Object *x = object_of(a), *y = object_of(b);
+        if (x->size != y->size && !((x->flags | y->flags) & UNORDERED)) return false;
+    }
+    return equal_slow(a, b);
+}
+
+// --- order -----------------------------------------------------------------------------------------------------------
+
+static int kind_rank(V v) {
+    switch (tag_of(v)) {
+        case MODEL: return 0;
+        case BOOL: return 1;
+        case INT: return 2;
+        case STRING: return 3;
+        default: return is_function(v) ? 5 : 4;
+    }
+}
+
+static int compare_kinds(V a, V b) {
+    met_incomparable = true;
+    return kind_rank(a) - kind_rank(b);
+}
+
+static int compare_models(V a, V b) {
+    if (tag_of(a) == tag_of(b)) {
+        u64 x = u64(model_type(a)), y = u64(model_type(b));
+        if (x != 0 && y != 0 && x != y) met_incomparable = true;
+        return place_of(a) < place_of(b) ? -1 : 1;
+    }
+    if (u64(model_type(tag_of(a) == MODEL ? a : b)) != 0) return compare_kinds(a, b);
+    return tag_of(a) == MODEL ? -1 : 1;
+}
+
+// Of two objects of one size.
+INLINED static int compare_items(const Object* a, const Object* b) {
+    for (u32 i = 0; i < a->size; i++) {
+        if (same(a->items()[i], b->items()[i])) continue;
+        if (int order = compare(a->items()[i], b->items()[i])) return order;
+    }
+    return 0;
+}
+
+static int compare_functions(Object* a, Object* b) {
+    if (a->size != b->size) return a->size < b->size ? -1 : 1;
+    if (a->kind != b->kind || (a->kind == FUNCTION && a->domain != b->domain)) {
+        for (u32 i = 0; i < a->size; i++) {
+            V x = a->kind == SEQUENCE ? integer(i + 1) : a->domain->keys[i];
+            V y = b->kind == SEQUENCE ? integer(i + 1) : b->domain->keys[i];
+            int order = compare(x, y);
+            if (order) return order;
+        }
+    }
+    return compare_items(a, b);
+}
+
+static int compare_sets(Object* a, Object* b) {
+    if ((a->flags | b->flags) & UNORDERED) met_incomparable = true;
+    if (a->size != b->size) return a->size < b->size ? -1 : 1;
+    return compare_items(a, b);
+}
+
+NOINLINE static int compare_objects(V a, V b) {
+    const Object *x = object_of(a), *y = object_of(b);
+    bool are_alike = x->kind == y->kind &&
+                     (x->kind == SEQUENCE ? x->size == y->size : x->kind == FUNCTION && x->domain == y->domain);
+    if (LIKELY(are_alike)) return compare_items(x, y);
+    if (is_function(a) != is_function(b)) return compare_kinds(a, b);
+    if (is_function(a)) return compare_functions(object_of(as_function(a)), object_of(as_function(b)));
+    return compare_sets(explicit_set(a), explicit_set(b));
+}
+
+int compare(V a, V b) {
+    if (same(a, b)) return 0;
+    u64 tag = tag_of(a);
+    if (tag == tag_of(b)) {
+        if (tag == INT) return i64(u64(a)) < i64(u64(b)) ? -1 : 1;
+        if (tag == MODEL) return compare_models(a, b);
+        if (tag != POINTER) return u64(a) < u64(b) ? -1 : 1;
+        return compare_objects(a, b);
+    }
+    if (tag == MODEL || tag_of(b) == MODEL) return compare_models(a, b);
+    return compare_kinds(a, b);
+}
