@@ -10,7 +10,7 @@ from typing import TYPE_CHECKING, Any, Protocol
 from ...model.semantics import ir
 from ...model.structs import Struct
 from ..codegen.bindings import Context, Deferred, LocalFunction, Named
-from ..interpreted.library import native_of
+from ..operators import native_of
 
 if TYPE_CHECKING:
     from ..codegen.bindings import Binder

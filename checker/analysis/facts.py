@@ -11,7 +11,7 @@ from ...model.semantics.levels import TOO_DEEP
 from ...model.semantics.names import bound_by
 from ...model.semantics.operators import Operator
 from ...model.structs import Struct, replace
-from ..interpreted.library import Effect, effect_of
+from ..operators import Effect, effect_of
 
 
 class Facts(Struct, eq=True):

@@ -13,11 +13,7 @@ from enum import IntFlag, auto
 from ...model.semantics import ir
 from ...model.semantics.operators import Operator
 from ...model.values.core import Value
-from ..interpreted.library import natives_in
-from ..interpreted.library.table import Key, key_of
-
-SEQUENCE_OPERATORS = frozenset({("Sequences", r"\o"), ("Sequences", "Tail"), ("Sequences", "SubSeq")})
-TEXT_MODULES = frozenset({"Json", "CSV", "IOUtils"})
+from ..operators import ROWS, Key, Trait, key_of
 
 
 class Traits(IntFlag):
@@ -105,10 +101,10 @@ class StringAnalysis:
 
 def operator_traits(key: Key) -> Traits:
     """Return the traits of a built-in or native operator."""
-    if key in SEQUENCE_OPERATORS:
+    traits = ROWS[key].traits if key in ROWS else Trait.NONE
+    if Trait.KEEPS_STRING in traits:
         return Traits.SEQUENCE_OPERATOR
-    native = natives_in(key[0]).get(key)
-    return Traits.CREATION if native is not None and (native.kind == "str" or key[0] in TEXT_MODULES) else Traits.NONE
+    return Traits.CREATION if Trait.CREATES_STRING in traits else Traits.NONE
 
 
 def _builtin_traits(node: ir.Builtin) -> Traits:

@@ -8,7 +8,7 @@ from __future__ import annotations
 from typing import TYPE_CHECKING, Any
 
 from ...model.semantics import ir
-from ..interpreted.library import native_of
+from ..operators import native_of
 from .bindings import Atom, Context, Deferred, Py
 from .reentry import call_function, walk_body
 

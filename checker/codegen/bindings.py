@@ -16,7 +16,7 @@ from ...model.semantics import ir
 from ...model.structs import Struct
 from ...model.values.core import Value
 from ..analysis.strings import Traits
-from ..interpreted.library import native_of
+from ..operators import Trait, has_trait, native_of
 
 if TYPE_CHECKING:
     from ..analysis.facts import Analysis
@@ -26,8 +26,6 @@ SLOT, THUNK = "?", "&"
 """What stands before the name of a slot, which may still be empty, and of a thunk, among the names of values."""
 LOCAL_FUNCTION = "recursive"
 """What the names of functions of recursive operators of a LET begin with."""
-BY_RULE = frozenset({"SUBSET", "FunctionSet", "Seq", "Nat", "Int", "STRING"})
-"""Operators whose sets TLC does not write out."""
 INLINE_SIZE = 60
 """Nodes up to which a definition is put in place of its call."""
 
@@ -506,7 +504,7 @@ class Binder(ABC, Generic[T]):
                 entered = self.entered(node, context)
                 return entered is not None and self.is_by_rule(*entered)
             case ir.Builtin():
-                return node.operator.name in BY_RULE
+                return has_trait(node, Trait.LAZY)
             case ir.SetFilter():
                 return self.is_by_rule(node.bound.set, context)
             case _:
@@ -518,7 +516,7 @@ class Binder(ABC, Generic[T]):
         if constant is not None:
             return self.program.is_set(constant)
         match node:
-            case ir.Builtin() if node.operator.name in BY_RULE:
+            case ir.Builtin() if has_trait(node, Trait.LAZY):
                 parts = node.args
             case ir.RecordSet():
                 parts = tuple(item for _, item in node.fields)

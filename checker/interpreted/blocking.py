@@ -15,9 +15,9 @@ from collections.abc import Callable, Iterable, Sequence
 
 from ...model.semantics import ir
 from ..codegen.bindings import Context, Deferred
+from ..operators import native_of
 from ..result import Guard
 from .generate.expressions import Emitter
-from .library import native_of
 from .program import Program, State
 from .runtime import EVALUATION_FAILURES
 

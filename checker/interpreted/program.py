@@ -33,6 +33,7 @@ from ..analysis.facts import Analysis, Facts
 from ..analysis.strings import StringAnalysis
 from ..codegen.bindings import LOCAL_FUNCTION, Atom, Context, Py
 from ..codegen.coverage import HITS, Coverage
+from ..operators import row_of
 from . import library, runtime
 from .closures import detached
 from .generate import builtins, nodes
@@ -594,8 +595,8 @@ def _kind(body: ir.Expr) -> str | None:
         key = (body.operator.module, body.operator.name)
         if key in builtins.TESTS:
             return "bool"
-        if key in builtins.CALLS:
-            return builtins.CALLS[key][1]
+        if (row := row_of(body.operator)) is not None and row.home == "runtime":
+            return row.kind
     if isinstance(body, (ir.SetEnumeration, ir.SetFilter, ir.SetMap)):
         return "set"
     return None

@@ -18,8 +18,8 @@ from typing import Protocol
 from ...model.problem import NamedExpr, Problem
 from ...model.structs import Struct, field
 from ..engine import Limits, Observer
+from ..operators import Effect
 from ..result import Counterexample, Stats, Step, Verdict, Violation
-from .library import Effect
 from .predicates import Predicates, compile_predicates
 from .program import Program, State
 from .reduction import Exact, Identity

@@ -7,18 +7,18 @@ search says with each question where it is, and that is what TLCGet and Trace te
 from __future__ import annotations
 
 import json
-import operator
 from collections.abc import Callable, Mapping, Sequence
 from typing import TYPE_CHECKING, Any
 
 from ....model.diagnostics import EvaluationError, SpecError
 from ....model.values.core import Value, sequence
 from ....model.values.order import NewString, frozen_strings, rank_of, string_count, string_order, strings_since
-from ...interpreted.library import NATIVES
+from ...interpreted.library import function_of
 from ...interpreted.library.tlc import evaluated
 from ...interpreted.program import Program, State
 from ...interpreted.runtime import EVALUATION_FAILURES
 from ...interpreted.search import behaviour
+from ...operators import ROWS
 from ...result import Counterexample, Stats
 from ..generate.callbacks import Site
 from ..notation import NotEncodable, Reader, encode
@@ -121,11 +121,9 @@ class Foreign:
             if site.key == GET:
                 found = registers.get_primed if site.primed else registers.get
             else:
-                named = NATIVES[site.key].function
-                path = named.removeprefix("registers.") if isinstance(named, str) else None
-                found = named if path is None else operator.attrgetter(path)(registers)
-            self._functions[number] = found  # type: ignore[assignment]
-        return found  # type: ignore[return-value]
+                found = function_of(ROWS[site.key], registers)
+            self._functions[number] = found
+        return found
 
     def _text(self, value: Value) -> str:
         try:

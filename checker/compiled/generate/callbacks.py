@@ -9,9 +9,9 @@ from ....model.semantics.operators import Operator
 from ....model.source import Span
 from ....model.structs import Struct
 from ...codegen.bindings import Context
+from ...operators import Key
 from ..optimise.effects import GET, LEVEL, Args, dependence_of, figure_of
 from .cpp import Cpp
-from .natives import Key
 
 if TYPE_CHECKING:
     from .emitter import Emitter

@@ -38,7 +38,7 @@ from ...codegen.bindings import (
 from ...codegen.bindings import Py as Bound
 from ...codegen.coverage import Point
 from ...codegen.tree import Name, Statement
-from ...interpreted.library import native_of
+from ...operators import native_of
 from ..optimise.layouts import Layout, Mask, Numbers, Truths
 from .bit_sets import code_loop
 from .bits import mask_type, words_of

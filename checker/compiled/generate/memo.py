@@ -17,6 +17,7 @@ from ....model.semantics.names import bound_by
 from ...analysis.reachable import nodes_of
 from ...codegen.bindings import Atom, Context, Deferred, InlineOperator, Py, ThunkParameter, stable_key
 from ...interpreted.program import Program
+from ...operators import Trait, has_trait
 from .writer import Writer
 
 if TYPE_CHECKING:
@@ -30,7 +31,6 @@ MAX_SITE_WORDS = 4
 """The same for an expression of an action."""
 MAKERS = (*LOOPS, ir.Except, ir.Record, ir.Tuple, ir.SetEnumeration)
 """What makes an object. Numbers and truths are computed again."""
-MAKING = (r"\cup", r"\cap", "\\", "Append", "Tail", "SubSeq", r"\o", "UNION", "@@")
 
 
 def is_recalled(unit: Unit, definition: ir.Definition) -> bool:
@@ -120,10 +120,7 @@ def write_recall(
 
 def is_made(unit: Unit, node: ir.Expr) -> bool:
     """Whether evaluating an expression makes objects that looking it up would spare."""
-    return any(
-        isinstance(part, MAKERS) or (isinstance(part, ir.Builtin) and part.operator.name in MAKING)
-        for part in nodes_of(unit.program, node)
-    )
+    return any(isinstance(part, MAKERS) or has_trait(part, Trait.ALLOCATES) for part in nodes_of(unit.program, node))
 
 
 def is_worth_recalling(unit: Unit, node: ir.Argument) -> bool:

@@ -8,14 +8,12 @@ from typing import Final
 from ....model.semantics import ir
 from ....model.semantics.operators import Operator
 from ...codegen.bindings import Context
-from ...interpreted.generate.builtins import is_refused
-from ..optimise.effects import is_foreign
+from ...operators import Key, Row, row_of
 from .bit_sets import cardinality, constructed_member, inclusion, set_operation
 from .callbacks import foreign_value
 from .cpp import Cpp, equality
 from .emitter import Emitter, emits_test, emits_value
 from .functions import sought
-from .natives import NATIVES, Key, Native
 from .packed import SET_OPERATORS, equality_of_codes, known_value
 from .sets import member_test, superset
 
@@ -46,18 +44,18 @@ def operator_value(emitter: Emitter, operator: Operator, args: Args, context: Co
         return Cpp(TESTS[key](emitter, args, context), "bool")
     if key in VALUES:
         return VALUES[key](emitter, args, context)
-    if key in NATIVES:
+    row = row_of(operator)
+    if row is None:
+        return Cpp("(unsupported(), UNSET)")
+    if row.cpp:
         arities = dict(operator.operator_params)
-        return native_call(emitter, NATIVES[key], args, [arities.get(i, 0) for i in range(operator.arity)], context)
-    if is_foreign(operator):
-        return foreign_value(emitter, operator, args, context)
-    assert is_refused(*key), f"no C++ for {operator}"
-    return Cpp("(unsupported(), UNSET)")
+        return native_call(emitter, row, args, [arities.get(i, 0) for i in range(operator.arity)], context)
+    return foreign_value(emitter, operator, args, context)
 
 
-def native_call(emitter: Emitter, native: Native, args: Args, arities: Sequence[int], context: Context) -> Cpp:
+def native_call(emitter: Emitter, row: Row, args: Args, arities: Sequence[int], context: Context) -> Cpp:
     """A call of a function of the runtime; `arities` are those of its parameters, 0 for a value."""
-    if native.function == "cardinality":
+    if row.cpp == "cardinality":
         counted = cardinality(emitter, args[0], context)
         if counted is not None:
             return counted
@@ -67,7 +65,7 @@ def native_call(emitter: Emitter, native: Native, args: Args, arities: Sequence[
         else emitter.value(arg, context).boxed
         for arg, arity in zip(args, arities, strict=True)
     ]
-    return emitter.in_order(Cpp(f"{native.function}({', '.join(texts)})", native.kind))
+    return emitter.in_order(Cpp(f"{row.cpp}({', '.join(texts)})", row.cpp_kind))
 
 
 # --- tests -----------------------------------------------------------------------------------------------------------

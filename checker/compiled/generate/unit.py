@@ -19,11 +19,11 @@ from ...analysis.conjuncts import variables_of
 from ...codegen.bindings import INLINE_SIZE, Context
 from ...codegen.coverage import Coverage, Point
 from ...codegen.optimisations import configured
-from ...interpreted.library import native_of
 from ...interpreted.program import Label, Program
 from ...interpreted.program import Values as Bound
 from ...liveness.formula import Atom
 from ...liveness.plan import Obligation, atoms
+from ...operators import Row, native_of, row_of
 from ..notation import NotEncodable, encode
 from ..optimise.effects import Dependence, foreign_places
 from ..optimise.fair_actions import NO_CONDITIONS, Conditions, FairActions, Labelled, NextWalk, to_compile
@@ -40,7 +40,6 @@ from .cpp import Cpp, atom
 from .emitter import Emitter
 from .encoding import coded
 from .memo import is_recalled, write_recall
-from .natives import NATIVES, Native
 from .predicates import emit_predicates
 from .printer import prototype_of, source_of
 from .temporal import Key, emit_questions
@@ -177,11 +176,10 @@ class Unit:
     def decline(self, what: str, span: Span | None) -> Never:
         raise Declined(f"the compiled engine does not evaluate {what}", span)
 
-    def native_of(self, definition: ir.Definition) -> Native | None:
+    def native_of(self, definition: ir.Definition) -> Row | None:
         """The function of the runtime that stands for a definition, if there is one."""
-        if native_of(definition) is None:
-            return None
-        return NATIVES.get((definition.module, definition.name.rpartition("!")[2]))
+        row = native_of(definition)
+        return row if row is not None and row.cpp else None
 
     def layout(self, index: int) -> Layout | None:
         """The layout of the variable of that index; None where states hold its values."""
@@ -555,7 +553,8 @@ def kind_of_form(expr: ir.Expr) -> str | None:
     key = (expr.operator.module, expr.operator.name)
     if key in operators.TESTS:
         return "bool"
-    return "seq" if key in NATIVES and NATIVES[key].kind == "seq" else None
+    row = row_of(expr.operator)
+    return "seq" if row is not None and row.cpp and row.kind == "seq" else None
 
 
 def identifier(hint: str) -> str:

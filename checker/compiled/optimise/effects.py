@@ -16,9 +16,8 @@ from ....model.semantics.operators import Operator
 from ....model.source import Span
 from ....model.structs import Struct
 from ...analysis.reachable import searched
-from ...interpreted import library
 from ...interpreted.program import Program
-from ..generate.natives import NATIVES, Key
+from ...operators import Effect, Key, effect_of, row_of
 
 Args = Sequence[ir.Argument]
 
@@ -46,8 +45,8 @@ class Beyond(Struct, eq=True):
 
 def is_foreign(operator: Operator) -> bool:
     """Whether an operator of the table has a meaning in Python alone."""
-    key = (operator.module, operator.name)
-    return key == GET or (key in library.NATIVES and key not in NATIVES)
+    row = row_of(operator)
+    return row is not None and row.cpp is None
 
 
 def figure_of(key: Key, args: Args) -> str | None:
@@ -62,7 +61,7 @@ def dependence_of(operator: Operator, args: Args) -> Dependence:
     figure = figure_of(key, args)
     if figure == LEVEL:
         return Dependence.LEVEL
-    if figure in STEADY or library.effect_of(operator) is library.Effect.NONE:
+    if figure in STEADY or effect_of(operator) is Effect.NONE:
         return Dependence.STATE
     return Dependence.ORDER
 

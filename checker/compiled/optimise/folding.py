@@ -6,14 +6,13 @@ from ....model.semantics import ir
 from ....model.values.core import Value
 from ....model.values.enumeration import LargeEnumeration, enumerating_at_most
 from ...analysis.reachable import nodes_of, searched
-from ...interpreted.library import effect_of
 from ...interpreted.program import Program
+from ...operators import Trait, effect_of, has_trait
 from .effects import foreign_places
 
 MOST_ENUMERATED = 50_000
 """Elements that Python goes through in one loop of a constant set. More take it longer than compiling does."""
 SET_FORMS = (ir.SetMap, ir.SetFilter, ir.SetEnumeration, ir.RecordSet, ir.Times)
-SET_OPERATORS = frozenset({r"\cup", r"\cap", "\\", "UNION", "SUBSET", "FunctionSet", "Seq"})
 
 
 class Folding:
@@ -54,7 +53,7 @@ class Folding:
             return self._is_set(self._body(node))
         if isinstance(node, ir.Let):
             return self._is_set(node.body)
-        return isinstance(node, SET_FORMS) or (isinstance(node, ir.Builtin) and node.operator.name in SET_OPERATORS)
+        return isinstance(node, SET_FORMS) or has_trait(node, Trait.BUILDS_SET)
 
     def is_pure(self, node: ir.Node) -> bool:
         """Whether it does not matter when, how often and by which engine an expression is evaluated."""

@@ -10,11 +10,11 @@ from ....model.semantics.operators import Operator
 from ...analysis.strings import operator_traits
 from ...codegen.bindings import Context, Py
 from ...codegen.coverage import branch
-from ..library import NATIVES, Native, check_assert, fails
+from ...operators import Key, Row, row_of
+from ..library import check_assert, fails, function_of
 from . import membership
 from .expressions import Emitter
 
-Key = tuple[str | None, str]
 Args = Sequence[ir.Argument]
 
 
@@ -25,21 +25,13 @@ def builtin_value(emitter: Emitter, operator: Operator, args: Args, context: Con
         return emitter.boolean(TESTS[key](emitter, args, context))
     if key in VALUES:
         return VALUES[key](emitter, args, context)
-    if key in NATIVES:
-        return _in_order(emitter, key, native_call(emitter, NATIVES[key], args, _arities(operator), context))
-    if key in CALLS:
-        name, kind = CALLS[key]
-        call = Py(f"{name}({', '.join(_passed(emitter, args, _arities(operator), context))})", kind)
-        return _in_order(emitter, key, call)
-    assert is_refused(*key), f"no engine code for {operator}"
-    span = emitter.writer.span
-    return emitter.program.refusal(span, f"`{operator.name}` of module {operator.module} is not supported", None)
-
-
-def _in_order(emitter: Emitter, key: Key, call: Py) -> Py:
-    """Make a statement of a call that may create a string or has an effect, so that later operands cannot pass it."""
-    has_effect = key in NATIVES and NATIVES[key].effect
-    return emitter.keep(call) if has_effect or operator_traits(key) else call
+    row = row_of(operator)
+    if row is None:
+        message = f"`{operator.name}` of module {operator.module} is not supported"
+        return emitter.program.refusal(emitter.writer.span, message, None)
+    call = native_call(emitter, row, args, _arities(operator), context)
+    # A call that has an effect or may create a string becomes a statement, so that later operands cannot overtake it.
+    return emitter.keep(call) if row.effect or operator_traits(key) else call
 
 
 def builtin_test(emitter: Emitter, operator: Operator, args: Args, context: Context) -> str:
@@ -50,13 +42,13 @@ def builtin_test(emitter: Emitter, operator: Operator, args: Args, context: Cont
     return emitter.truth(builtin_value(emitter, operator, args, context))
 
 
-def native_call(emitter: Emitter, native: Native, args: Args, arities: Sequence[int], context: Context) -> Py:
+def native_call(emitter: Emitter, native: Row, args: Args, arities: Sequence[int], context: Context) -> Py:
     """A call of a function of the library; `arities` are those of its parameters, 0 for a value."""
     texts = _passed(emitter, args, arities, context)
     return Py(f"{native_function(emitter, native)}({', '.join(texts)})", native.kind)
 
 
-def call_of_native(emitter: Emitter, definition: ir.Definition, native: Native, args: Args, context: Context) -> Py:
+def call_of_native(emitter: Emitter, definition: ir.Definition, native: Row, args: Args, context: Context) -> Py:
     """A call of the native function of a definition.
 
     It gets all arguments evaluated. Where TLC has the definition, one that fails may not be needed: then it is the
@@ -78,10 +70,13 @@ def call_of_native(emitter: Emitter, definition: ir.Definition, native: Native, 
     return Py(f"where_needed({native_function(emitter, native)}, {values}, {whole})", native.kind)
 
 
-def native_function(emitter: Emitter, native: Native) -> str:
+def native_function(emitter: Emitter, native: Row) -> str:
     """Python text of a function of the library."""
-    function = native.function
-    return function if isinstance(function, str) else emitter.program.name_of(function)
+    if native.home == "runtime":
+        return native.python.removeprefix("runtime.")
+    if native.home == "registers":
+        return native.python
+    return emitter.program.name_of(function_of(native, emitter.program.registers))
 
 
 def _arities(operator: Operator) -> list[int]:
@@ -314,33 +309,3 @@ VALUES: Final[dict[Key, Callable[[Emitter, Args, Context], Py]]] = {
     ("TLC", "TLCGet"): _tlc_get,
     ("TLCExt", "AssertError"): _assert_error,
 }
-
-CALLS: Final[dict[Key, tuple[str, str | None]]] = {
-    (None, "SUBSET"): ("Subset", "set"),
-    (None, "UNION"): ("union_of", "set"),
-    (None, "DOMAIN"): ("domain_set", "set"),
-    (None, "FunctionSet"): ("FunctionSet", "set"),
-    ("Naturals", "^"): ("power", "int"),
-    ("Naturals", "%"): ("modulo", "int"),
-    ("Naturals", r"\div"): ("divide", "int"),
-    ("Naturals", ".."): ("interval", "set"),
-    ("Integers", "-."): ("negate", "int"),
-    ("Sequences", "Seq"): ("Sequences", "set"),
-    ("Sequences", "Head"): ("head", None),
-    ("Sequences", "Tail"): ("tail", "seq"),
-    ("Sequences", r"\o"): ("concatenate", "seq"),
-    ("Sequences", "Append"): ("append", "seq"),
-    ("Sequences", "SubSeq"): ("subsequence", "seq"),
-    ("Sequences", "SelectSeq"): ("select", "seq"),
-    ("FiniteSets", "Cardinality"): ("cardinality", "int"),
-}
-"""Row → (name of the runtime function, kind of its value)."""
-
-REFUSED_MODULES: Final = frozenset({"Reals", "RealTime", "TLAPS"})
-REFUSED: Final = frozenset({("TLCExt", "PickSuccessor"), ("TLCExt", "TLCEvalDefinition")})
-"""What asks the user, and what means a definition that is only known by a string."""
-
-
-def is_refused(module: str | None, name: str) -> bool:
-    """Whether this engine refuses a row, which it then names in its error."""
-    return module in REFUSED_MODULES or (module, name) in REFUSED

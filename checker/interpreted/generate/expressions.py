@@ -33,7 +33,7 @@ from ...codegen.bindings import (
     ThunkParameter,
 )
 from ...codegen.coverage import Point
-from ..library import native_of
+from ...operators import native_of
 from .nesting import has_many_brackets
 from .writer import Line, Writer
 

@@ -16,7 +16,6 @@ from ....model.values.order import ordered
 from ....model.values.sets import as_frozenset, not_member
 from ....model.values.text import brief
 from ..runtime import as_function, pairs_of
-from .table import Key, Native, ours
 
 
 def _counts(operator: str, value: Value, *, least: int | None = None) -> dict[Value, int]:
@@ -58,6 +57,10 @@ def _count(element: Value, bag: Value) -> int | None:
 
 
 # --- Bags ------------------------------------------------------------------------------------------------------------
+
+
+def empty_bag() -> Value:
+    return EMPTY_SEQUENCE
 
 
 def is_a_bag(value: Value) -> Value:
@@ -170,26 +173,3 @@ def sum_bag(bag: Value) -> Value:
 
 def product_bag(bag: Value) -> Value:
     return math.prod(element**count for element, count in _integer_counts("ProductBag", bag).items())
-
-
-NATIVES: dict[Key, Native] = {
-    ("Bags", "EmptyBag"): Native(lambda: EMPTY_SEQUENCE),
-    ("Bags", "IsABag"): Native(is_a_bag, "bool"),
-    ("Bags", "BagToSet"): Native(bag_to_set, "set"),
-    ("Bags", "SetToBag"): Native(set_to_bag),
-    ("Bags", "BagUnion"): Native(bag_union),
-    ("Bags", "SubBag"): Native(sub_bags, "set"),
-    ("Bags", "BagCardinality"): Native(bag_cardinality, "int"),
-    ("Bags", "BagIn"): Native(bag_in, "bool"),
-    ("Bags", "(+)"): Native(bag_cup),
-    ("Bags", "(-)"): Native(bag_diff),
-    ("Bags", r"\sqsubseteq"): Native(sub_bag_of, "bool"),
-    ("Bags", "CopiesIn"): Native(copies_in, "int"),
-    ("Bags", "BagOfAll"): Native(bag_of_all),
-    ("BagsExt", "BagAdd"): ours(bag_add),
-    ("BagsExt", "BagRemove"): ours(bag_remove),
-    ("BagsExt", "BagRemoveAll"): ours(bag_remove_all),
-    ("BagsExt", "FoldBag"): Native(fold_bag),
-    ("BagsExt", "SumBag"): ours(sum_bag, "int"),
-    ("BagsExt", "ProductBag"): ours(product_bag, "int"),
-}

@@ -19,7 +19,6 @@ from ....model.values.order import ranked
 from ....model.values.text import brief, show
 from ..runtime import as_function, as_sequence, pairs_of
 from . import json_text
-from .table import Effect, Key, Native
 
 EXEC_VARIABLE = "COMITIA_IOEXEC"
 _PLACEHOLDER = re.compile(r"%(?:(\d+)\$)?s|%%|%n")
@@ -292,37 +291,3 @@ def io_env_exec_template(variables: Value, template: Value, parameters: Value) -
     items = _words("IOEnvExecTemplate", parameters)
     command = [filled(word, items) for word in _words("IOEnvExecTemplate", template)]
     return _executed("IOEnvExecTemplate", command, _variables("IOEnvExecTemplate", variables))
-
-
-def _writes(name: str, kind: str | None = None) -> Native:
-    return Native(f"registers.files.{name}", kind, effect=Effect.FULL)
-
-
-def _reads(name: str, kind: str | None = None) -> Native:
-    return Native(f"registers.files.{name}", kind, effect=Effect.ONCE)
-
-
-NATIVES: dict[Key, Native] = {
-    ("Json", "ToJson"): Native(json_text.to_json, "str"),
-    ("Json", "ToJsonArray"): Native(json_text.to_json_array, "str"),
-    ("Json", "ToJsonObject"): Native(json_text.to_json_object, "str"),
-    ("Json", "JsonSerialize"): _writes("json_serialize", "bool"),
-    ("Json", "ndJsonSerialize"): _writes("nd_json_serialize", "bool"),
-    ("Json", "JsonDeserialize"): _reads("json_deserialize"),
-    ("Json", "ndJsonDeserialize"): _reads("nd_json_deserialize"),
-    ("CSV", "CSVWrite"): _writes("csv_write", "bool"),
-    ("CSV", "CSVWriteRecord"): _writes("csv_write_record", "bool"),
-    ("CSV", "CSVRead"): _reads("csv_read"),
-    ("CSV", "CSVRecords"): _reads("csv_records", "int"),
-    ("IOUtils", "IOSerialize"): _writes("io_serialize", "bool"),
-    ("IOUtils", "IODeserialize"): _reads("io_deserialize"),
-    ("IOUtils", "Serialize"): _writes("serialize"),
-    ("IOUtils", "Deserialize"): _reads("deserialize"),
-    ("IOUtils", "IOEnv"): Native(environment),
-    ("IOUtils", "atoi"): Native(to_integer, "int"),
-    ("IOUtils", "zeroPadN"): Native(zero_pad, "str"),
-    ("IOUtils", "IOExec"): Native(io_exec, effect=Effect.FULL),
-    ("IOUtils", "IOEnvExec"): Native(io_env_exec, effect=Effect.FULL),
-    ("IOUtils", "IOExecTemplate"): Native(io_exec_template, effect=Effect.FULL),
-    ("IOUtils", "IOEnvExecTemplate"): Native(io_env_exec_template, effect=Effect.FULL),
-}

@@ -10,7 +10,6 @@ from ....model.values.order import ordered
 from ....model.values.sets import FunctionSet, RecordSet, cardinality
 from ....model.values.text import brief
 from ..runtime import apply, as_function, domain_set, equal, iterate
-from .table import Key, Native, ours
 
 Binary = Callable[[Value, Value], Value]
 
@@ -106,20 +105,3 @@ def exists_surjection(source: Value, target: Value) -> Value:
 
 def exists_bijection(source: Value, target: Value) -> Value:
     return boolean(cardinality(source) == cardinality(target))
-
-
-NATIVES: dict[Key, Native] = {
-    ("Functions", "Range"): ours(as_range, "set"),
-    ("Functions", "IsInjective"): Native(is_injective, "bool"),
-    ("Functions", "AntiFunction"): Native(anti_function),
-    ("Functions", "FoldFunction"): Native(fold_function),
-    ("Functions", "FoldFunctionOnSet"): Native(fold_function_on_set),
-    ("Functions", "SumFunction"): ours(sum_function, "int"),
-    ("Functions", "SumFunctionOnSet"): ours(sum_function_on_set, "int"),
-    ("Functions", "Injection"): ours(injection, "set"),
-    ("Functions", "Surjection"): ours(surjection, "set"),
-    ("Functions", "Bijection"): ours(bijection, "set"),
-    ("Functions", "ExistsInjection"): ours(exists_injection, "bool"),
-    ("Functions", "ExistsSurjection"): ours(exists_surjection, "bool"),
-    ("Functions", "ExistsBijection"): ours(exists_bijection, "bool"),
-}

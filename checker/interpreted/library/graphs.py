@@ -10,7 +10,6 @@ from ....model.values.order import ordered, ranked
 from ....model.values.sets import as_frozenset, is_member, is_set
 from ....model.values.text import brief, show
 from ..runtime import apply, as_function, as_sequence, iterate, pairs_of, truth
-from .table import Key, Native, ours
 from .tlc import fingerprint
 
 Arcs = dict[Value, list[Value]]
@@ -254,23 +253,3 @@ def _others(values: Value, host: Value, known: dict[Value, int]) -> Iterator[Val
 
 def _has(clock: Value, node: Value) -> int:
     return apply(clock, node)
-
-
-NATIVES: dict[Key, Native] = {
-    ("TransitiveClosure", "Warshall"): Native(warshall, "set"),
-    ("Relation", "TransitiveClosure"): ours(transitive_closure),
-    ("Relation", "ReflexiveTransitiveClosure"): ours(reflexive_transitive_closure),
-    ("Relation", "IsConnected"): ours(is_connected, "bool"),
-    ("Graphs", "SimplePath"): Native(directed_simple_path, "set"),
-    ("Graphs", "AreConnectedIn"): Native(directed_are_connected, "bool"),
-    ("Graphs", "IsStronglyConnected"): Native(directed_is_strongly_connected, "bool"),
-    ("Graphs", "ConnectionsIn"): ours(connections_in),
-    ("Graphs", "HasCycle"): ours(has_cycle, "bool"),
-    ("Graphs", "Ancestors"): ours(ancestors, "set"),
-    ("Graphs", "Descendants"): ours(descendants, "set"),
-    ("UndirectedGraphs", "SimplePath"): Native(simple_path, "set"),
-    ("UndirectedGraphs", "AreConnectedIn"): Native(are_connected, "bool"),
-    ("UndirectedGraphs", "ConnectedComponents"): Native(connected_components, "set"),
-    ("GraphViz", "DotDiGraph"): Native(dot_digraph, "str"),
-    ("VectorClocks", "CausalOrder"): Native(causal_order),
-}

@@ -10,7 +10,6 @@ from ....model.diagnostics import EvaluationError
 from ....model.values.core import Value, boolean, kind_of, record
 from ....model.values.text import brief
 from ..runtime import apply, as_function
-from .table import Key, Native, ours
 
 
 def _natural(name: str, value: Value) -> int:
@@ -37,6 +36,7 @@ def _with_counters(combine: Callable[[Value, Value], Value]) -> Callable[[Value,
 bit_and = _bits("&", operator.and_)
 bit_or = _bits("|", operator.or_)
 bit_xor = _bits("^^", operator.xor)
+counted_and, counted_or, counted_xor = map(_with_counters, (bit_and, bit_or, bit_xor))
 
 
 def bit_not(value: Value) -> Value:
@@ -92,18 +92,3 @@ def _upper_tail(degrees: int, statistic: float) -> float:
         return math.exp(-half) * sum(half**k / math.factorial(k) for k in range(degrees // 2))
     terms = (half ** (k - 0.5) / math.gamma(k + 0.5) for k in range(1, (degrees + 1) // 2))
     return math.erfc(math.sqrt(half)) + math.exp(-half) * sum(terms)
-
-
-NATIVES: dict[Key, Native] = {
-    ("Bitwise", "&"): ours(bit_and, "int"),
-    ("Bitwise", "|"): ours(bit_or, "int"),
-    ("Bitwise", "^^"): ours(bit_xor, "int"),
-    ("Bitwise", "And"): Native(_with_counters(bit_and), "int"),
-    ("Bitwise", "Or"): Native(_with_counters(bit_or), "int"),
-    ("Bitwise", "Xor"): Native(_with_counters(bit_xor), "int"),
-    ("Bitwise", "Not"): Native(bit_not, "int"),
-    ("Bitwise", "shiftR"): Native(shift_right, "int"),
-    ("Combinatorics", "choose"): Native(choose, "int"),
-    ("DyadicRationals", "Reduce"): Native(reduced),
-    ("Statistics", "ChiSquare"): Native(chi_square, "bool"),
-}

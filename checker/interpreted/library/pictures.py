@@ -9,7 +9,6 @@ from ....model.values.core import Value, function, kind_of, record
 from ....model.values.order import ordered, ranked
 from ....model.values.text import brief
 from ..runtime import apply, as_function, as_sequence, pairs_of
-from .table import Key, Native
 
 
 def element_text(element: Value) -> Value:
@@ -81,11 +80,3 @@ def nodes_of_graph(nodes: Value, edges: Value, options: Value) -> Value:
         for position, node in enumerate(row):
             places[node] = _place((position + 0.5) * width / len(row), (index + 0.5) * height / len(levels))
     return function(places)
-
-
-NATIVES: dict[Key, Native] = {
-    ("SVG", "SVGElemToString"): Native(element_text, "str"),
-    ("SVG", "NodeOfRingNetwork"): Native(node_of_ring),
-    ("SVG", "PointOnLine"): Native(point_on_line),
-    ("SVG", "NodesOfDirectedMultiGraph"): Native(nodes_of_graph),
-}

@@ -37,7 +37,6 @@ from ....model.values.text import brief, show
 from ...result import Counterexample, Stats, Step
 from ..runtime import as_function, pairs_of, truth
 from .files import Files
-from .table import Effect, Key, Native
 
 NAMED_PREFIX = "s:"
 """Strings that begin so are registers like numbers; other strings name figures of the run."""
@@ -449,21 +448,3 @@ _FIGURES: dict[str, Callable[[Registers], Value]] = {
     "all:named": Registers._all_named,
 }
 """The strings that TLCGet knows (tlc2/module/TLCGetSet.java)."""
-
-NATIVES: dict[Key, Native] = {
-    ("TLC", "PrintT"): Native("registers.print_value", "bool", effect=Effect.FULL),
-    ("TLC", "Print"): Native("registers.print_and_return", effect=Effect.FULL),
-    ("TLC", "TLCSet"): Native("registers.set", "bool", effect=Effect.FULL),
-    ("TLC", "RandomElement"): Native("registers.random_element", effect=Effect.ONCE),
-    ("TLCExt", "TLCGetOrDefault"): Native("registers.get_or_default", effect=Effect.FULL),
-    ("TLCExt", "TLCGetAndSet"): Native("registers.get_and_set", effect=Effect.FULL),
-    ("TLCExt", "Trace"): Native("registers.trace", effect=Effect.FULL),
-    ("TLCExt", "CounterExample"): Native("registers.counterexample_value", effect=Effect.FULL),
-    ("_Possible", "_Track"): Native("registers.track_possible", "bool", effect=Effect.FULL),
-    ("_Possible", "_Counts"): Native("registers.possible_counts", effect=Effect.FULL),
-    ("_Possible", "_CheckName"): Native("registers.check_possible", "bool", effect=Effect.FULL),
-    ("_Possible", "_PrintCounts"): Native("registers.print_possible", "bool", effect=Effect.FULL),
-    ("Randomization", "RandomSubset"): Native("registers.random_subset", "set", effect=Effect.ONCE),
-    ("Randomization", "RandomSetOfSubsets"): Native("registers.random_set_of_subsets", "set", effect=Effect.ONCE),
-    ("Randomization", "TestRandomSetOfSubsets"): Native("registers.test_random_set_of_subsets", effect=Effect.ONCE),
-}

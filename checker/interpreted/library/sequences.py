@@ -14,8 +14,6 @@ from ....model.values.order import ordered, ranked
 from ....model.values.sets import LazySet, cardinality, is_finite, is_member, power_size
 from ....model.values.text import brief, show
 from ..runtime import apply, as_function, as_sequence, concatenate, equal, head, iterate, length, tail, truth
-from .functions import as_range, fold_function
-from .table import Key, Native, ours
 from .tlc import sort_sequence
 
 Binary = Callable[[Value, Value], Value]
@@ -336,44 +334,3 @@ def _occurrence(items: tuple[Value, ...], part: tuple[Value, ...], start: int) -
         if all(equal(x, y) for x, y in zip(items[place : place + len(part)], part, strict=True)):
             return place
     return None
-
-
-NATIVES: dict[Key, Native] = {
-    ("SequencesExt", "ToSet"): ours(as_range, "set"),
-    ("SequencesExt", "ToBag"): ours(to_bag),
-    ("SequencesExt", "SetToSeq"): Native(set_to_seq),
-    ("SequencesExt", "SetToSortSeq"): ours(set_to_sort_seq),
-    ("SequencesExt", "SetToSeqs"): Native(set_to_seqs, "set"),
-    ("SequencesExt", "SetToAllKPermutations"): ours(set_to_all_k_permutations, "set"),
-    ("SequencesExt", "SeqOf"): ours(seq_of, "set"),
-    ("SequencesExt", "BoundedSeq"): ours(seq_of, "set"),
-    ("SequencesExt", "Contains"): Native(contains, "bool"),
-    ("SequencesExt", "IsSorted"): ours(is_sorted, "bool"),
-    ("SequencesExt", "SelectInSeq"): Native(select_in_seq, "int"),
-    ("SequencesExt", "SelectInSubSeq"): Native(select_in_sub_seq, "int"),
-    ("SequencesExt", "SelectLastInSeq"): Native(select_last_in_seq, "int"),
-    ("SequencesExt", "SelectLastInSubSeq"): Native(select_last_in_sub_seq, "int"),
-    ("SequencesExt", "Cons"): ours(cons),
-    ("SequencesExt", "Last"): ours(last),
-    ("SequencesExt", "Reverse"): ours(reverse),
-    ("SequencesExt", "InsertAt"): ours(insert_at),
-    ("SequencesExt", "Remove"): ours(remove),
-    ("SequencesExt", "ReplaceAll"): ours(replace_all),
-    ("SequencesExt", "RemoveFirst"): Native(remove_first),
-    ("SequencesExt", "RemoveFirstMatch"): Native(remove_first_match),
-    ("SequencesExt", "Prefixes"): ours(prefixes, "set"),
-    ("SequencesExt", "Suffixes"): Native(suffixes, "set"),
-    ("SequencesExt", "IsPrefix"): Native(is_prefix, "bool"),
-    ("SequencesExt", "LongestCommonPrefix"): Native(longest_common_prefix),
-    ("SequencesExt", "FoldSeq"): Native(fold_function),
-    ("SequencesExt", "FoldLeft"): Native(fold_left),
-    ("SequencesExt", "FoldRight"): Native(fold_right),
-    ("SequencesExt", "FoldLeftDomain"): Native(fold_left_domain),
-    ("SequencesExt", "FoldRightDomain"): Native(fold_right_domain),
-    ("SequencesExt", "FlattenSeq"): ours(flatten_seq),
-    ("SequencesExt", "Zip"): ours(zip_sequences),
-    ("SequencesExt", "SubSeqs"): ours(sub_seqs, "set"),
-    ("SequencesExt", "AllSubSeqs"): Native(all_sub_seqs, "set"),
-    ("SequencesExt", "ReplaceFirstSubSeq"): Native(replace_first_sub_seq),
-    ("SequencesExt", "ReplaceAllSubSeqs"): Native(replace_all_sub_seqs),
-}

@@ -13,7 +13,6 @@ from ....model.values.set_operators import is_finite_set
 from ....model.values.sets import LazySet, cardinality, is_subset, power_size
 from ....model.values.text import brief, show
 from ..runtime import iterate, truth
-from .table import Key, Native, ours
 
 Binary = Callable[[Value, Value], Value]
 Unary = Callable[[Value], Value]
@@ -136,18 +135,3 @@ def k_subset(k: Value, values: Value) -> Value:
         raise EvaluationError(f"kSubset of {brief(k)} elements", expected="an integer", got=kind_of(k))
     cardinality(values)
     return SubsetsOfSize(k, values)
-
-
-NATIVES: dict[Key, Native] = {
-    ("FiniteSets", "IsFiniteSet"): Native(finite, "bool"),
-    ("Folds", "MapThenFoldSet"): ours(map_then_fold_set),
-    ("FiniteSetsExt", "FoldSet"): Native(fold_set),
-    ("FiniteSetsExt", "ReduceSet"): ours(reduce_set),
-    ("FiniteSetsExt", "SumSet"): ours(sum_set, "int"),
-    ("FiniteSetsExt", "ProductSet"): ours(product_set, "int"),
-    ("FiniteSetsExt", "MapThenSumSet"): ours(map_then_sum_set, "int"),
-    ("FiniteSetsExt", "Quantify"): Native(quantify, "int"),
-    ("FiniteSetsExt", "kSubset"): Native(k_subset, "set"),
-    ("FiniteSetsExt", "Max"): ours(maximum),
-    ("FiniteSetsExt", "Min"): ours(minimum),
-}

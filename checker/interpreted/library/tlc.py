@@ -23,7 +23,6 @@ from ....model.values.order import ordered, ranked
 from ....model.values.sets import LazySet, as_frozenset, is_finite, spelled
 from ....model.values.text import brief, show
 from ..runtime import FAILURES, as_function, as_sequence, equal, pairs_of, truth
-from .table import Effect, Key, Native
 
 
 class AssertionViolated(EvaluationError):
@@ -131,21 +130,3 @@ def to_trace(counterexample: Value) -> Value:
         )
     states = {as_function(pair)[1]: pair[2] for pair in ordered(pairs["state"])}
     return function(states)
-
-
-NATIVES: dict[Key, Native] = {
-    ("TLC", "JavaTime"): Native(java_time, "int", effect=Effect.ONCE),
-    ("TLC", "Permutations"): Native(permutations, "set"),
-    ("TLC", "ToString"): Native(to_string, "str"),
-    ("TLC", "TLCEval"): Native(evaluated),
-    ("TLC", ":>"): Native(single),
-    ("TLC", "@@"): Native(merge),
-    ("TLC", "SortSeq"): Native(sort_sequence, "seq"),
-    ("TLCExt", "TLCModelValue"): Native(model_value_of),
-    ("TLCExt", "TLCNoOp"): Native(evaluated),
-    ("TLCExt", "TLCDefer"): Native(done, "bool"),
-    ("TLCExt", "TLCCache"): Native(first_of),
-    ("TLCExt", "AssertEq"): Native(assert_equal, "bool"),
-    ("TLCExt", "TLCFP"): Native(fingerprint, "int"),
-    ("TLCExt", "ToTrace"): Native(to_trace),
-}

@@ -5,14 +5,15 @@ The forms: sets written out and sets by rule (empty ones of every kind among the
 
 from __future__ import annotations
 
+import inspect
 from collections.abc import Callable, Iterator
 from itertools import cycle
 
 import pytest
-from comitia.checker.interpreted.library import NATIVES, arity_of
-from comitia.checker.interpreted.library.table import Effect
+from comitia.checker.interpreted.library import function_of
 from comitia.checker.interpreted.program import Program
 from comitia.checker.interpreted.runtime import EVALUATION_FAILURES
+from comitia.checker.operators import INLINE, ROWS, Effect
 from comitia.model.diagnostics import EvaluationError
 from comitia.model.values import LazyFunction, function, sequence, set_string_order, sets, show
 from hypothesis import given, reject, settings
@@ -103,9 +104,11 @@ def operations(tmp_path_factory: pytest.TempPathFactory) -> Operations:
     found: dict[str, Callable[..., object]] = {}
     for i, formula in enumerate(formulas):
         found[formula] = program.globals[program.function(problem.module.definitions[f"Row{i}"], checked=True).name]
-    for (module, name), native in NATIVES.items():
-        if native.effect is Effect.NONE and callable(native.function) and module not in ("TLC", "TLCExt", "IOUtils"):
-            found[f"{module}!{name}"] = _taking_two(native.function, arity_of(native))
+    for (module, name), row in ROWS.items():
+        is_library = row.home not in (INLINE, "runtime", "registers")
+        if row.effect is Effect.NONE and is_library and module not in ("TLC", "TLCExt", "IOUtils"):
+            function = function_of(row, program.registers)
+            found[f"{module}!{name}"] = _taking_two(function, len(inspect.signature(function).parameters))
     return Operations(found)
 
 

@@ -10,8 +10,8 @@ from random import Random
 
 import pytest
 from comitia.checker.interpreted.failures import prepared_interpreter
-from comitia.checker.interpreted.library import NATIVES, natives_in
 from comitia.checker.interpreted.program import Program
+from comitia.checker.operators import ROWS
 from comitia.model import values
 from comitia.model.diagnostics import EvaluationError
 from comitia.model.modules.loader import load_module
@@ -54,12 +54,11 @@ DIFFERENT_ON_PURPOSE = {
 @contextmanager
 def without_native(*keys: tuple[str, str]) -> Iterator[None]:
     """The engine as if it knew nothing of these operators."""
-    taken = {key: natives_in(key[0]).pop(key) for key in keys if key in NATIVES}
+    taken = {key: ROWS.pop(key) for key in keys if key in ROWS and ROWS[key].arity is not None}
     try:
         yield
     finally:
-        for key, native in taken.items():
-            natives_in(key[0])[key] = native
+        ROWS.update(taken)
 
 
 def expressions_of(module: str, texts: Sequence[str], library: Sequence[Path] = ()) -> tuple[Problem, list[ir.Expr]]:
@@ -90,7 +89,7 @@ def test_native_operators_are_their_definitions(module: str, seed: int) -> None:
     problem, expressions = expressions_of(module, texts)
     for name, text, expr in zip(APPLICATIONS[module], texts, expressions, strict=True):
         native = value_of(problem, expr)
-        if (module, name) in NATIVES and (module, name) != ("Combinatorics", "choose"):
+        if (module, name) in ROWS and (module, name) != ("Combinatorics", "choose"):
             with without_native((module, name)):
                 assert native == value_of(problem, expr), text
 
@@ -115,6 +114,6 @@ def test_operators_are_those_of_the_community_modules(module: str, community: Pa
     problem, expressions = expressions_of(module, texts)
     ours = [value_of(problem, expr) for expr in expressions]
     problem, expressions = expressions_of(module, texts, [community])
-    with without_native(*[key for key in NATIVES if key[0] == module]):
+    with without_native(*[key for key in ROWS if key[0] == module]):
         for text, expected, expr in zip(texts, ours, expressions, strict=True):
             assert value_of(problem, expr) == expected, text

@@ -1,0 +1,53 @@
+"""The operator table: one row for each operator that an engine implements with a function of its own.
+
+`model.semantics.operators` declares the built-in operators; one that has no row here is refused by both engines. A row
+can also replace the definition of an operator in a module. For the modules that ship with Comitia, tests compare the
+function with the definition. In a user's file only the definitions that TLC overrides are replaced.
+"""
+
+from __future__ import annotations
+
+from ...model.modules.library import STANDARD_FOLDER
+from ...model.semantics import ir
+from ...model.semantics.operators import Operator
+from .row import INLINE, Effect, Key, Row, Trait
+from .table import ROWS
+
+
+def key_of(target: Operator | ir.Definition) -> Key:
+    """Return the module and the name of an operator, without the prefixes of instances."""
+    is_prefixed = isinstance(target, ir.Definition) and not target.name.endswith("!")
+    return target.module, target.name.rpartition("!")[2] if is_prefixed else target.name
+
+
+def row_of(operator: Operator) -> Row | None:
+    """Return the row of a built-in operator, or None if the engines refuse it."""
+    return ROWS.get((operator.module, operator.name))
+
+
+def native_of(definition: ir.Definition) -> Row | None:
+    """Return the row that replaces a module's definition, if there is one."""
+    row = ROWS.get(key_of(definition))
+    if row is None or not (row.in_tlc or _is_shipped(definition)):
+        return None
+    return row if row.arity == len(definition.params) else None
+
+
+def _is_shipped(definition: ir.Definition) -> bool:
+    span = definition.span
+    return span is not None and span.source.path is not None and span.source.path.parent == STANDARD_FOLDER
+
+
+def effect_of(target: Operator | ir.Definition) -> Effect:
+    """Return the effect of the operator itself. The body of a definition is not examined."""
+    row = native_of(target) if isinstance(target, ir.Definition) else row_of(target)
+    return Effect.NONE if row is None else row.effect
+
+
+def has_trait(node: object, trait: Trait) -> bool:
+    """Return whether `node` applies a built-in operator with this trait."""
+    row = row_of(node.operator) if isinstance(node, ir.Builtin) else None
+    return row is not None and trait in row.traits
+
+
+__all__ = ["INLINE", "ROWS", "Effect", "Key", "Row", "Trait", "effect_of", "has_trait", "key_of", "native_of", "row_of"]

@@ -1,0 +1,296 @@
+"""The rows of the operator table, by module."""
+
+from __future__ import annotations
+
+from typing import Final
+
+from .row import INLINE, Effect, Key, Row, Trait
+
+_MODULES: Final[dict[str | None, dict[str, Row]]] = {
+    None: {
+        "BOOLEAN": Row(INLINE, "set", cpp=INLINE),
+        "STRING": Row(INLINE, "set", cpp=INLINE, traits=Trait.LAZY),
+        r"\lnot": Row(INLINE, "bool", cpp=INLINE),
+        "SUBSET": Row("runtime.Subset", "set", cpp="subset_of", traits=Trait.LAZY | Trait.BUILDS_SET),
+        "UNION": Row(
+            "runtime.union_of", "set", cpp="union_of", cpp_is_boxed=True, traits=Trait.ALLOCATES | Trait.BUILDS_SET
+        ),
+        "DOMAIN": Row("runtime.domain_set", "set", cpp="domain_set"),
+        "=>": Row(INLINE, "bool", cpp=INLINE),
+        r"\equiv": Row(INLINE, "bool", cpp=INLINE),
+        "=": Row(INLINE, "bool", cpp=INLINE),
+        "#": Row(INLINE, "bool", cpp=INLINE),
+        r"\in": Row(INLINE, "bool", cpp=INLINE),
+        r"\notin": Row(INLINE, "bool", cpp=INLINE),
+        r"\subseteq": Row(INLINE, "bool", cpp=INLINE),
+        r"\cup": Row(INLINE, cpp="set_union", traits=Trait.ALLOCATES | Trait.BUILDS_SET),
+        r"\cap": Row(INLINE, "set", cpp=INLINE, traits=Trait.ALLOCATES | Trait.BUILDS_SET),
+        "\\": Row(INLINE, "set", cpp=INLINE, traits=Trait.ALLOCATES | Trait.BUILDS_SET),
+        "FunctionSet": Row("runtime.FunctionSet", "set", cpp="function_set", traits=Trait.LAZY | Trait.BUILDS_SET),
+    },
+    "Naturals": {
+        "Nat": Row(INLINE, "set", cpp=INLINE, traits=Trait.LAZY),
+        "+": Row(INLINE, "int", cpp=INLINE),
+        "-": Row(INLINE, "int", cpp=INLINE),
+        "*": Row(INLINE, "int", cpp=INLINE),
+        "^": Row("runtime.power", "int", cpp=INLINE),
+        "<": Row(INLINE, "bool", cpp=INLINE),
+        ">": Row(INLINE, "bool", cpp=INLINE),
+        r"\leq": Row(INLINE, "bool", cpp=INLINE),
+        r"\geq": Row(INLINE, "bool", cpp=INLINE),
+        "%": Row("runtime.modulo", "int", cpp=INLINE),
+        r"\div": Row("runtime.divide", "int", cpp=INLINE),
+        "..": Row("runtime.interval", "set", cpp=INLINE),
+    },
+    "Integers": {
+        "Int": Row(INLINE, "set", cpp=INLINE, traits=Trait.LAZY),
+        "-.": Row("runtime.negate", "int", cpp=INLINE),
+    },
+    "Sequences": {
+        "Seq": Row("runtime.Sequences", "set", cpp="sequences_of", traits=Trait.LAZY | Trait.BUILDS_SET),
+        "Len": Row(INLINE, "int", cpp="length"),
+        "Head": Row("runtime.head", cpp="head"),
+        "Tail": Row("runtime.tail", "seq", cpp="tail", traits=Trait.ALLOCATES | Trait.KEEPS_STRING),
+        r"\o": Row("runtime.concatenate", "seq", cpp="concatenate", traits=Trait.ALLOCATES | Trait.KEEPS_STRING),
+        "Append": Row("runtime.append", "seq", cpp="append", traits=Trait.ALLOCATES),
+        "SubSeq": Row("runtime.subsequence", "seq", cpp="subsequence", traits=Trait.ALLOCATES | Trait.KEEPS_STRING),
+        "SelectSeq": Row("runtime.select", "seq", cpp="select_sequence"),
+    },
+    "FiniteSets": {
+        "IsFiniteSet": Row("sets.finite", "bool", cpp="is_finite_set"),
+        "Cardinality": Row("runtime.cardinality", "int", cpp="cardinality"),
+    },
+    "Bags": {
+        "EmptyBag": Row("bags.empty_bag", cpp="empty_bag"),
+        "IsABag": Row("bags.is_a_bag", "bool", cpp="is_a_bag"),
+        "BagToSet": Row("bags.bag_to_set", "set", cpp="bag_to_set"),
+        "SetToBag": Row("bags.set_to_bag", cpp="set_to_bag"),
+        "BagUnion": Row("bags.bag_union", cpp="bag_union"),
+        "SubBag": Row("bags.sub_bags", "set", cpp="sub_bags"),
+        "BagCardinality": Row("bags.bag_cardinality", "int", cpp="bag_cardinality"),
+        "BagIn": Row("bags.bag_in", "bool", cpp="bag_in"),
+        "(+)": Row("bags.bag_cup", cpp="bag_cup"),
+        "(-)": Row("bags.bag_diff", cpp="bag_diff"),
+        r"\sqsubseteq": Row("bags.sub_bag_of", "bool", cpp="sub_bag_of"),
+        "CopiesIn": Row("bags.copies_in", "int", cpp="copies_in"),
+        "BagOfAll": Row("bags.bag_of_all", cpp="bag_of_all"),
+    },
+    "TLC": {
+        "JavaTime": Row("tlc.java_time", "int", effect=Effect.ONCE),
+        "Any": Row(INLINE, "set", cpp=INLINE),
+        "PrintT": Row("registers.print_value", "bool", cpp="print_value", cpp_is_boxed=True, effect=Effect.FULL),
+        "TLCGet": Row(INLINE, effect=Effect.FULL),
+        "Permutations": Row("tlc.permutations", "set", cpp="permutations"),
+        "RandomElement": Row("registers.random_element", effect=Effect.ONCE),
+        "ToString": Row("tlc.to_string", "str", cpp="to_string", traits=Trait.CREATES_STRING),
+        "TLCEval": Row("tlc.evaluated", cpp="evaluated"),
+        "Print": Row("registers.print_and_return", cpp="print_and_return", effect=Effect.FULL),
+        "Assert": Row(INLINE, "bool", cpp=INLINE),
+        "TLCSet": Row("registers.set", "bool", effect=Effect.FULL),
+        ":>": Row("tlc.single", cpp="single"),
+        "@@": Row("tlc.merge", cpp="merge", traits=Trait.ALLOCATES),
+        "SortSeq": Row("tlc.sort_sequence", "seq", cpp="sort_sequence"),
+    },
+    "TLCExt": {
+        "Trace": Row("registers.trace", effect=Effect.FULL),
+        "CounterExample": Row("registers.counterexample_value", effect=Effect.FULL),
+        "TLCModelValue": Row("tlc.model_value_of"),
+        "TLCDefer": Row("tlc.done", "bool"),
+        "TLCNoOp": Row("tlc.evaluated", cpp="evaluated"),
+        "TLCFP": Row("tlc.fingerprint", "int"),
+        "ToTrace": Row("tlc.to_trace"),
+        "AssertEq": Row("tlc.assert_equal", "bool", cpp="assert_equal"),
+        "AssertError": Row(INLINE, "bool", cpp=INLINE, effect=Effect.FULL),
+        "TLCGetOrDefault": Row("registers.get_or_default", effect=Effect.FULL),
+        "TLCCache": Row("tlc.first_of", cpp="first_of"),
+        "TLCGetAndSet": Row("registers.get_and_set", effect=Effect.FULL),
+    },
+    "Randomization": {
+        "RandomSubset": Row("registers.random_subset", "set", effect=Effect.ONCE),
+        "RandomSetOfSubsets": Row("registers.random_set_of_subsets", "set", effect=Effect.ONCE),
+        "TestRandomSetOfSubsets": Row("registers.test_random_set_of_subsets", effect=Effect.ONCE),
+    },
+    "_Possible": {
+        "_Counts": Row("registers.possible_counts", effect=Effect.FULL),
+        "_PrintCounts": Row("registers.print_possible", "bool", effect=Effect.FULL),
+        "_CheckName": Row("registers.check_possible", "bool", effect=Effect.FULL),
+        "_Track": Row("registers.track_possible", "bool", effect=Effect.FULL),
+    },
+    "Json": {
+        "ToJson": Row("json_text.to_json", "str", traits=Trait.CREATES_STRING, arity=1),
+        "ToJsonArray": Row("json_text.to_json_array", "str", traits=Trait.CREATES_STRING, arity=1),
+        "ToJsonObject": Row("json_text.to_json_object", "str", traits=Trait.CREATES_STRING, arity=1),
+        "JsonDeserialize": Row(
+            "registers.files.json_deserialize", effect=Effect.ONCE, traits=Trait.CREATES_STRING, arity=1
+        ),
+        "ndJsonDeserialize": Row(
+            "registers.files.nd_json_deserialize", effect=Effect.ONCE, traits=Trait.CREATES_STRING, arity=1
+        ),
+        "JsonSerialize": Row(
+            "registers.files.json_serialize", "bool", effect=Effect.FULL, traits=Trait.CREATES_STRING, arity=2
+        ),
+        "ndJsonSerialize": Row(
+            "registers.files.nd_json_serialize", "bool", effect=Effect.FULL, traits=Trait.CREATES_STRING, arity=2
+        ),
+    },
+    "CSV": {
+        "CSVRecords": Row(
+            "registers.files.csv_records", "int", effect=Effect.ONCE, traits=Trait.CREATES_STRING, arity=1
+        ),
+        "CSVWrite": Row("registers.files.csv_write", "bool", effect=Effect.FULL, traits=Trait.CREATES_STRING, arity=3),
+        "CSVRead": Row("registers.files.csv_read", effect=Effect.ONCE, traits=Trait.CREATES_STRING, arity=3),
+        "CSVWriteRecord": Row(
+            "registers.files.csv_write_record", "bool", effect=Effect.FULL, traits=Trait.CREATES_STRING, arity=4
+        ),
+    },
+    "IOUtils": {
+        "IOEnv": Row("files.environment", traits=Trait.CREATES_STRING, arity=0),
+        "IOExec": Row("files.io_exec", effect=Effect.FULL, traits=Trait.CREATES_STRING, arity=1),
+        "atoi": Row("files.to_integer", "int", traits=Trait.CREATES_STRING, arity=1),
+        "IODeserialize": Row(
+            "registers.files.io_deserialize", effect=Effect.ONCE, traits=Trait.CREATES_STRING, arity=2
+        ),
+        "Deserialize": Row("registers.files.deserialize", effect=Effect.ONCE, traits=Trait.CREATES_STRING, arity=2),
+        "IOEnvExec": Row("files.io_env_exec", effect=Effect.FULL, traits=Trait.CREATES_STRING, arity=2),
+        "IOExecTemplate": Row("files.io_exec_template", effect=Effect.FULL, traits=Trait.CREATES_STRING, arity=2),
+        "zeroPadN": Row("files.zero_pad", "str", traits=Trait.CREATES_STRING, arity=2),
+        "IOSerialize": Row(
+            "registers.files.io_serialize", "bool", effect=Effect.FULL, traits=Trait.CREATES_STRING, arity=3
+        ),
+        "Serialize": Row("registers.files.serialize", effect=Effect.FULL, traits=Trait.CREATES_STRING, arity=3),
+        "IOEnvExecTemplate": Row(
+            "files.io_env_exec_template", effect=Effect.FULL, traits=Trait.CREATES_STRING, arity=3
+        ),
+    },
+    "BagsExt": {
+        "BagAdd": Row("bags.bag_add", cpp="bag_add", arity=2, in_tlc=False),
+        "BagRemove": Row("bags.bag_remove", cpp="bag_remove", arity=2, in_tlc=False),
+        "BagRemoveAll": Row("bags.bag_remove_all", cpp="bag_remove_all", arity=2, in_tlc=False),
+        "FoldBag": Row("bags.fold_bag", arity=3),
+        "SumBag": Row("bags.sum_bag", "int", arity=1, in_tlc=False),
+        "ProductBag": Row("bags.product_bag", "int", arity=1, in_tlc=False),
+    },
+    "Functions": {
+        "Range": Row("functions.as_range", "set", arity=1, in_tlc=False),
+        "IsInjective": Row("functions.is_injective", "bool", arity=1),
+        "AntiFunction": Row("functions.anti_function", arity=1),
+        "FoldFunction": Row("functions.fold_function", arity=3),
+        "FoldFunctionOnSet": Row("functions.fold_function_on_set", arity=4),
+        "SumFunction": Row("functions.sum_function", "int", arity=1, in_tlc=False),
+        "SumFunctionOnSet": Row("functions.sum_function_on_set", "int", arity=2, in_tlc=False),
+        "Injection": Row("functions.injection", "set", arity=2, in_tlc=False),
+        "Surjection": Row("functions.surjection", "set", arity=2, in_tlc=False),
+        "Bijection": Row("functions.bijection", "set", arity=2, in_tlc=False),
+        "ExistsInjection": Row("functions.exists_injection", "bool", arity=2, in_tlc=False),
+        "ExistsSurjection": Row("functions.exists_surjection", "bool", arity=2, in_tlc=False),
+        "ExistsBijection": Row("functions.exists_bijection", "bool", arity=2, in_tlc=False),
+    },
+    "TransitiveClosure": {
+        "Warshall": Row("graphs.warshall", "set", arity=1),
+    },
+    "Relation": {
+        "TransitiveClosure": Row("graphs.transitive_closure", arity=2, in_tlc=False),
+        "ReflexiveTransitiveClosure": Row("graphs.reflexive_transitive_closure", arity=2, in_tlc=False),
+        "IsConnected": Row("graphs.is_connected", "bool", arity=2, in_tlc=False),
+    },
+    "Graphs": {
+        "SimplePath": Row("graphs.directed_simple_path", "set", arity=1),
+        "AreConnectedIn": Row("graphs.directed_are_connected", "bool", arity=3),
+        "IsStronglyConnected": Row("graphs.directed_is_strongly_connected", "bool", arity=1),
+        "ConnectionsIn": Row("graphs.connections_in", arity=1, in_tlc=False),
+        "HasCycle": Row("graphs.has_cycle", "bool", arity=1, in_tlc=False),
+        "Ancestors": Row("graphs.ancestors", "set", arity=2, in_tlc=False),
+        "Descendants": Row("graphs.descendants", "set", arity=2, in_tlc=False),
+    },
+    "UndirectedGraphs": {
+        "SimplePath": Row("graphs.simple_path", "set", arity=1),
+        "AreConnectedIn": Row("graphs.are_connected", "bool", arity=3),
+        "ConnectedComponents": Row("graphs.connected_components", "set", arity=1),
+    },
+    "GraphViz": {
+        "DotDiGraph": Row("graphs.dot_digraph", "str", traits=Trait.CREATES_STRING, arity=3),
+    },
+    "VectorClocks": {
+        "CausalOrder": Row("graphs.causal_order", arity=4),
+    },
+    "Bitwise": {
+        "&": Row("numbers.bit_and", "int", arity=2, in_tlc=False),
+        "|": Row("numbers.bit_or", "int", arity=2, in_tlc=False),
+        "^^": Row("numbers.bit_xor", "int", arity=2, in_tlc=False),
+        "And": Row("numbers.counted_and", "int", arity=4),
+        "Or": Row("numbers.counted_or", "int", arity=4),
+        "Xor": Row("numbers.counted_xor", "int", arity=4),
+        "Not": Row("numbers.bit_not", "int", arity=1),
+        "shiftR": Row("numbers.shift_right", "int", arity=2),
+    },
+    "Combinatorics": {
+        "choose": Row("numbers.choose", "int", arity=2),
+    },
+    "DyadicRationals": {
+        "Reduce": Row("numbers.reduced", arity=1),
+    },
+    "Statistics": {
+        "ChiSquare": Row("numbers.chi_square", "bool", arity=3),
+    },
+    "SVG": {
+        "SVGElemToString": Row("pictures.element_text", "str", traits=Trait.CREATES_STRING, arity=1),
+        "NodeOfRingNetwork": Row("pictures.node_of_ring", arity=5),
+        "PointOnLine": Row("pictures.point_on_line", arity=3),
+        "NodesOfDirectedMultiGraph": Row("pictures.nodes_of_graph", arity=3),
+    },
+    "SequencesExt": {
+        "ToSet": Row("functions.as_range", "set", arity=1, in_tlc=False),
+        "ToBag": Row("sequences.to_bag", arity=1, in_tlc=False),
+        "SetToSeq": Row("sequences.set_to_seq", arity=1),
+        "SetToSortSeq": Row("sequences.set_to_sort_seq", arity=2, in_tlc=False),
+        "SetToSeqs": Row("sequences.set_to_seqs", "set", arity=1),
+        "SetToAllKPermutations": Row("sequences.set_to_all_k_permutations", "set", arity=1, in_tlc=False),
+        "SeqOf": Row("sequences.seq_of", "set", arity=2, in_tlc=False),
+        "BoundedSeq": Row("sequences.seq_of", "set", arity=2, in_tlc=False),
+        "Contains": Row("sequences.contains", "bool", arity=2),
+        "IsSorted": Row("sequences.is_sorted", "bool", arity=2, in_tlc=False),
+        "SelectInSeq": Row("sequences.select_in_seq", "int", arity=2),
+        "SelectInSubSeq": Row("sequences.select_in_sub_seq", "int", arity=4),
+        "SelectLastInSeq": Row("sequences.select_last_in_seq", "int", arity=2),
+        "SelectLastInSubSeq": Row("sequences.select_last_in_sub_seq", "int", arity=4),
+        "Cons": Row("sequences.cons", arity=2, in_tlc=False),
+        "Last": Row("sequences.last", arity=1, in_tlc=False),
+        "Reverse": Row("sequences.reverse", arity=1, in_tlc=False),
+        "InsertAt": Row("sequences.insert_at", arity=3, in_tlc=False),
+        "Remove": Row("sequences.remove", arity=2, in_tlc=False),
+        "ReplaceAll": Row("sequences.replace_all", arity=3, in_tlc=False),
+        "RemoveFirst": Row("sequences.remove_first", arity=2),
+        "RemoveFirstMatch": Row("sequences.remove_first_match", arity=2),
+        "Prefixes": Row("sequences.prefixes", "set", arity=1, in_tlc=False),
+        "Suffixes": Row("sequences.suffixes", "set", arity=1),
+        "IsPrefix": Row("sequences.is_prefix", "bool", arity=2),
+        "LongestCommonPrefix": Row("sequences.longest_common_prefix", arity=1),
+        "FoldSeq": Row("functions.fold_function", arity=3),
+        "FoldLeft": Row("sequences.fold_left", arity=3),
+        "FoldRight": Row("sequences.fold_right", arity=3),
+        "FoldLeftDomain": Row("sequences.fold_left_domain", arity=3),
+        "FoldRightDomain": Row("sequences.fold_right_domain", arity=3),
+        "FlattenSeq": Row("sequences.flatten_seq", arity=1, in_tlc=False),
+        "Zip": Row("sequences.zip_sequences", arity=2, in_tlc=False),
+        "SubSeqs": Row("sequences.sub_seqs", "set", arity=1, in_tlc=False),
+        "AllSubSeqs": Row("sequences.all_sub_seqs", "set", arity=1),
+        "ReplaceFirstSubSeq": Row("sequences.replace_first_sub_seq", arity=3),
+        "ReplaceAllSubSeqs": Row("sequences.replace_all_sub_seqs", arity=3),
+    },
+    "Folds": {
+        "MapThenFoldSet": Row("sets.map_then_fold_set", arity=5, in_tlc=False),
+    },
+    "FiniteSetsExt": {
+        "FoldSet": Row("sets.fold_set", arity=3),
+        "ReduceSet": Row("sets.reduce_set", arity=3, in_tlc=False),
+        "SumSet": Row("sets.sum_set", "int", arity=1, in_tlc=False),
+        "ProductSet": Row("sets.product_set", "int", arity=1, in_tlc=False),
+        "MapThenSumSet": Row("sets.map_then_sum_set", "int", arity=2, in_tlc=False),
+        "Quantify": Row("sets.quantify", "int", arity=2),
+        "kSubset": Row("sets.k_subset", "set", arity=2),
+        "Max": Row("sets.maximum", arity=1, in_tlc=False),
+        "Min": Row("sets.minimum", arity=1, in_tlc=False),
+    },
+}
+
+ROWS: Final[dict[Key, Row]] = {(module, name): row for module, rows in _MODULES.items() for name, row in rows.items()}
