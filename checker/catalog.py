@@ -5,6 +5,7 @@
 
 from __future__ import annotations
 
+import re
 from collections.abc import Iterator
 from functools import cache
 from pathlib import Path
@@ -16,6 +17,8 @@ from ..model.files import is_file, is_folder, read_source
 from ..model.structs import Struct, field
 from .result import Verdict
 
+CONSTANT = re.compile(r"\s*([A-Za-z0-9_]+)\s*(?:=|<-)\s*(?=\S)")
+"""Matches the `NAME =` or `NAME <-` that starts the assignment of a constant."""
 MODELS = "models.toml"
 SUFFIX = ".tla"
 """Of the file of a module; no name of the catalog ends so."""

@@ -15,8 +15,7 @@ from ..model.semantics.ir import Level
 from ..model.semantics.levels import LEVEL_NAMES, LEVELS_UP_TO
 from ..model.source import Source, Span
 from ..model.syntax.parser import parse_expression
-from .catalog import Settings
-from .commands.target_options import CONSTANT
+from .catalog import CONSTANT, Settings
 
 NAME = re.compile(r"[A-Za-z0-9_!]*[A-Za-z][A-Za-z0-9_!]*")
 

@@ -1,4 +1,4 @@
-"""The options of `comitia check`: what each is called, and what they ask for together."""
+"""Declares and parses the options of `comitia check`."""
 
 from __future__ import annotations
 
@@ -9,13 +9,12 @@ from typing import Any
 import click
 
 from ...model.structs import Struct
+from ..api import DEFAULT_BEHAVIOURS, DEFAULT_DEPTH, ENGINES, Request, seeded_simulation
 from ..engine import FINGERPRINTS, Checkpointing, Interruption, Limits, Options, Simulation
-from ..workers import workers_option
+from .workers_option import workers_option
 
-ENGINES = ("auto", "interpreted", "compiled")
 GRAPH_ENDINGS = (".dot", ".graphml", ".ndjson")
-DEFAULT_BEHAVIOURS, DEFAULT_DEPTH, DEFAULT_MINUTES = 1_000, 100, 10.0
-MAX_SEED = 1 << 31
+DEFAULT_MINUTES = 10.0
 
 _FOLDER = click.Path(path_type=Path, file_okay=False)
 _COUNT = click.IntRange(min=1)
@@ -42,7 +41,7 @@ SIMULATION_OPTIONS = ("--num", "--depth", "--seed")
 
 
 def simulation_options(command: Callable[..., Any]) -> Callable[..., Any]:
-    """Adds the options that `read_simulation` reads."""
+    """Add the options that `parse_simulation` reads to a command."""
     for option in reversed(SIMULATING):
         command = option(command)
     return command
@@ -75,7 +74,7 @@ OPTIONS: tuple[Callable[..., Any], ...] = (
         "--stop-after",
         type=click.FloatRange(min=0, min_open=True),
         metavar="SECONDS",
-        help="Stop after this time and report the figures so far.",
+        help="Stop after this time and report the counts so far.",
     ),
     click.option("--no-deadlock", is_flag=True, help="Do not report deadlocks."),
     click.option(
@@ -126,58 +125,50 @@ SEARCH_OPTIONS = (
 
 
 def check_options(command: Callable[..., Any]) -> Callable[..., Any]:
-    """Decorates a command with all of them; it gets one argument `wishes`, made of their values by `read`."""
+    """Add the options that `parse_check_options` reads to a command."""
     for option in reversed(OPTIONS):
         command = option(command)
     return command
 
 
-class Wishes(Struct, eq=True):
-    """What the options of one command line ask for; `simulation` is None where all behaviours are to be checked."""
+class CheckOptions(Struct, eq=True):
+    """The parsed options of `comitia check`: the check to run, the files to write, and when to stop."""
 
-    engine: str
-    workers: int
+    request: Request
     emit_cpp: str | None
     json: str | None
     itf: str | None
-    limits: Limits
-    no_deadlock: bool
-    options: Options
-    simulation: Simulation | None
     changes_only: bool
     graph: Path | None
     interruption: Interruption
     seconds: float | None
-    """How long the check may take."""
+    """The time limit of `--stop-after`."""
 
 
-def read(given: dict[str, Any]) -> Wishes:
-    """The wishes behind the values that click hands over. Raises click.UsageError where they make no sense."""
-    simulation = read_simulation(given, SEARCH_OPTIONS)
+def parse_check_options(given: dict[str, Any]) -> CheckOptions:
+    """Parse the option values from click. Raise click.UsageError for an invalid combination."""
+    simulation = parse_simulation(given, SEARCH_OPTIONS)
     graph: Path | None = given["dump"]
     if graph is not None and graph.suffix not in GRAPH_ENDINGS:
         *others, last = GRAPH_ENDINGS
         raise click.UsageError(f"--dump writes files that end in {', '.join(others)} or {last}, not {graph.name}")
     interruption = Interruption()
-    return Wishes(
-        engine=given["engine"],
-        workers=given["workers"],
+    options = Options(
+        keep_going=given["keep_going"],
+        vacuity=not given["no_vacuity"],
+        coverage=given["coverage"],
+        why=given["why"],
+        record_graph=graph is not None,
+        checkpointing=_checkpointing(given, interruption),
+        fingerprint=given["fingerprint"],
+        queue_megabytes=given["queue_megabytes"],
+    )
+    limits = Limits(given["max_states"], given["max_depth"])
+    return CheckOptions(
+        request=Request(given["engine"], given["workers"], limits, options, simulation, given["no_deadlock"]),
         emit_cpp=given["emit_cpp"],
         json=given["json"],
         itf=given["itf"],
-        limits=Limits(given["max_states"], given["max_depth"]),
-        no_deadlock=given["no_deadlock"],
-        options=Options(
-            keep_going=given["keep_going"],
-            vacuity=not given["no_vacuity"],
-            coverage=given["coverage"],
-            why=given["why"],
-            record_graph=graph is not None,
-            checkpointing=_checkpointing(given, interruption),
-            fingerprint=given["fingerprint"],
-            queue_megabytes=given["queue_megabytes"],
-        ),
-        simulation=simulation,
         changes_only=given["difftrace"],
         graph=graph,
         interruption=interruption,
@@ -186,31 +177,27 @@ def read(given: dict[str, Any]) -> Wishes:
 
 
 def _checkpointing(given: dict[str, Any], interruption: Interruption) -> Checkpointing | None:
-    """A search that is resumed goes on writing where it is read from, unless told otherwise."""
+    """Parse the checkpoint options. Without `--checkpoint`, a resumed search saves to the folder it came from."""
     resume: Path | None = given["resume"]
     folder: Path | None = given["checkpoint"] or resume
     minutes: float | None = given["checkpoint_minutes"]
     if folder is None:
         if minutes is not None:
-            raise click.UsageError("--checkpoint-minutes says nothing without --checkpoint")
+            raise click.UsageError("--checkpoint-minutes cannot be used without --checkpoint")
         return None
     return Checkpointing(folder, DEFAULT_MINUTES if minutes is None else minutes, resume, interruption)
 
 
-def read_simulation(given: dict[str, Any], search_options: Sequence[str]) -> Simulation | None:
-    """The simulation that is asked for. Raises click.UsageError where an option has no meaning with or without it."""
+def parse_simulation(given: dict[str, Any], search_options: Sequence[str]) -> Simulation | None:
+    """Return the requested simulation, or None without `--simulate`.
+
+    Raise click.UsageError if one of `search_options` is given with `--simulate`, or a simulation option without it.
+    """
     is_simulation = given["simulate"]
     for name in search_options if is_simulation else SIMULATION_OPTIONS:
         key = "keep_going" if name == "--continue" else name.strip("-").replace("-", "_")
         if given[key] is not None and given[key] is not False:
-            raise click.UsageError(f"{name} says nothing {'with' if is_simulation else 'without'} --simulate")
+            raise click.UsageError(f"{name} cannot be used {'with' if is_simulation else 'without'} --simulate")
     if not is_simulation:
         return None
-    from secrets import randbelow
-
-    seed: int | None = given["seed"]
-    return Simulation(
-        given["num"] or DEFAULT_BEHAVIOURS,
-        given["depth"] or DEFAULT_DEPTH,
-        randbelow(MAX_SEED) if seed is None else seed,
-    )
+    return seeded_simulation(given["num"] or DEFAULT_BEHAVIOURS, given["depth"] or DEFAULT_DEPTH, given["seed"])

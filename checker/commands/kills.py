@@ -22,17 +22,18 @@ from typing import Any
 import click
 
 from ...model.diagnostics import InputError, did_you_mean
+from ..api import Request
 from ..catalog import CatalogModel, Target, catalog, find_target
-from ..engine import Limits
+from ..engine import Options
 from ..result import CheckResult, Verdict
 from .output import require_output, write_output
 from .target_options import settings_options, target_options
-from .variants import Checking, checking_options, combinations, read_checking, settings_of
+from .variants import check_variant, combinations, parse_request, request_options, settings_of
 
 AS_EXPECTED, NOT_AS_EXPECTED = 0, 1
 SEEDED = re.compile(r"/(?:.+-)?without-")
 END = "<!-- end of kills -->"
-AS_THE_CATALOG = Checking("auto", 1, Limits(), no_deadlock=False, simulation=None)
+DEFAULT_REQUEST = Request(options=Options(vacuity=False))
 SURVIVED = (Verdict.PASS, Verdict.INCOMPLETE)
 RESULT_COLUMNS = ("verdict", "killed by", "depth", "seconds")
 
@@ -50,19 +51,19 @@ class Table:
     """A kind of table: its columns, and what makes the rows for a protocol."""
 
     columns: tuple[str, ...]
-    rows: Callable[[str, Checking], Iterator[Row]]
+    rows: Callable[[str, Request], Iterator[Row]]
 
 
-def specification_rows(protocol: str, checking: Checking) -> Iterator[Row]:
+def specification_rows(protocol: str, request: Request) -> Iterator[Row]:
     """Each seeded bug of the specifications of the protocol, checked now."""
     for model in catalog():
         if model.protocol == protocol and SEEDED.search(model.name):
-            yield specification_row(model, check(model, checking))
+            yield specification_row(model, check(model, request))
 
 
-def check(model: CatalogModel, checking: Checking = AS_THE_CATALOG) -> CheckResult:
-    """The result of checking a model of the catalog as `comitia check` does."""
-    return checking.result(find_target(model.name))
+def check(model: CatalogModel, request: Request = DEFAULT_REQUEST) -> CheckResult:
+    """The result of request a model of the catalog as `comitia check` does."""
+    return check_variant(find_target(model.name), request)
 
 
 def specification_row(model: CatalogModel, result: CheckResult) -> Row:
@@ -81,10 +82,10 @@ def result_cells(result: CheckResult) -> tuple[str, ...]:
     return str(result.verdict), killer, str(depth), f"{stats.seconds:.1f}"
 
 
-def variant_rows(targets: Iterable[tuple[dict[str, str], Target]], checking: Checking) -> Iterator[Row]:
+def variant_rows(targets: Iterable[tuple[dict[str, str], Target]], request: Request) -> Iterator[Row]:
     """Each combination of values of constants, checked now; a bug is expected to violate something."""
     for values, target in targets:
-        result = checking.result(target)
+        result = check_variant(target, request)
         cells = (*(f"`{value}`" for value in values.values()), *result_cells(result))
         yield Row(cells, result.verdict not in (*SURVIVED, Verdict.ERROR))
 
@@ -114,7 +115,7 @@ def with_table(text: str, kind: str, lines: list[str], file: Path) -> str:
 @click.command(short_help="Check seeded bugs and show which property finds each.")
 @target_options
 @settings_options
-@checking_options
+@request_options
 @click.option(
     "--kind", type=click.Choice(list(TABLES)), default="specification", show_default=True, help="The table to print."
 )
@@ -146,16 +147,16 @@ def kills(
     The exit code is 0 if every model gives the result that the catalog records, or with --constant violates something.
     Otherwise it is 1.
     """
-    checking = read_checking(given)
+    request = parse_request(given)
     if constants:
         variants = list(combinations(constants))
         columns = (*variants[0], *RESULT_COLUMNS)
         settings = [settings_of(values, invariants, properties) for values in variants]
         targets = [find_target(target, config, library, one) for one in settings]
-        found = variant_rows(zip(variants, targets, strict=True), checking)
+        found = variant_rows(zip(variants, targets, strict=True), request)
     else:
         _require_protocol(target)
-        columns, found = TABLES[kind].columns, TABLES[kind].rows(target, checking)
+        columns, found = TABLES[kind].columns, TABLES[kind].rows(target, request)
     require_output(file)
     text = _text_of(file)
     if file is not None:

@@ -13,7 +13,7 @@ from ..report.json_report import error_object
 from ..result import CheckResult, Verdict
 from .output import STANDARD_OUTPUT, require_output, write_json
 from .target_options import settings_options, target_options
-from .variants import checking_options, combinations, read_checking, settings_of
+from .variants import check_variant, combinations, parse_request, request_options, settings_of
 
 NOT_FOUND = 1
 HEADINGS = ("verdict", "violated", "distinct", "depth", "seconds")
@@ -23,7 +23,7 @@ NOTHING_VIOLATED = (Verdict.PASS, Verdict.INCOMPLETE, Verdict.ERROR)
 @click.command(short_help="Check a model under several values of its constants.")
 @target_options
 @settings_options
-@checking_options
+@request_options
 @click.option(
     "--until", type=click.Choice(["violated"]), help="Stop at the first violation. The exit code is 1 if there is none."
 )
@@ -47,7 +47,7 @@ def sweep(
     cannot be evaluated has the verdict `error`; the others are checked all the same.
     """
     require_output(json_file)
-    checking, variants = read_checking(given), list(combinations(constants))
+    request, variants = parse_request(given), list(combinations(constants))
     names = list(variants[0])
     widths = [max(len(name), *(len(one[name]) for one in variants)) for name in names] + [10, 24, 12, 6, 8]
     rows: list[dict[str, Any]] = []
@@ -55,11 +55,13 @@ def sweep(
         click.echo(_line([*names, *HEADINGS], widths))
     is_found, code = False, 0
     for values in variants:
-        result = checking.result(find_target(target, config, library, settings_of(values, invariants, properties)))
-        figures = _figures(result)
-        rows.append({"constants": values, **figures, "error": result.error and error_object(result.error)})
+        result = check_variant(
+            find_target(target, config, library, settings_of(values, invariants, properties)), request
+        )
+        columns = _columns(result)
+        rows.append({"constants": values, **columns, "error": result.error and error_object(result.error)})
         if json_file != STANDARD_OUTPUT:
-            cells = [f"{cell:,}" if isinstance(cell, int) else str(cell or "") for cell in figures.values()]
+            cells = [f"{cell:,}" if isinstance(cell, int) else str(cell or "") for cell in columns.values()]
             click.echo(_line([*values.values(), *cells], widths))
         code = code or (result.exit_code if result.error is not None else 0)
         is_found = result.verdict not in NOTHING_VIOLATED
@@ -72,7 +74,7 @@ def sweep(
     ctx.exit(code)
 
 
-def _figures(result: CheckResult) -> dict[str, Any]:
+def _columns(result: CheckResult) -> dict[str, Any]:
     stats = result.stats
     return {
         "verdict": str(result.verdict),

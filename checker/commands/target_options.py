@@ -3,16 +3,13 @@
 from __future__ import annotations
 
 import os
-import re
 from collections.abc import Callable, Sequence
 from pathlib import Path
 
 import click
 
 from ...model.files import is_folder
-
-CONSTANT = re.compile(r"\s*([A-Za-z0-9_]+)\s*(?:=|<-)\s*(?=\S)")
-"""What an assignment begins with."""
+from ..catalog import CONSTANT
 
 
 def _folders(_context: click.Context, _option: click.Parameter, given: Sequence[str]) -> tuple[Path, ...]:

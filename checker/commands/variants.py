@@ -1,4 +1,4 @@
-"""One model under several values of its constants, as `comitia sweep` and `comitia kills` check it."""
+"""Checks one model with several values of its constants, for `comitia sweep` and `comitia kills`."""
 
 from __future__ import annotations
 
@@ -10,23 +10,21 @@ from typing import Any
 import click
 
 from ...model.diagnostics import SpecError
-from ...model.structs import Struct
-from ..catalog import Settings, Target, assignment
-from ..cli import make_engine, run_check, run_simulation
-from ..engine import Limits, Options, Simulation
+from ..api import ENGINES, Request, run_check
+from ..catalog import CONSTANT, Settings, Target, assignment
+from ..engine import Limits, Options
 from ..result import CheckResult, Stats, Verdict
-from ..workers import workers_option
-from .check_options import ENGINES, read_simulation, simulation_options
-from .target_options import CONSTANT
+from .check_options import parse_simulation, simulation_options
+from .workers_option import workers_option
 
 RANGE = re.compile(r"\s*(-?[0-9]+)\s*\.\.\s*(-?[0-9]+)\s*")
 PART = re.compile(r'"(?:[^"\\]|\\.)*"|<<|>>|.', re.DOTALL)
-"""A string, a bracket of two characters, or one character."""
+"""Matches one token of a list of values: a string, a tuple bracket, or any single character."""
 OPENING, CLOSING = ("(", "[", "{", "<<"), (")", "]", "}", ">>")
 
 
 def values_of(text: str) -> list[str]:
-    """The values that a list or range of them stands for: `1..3`, or `{"a"},{"b"}`."""
+    """Split a range (`1..3`) or a comma-separated list (`{"a"},{"b"}`) into its values."""
     numbers = RANGE.fullmatch(text)
     if numbers is not None:
         return [str(number) for number in range(int(numbers[1]), int(numbers[2]) + 1)]
@@ -41,9 +39,9 @@ def values_of(text: str) -> list[str]:
 
 
 def combinations(constants: Sequence[str]) -> Iterator[dict[str, str]]:
-    """Name → value for every combination, the last constant changing fastest. Raises click.BadParameter.
+    """Yield every combination of the constants' values, the last constant changing fastest.
 
-    `C <- Low, High` stands for two definitions, whose values are `<- Low` and `<- High`.
+    `C <- Low, High` stands for the two values `<- Low` and `<- High`. Raise click.BadParameter for an empty value.
     """
     choices: dict[str, list[str]] = {}
     for text in constants:
@@ -59,36 +57,23 @@ def combinations(constants: Sequence[str]) -> Iterator[dict[str, str]]:
 
 
 def settings_of(values: Mapping[str, str], invariants: tuple[str, ...], properties: tuple[str, ...]) -> Settings:
-    """The settings that give constants these values."""
+    """Return the settings that assign these values and add these invariants and properties."""
     return Settings(tuple(assignment(name, value) for name, value in values.items()), invariants, properties)
 
 
-class Checking(Struct, eq=True):
-    """How each model of a table is checked."""
-
-    engine: str
-    workers: int
-    limits: Limits
-    no_deadlock: bool
-    simulation: Simulation | None
-
-    def result(self, target: Target) -> CheckResult:
-        """The result for one model. What is wrong with the model is told here, and is in the result."""
-        engine = make_engine(self.engine, self.workers)
-        try:
-            if self.simulation is not None:
-                result = run_simulation(target, engine, self.simulation, None, self.no_deadlock)
-            else:
-                result = run_check(target, engine, self.limits, None, self.no_deadlock, Options(vacuity=False))
-        except SpecError as error:
-            result = CheckResult(Verdict.ERROR, Stats(), self.engine, error=error)
-        if result.error is not None:
-            click.echo(str(result.error), err=True)
-        return result
+def check_variant(target: Target, request: Request) -> CheckResult:
+    """Check one model of a table. An error is printed and returned in the result, so that the table can continue."""
+    try:
+        result = run_check(target, request)
+    except SpecError as error:
+        result = CheckResult(Verdict.ERROR, Stats(), request.engine, error=error)
+    if result.error is not None:
+        click.echo(str(result.error), err=True)
+    return result
 
 
-def checking_options(command: Callable[..., Any]) -> Callable[..., Any]:
-    """Adds the options that `read_checking` reads."""
+def request_options(command: Callable[..., Any]) -> Callable[..., Any]:
+    """Add the options that `parse_request` reads to a command."""
     for option in reversed(
         (
             click.option(
@@ -106,8 +91,8 @@ def checking_options(command: Callable[..., Any]) -> Callable[..., Any]:
     return command
 
 
-def read_checking(given: dict[str, Any]) -> Checking:
-    """What the options ask for. Raises click.UsageError where they make no sense."""
-    simulation = read_simulation(given, ("--max-states",))
+def parse_request(given: dict[str, Any]) -> Request:
+    """Parse the option values from click. Raise click.UsageError for an invalid combination."""
+    simulation = parse_simulation(given, ("--max-states",))
     limits = Limits(given["max_states"])
-    return Checking(given["engine"], given["workers"], limits, given["no_deadlock"], simulation)
+    return Request(given["engine"], given["workers"], limits, Options(vacuity=False), simulation, given["no_deadlock"])

@@ -12,7 +12,7 @@ import click
 
 from ..commands.output import STANDARD_OUTPUT, require_output, write_json, write_output
 from ..commands.target_options import library_option
-from ..workers import workers_option_with
+from ..commands.workers_option import workers_option_with
 from .batch import Judge, Judgement, followed, judgements, traces_of
 from .coverage import coverage_object, merged, percentage
 from .coverage_command import BELOW_MINIMUM, is_too_low

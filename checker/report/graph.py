@@ -9,23 +9,13 @@ from __future__ import annotations
 import json
 import re
 from collections.abc import Iterator
-from pathlib import Path
 from xml.sax.saxutils import escape
 
 from ...model import values
-from ..commands.output import write_output
 from ..result import StateGraph
 
 NOT_IN_XML = re.compile("[^\t\n\r\x20-\ud7ff\ue000-\ufffd\U00010000-\U0010ffff]")
 """Characters that XML cannot hold, escaped or not; Graphviz reads labels with the same rules."""
-
-
-def write_graph(path: Path, graph: StateGraph, name: str) -> None:
-    """Write the graph of the model of that name in the format that the ending tells, whole or not at all.
-
-    Raises InputError where the file cannot be written.
-    """
-    write_output(path, FORMATS[path.suffix](graph, name))
 
 
 def dot(graph: StateGraph, name: str) -> Iterator[str]:

@@ -1,18 +1,32 @@
 """Consensus protocols specified in TLA+, checked, implemented, and held together by trace validation.
 
-This is the package `comitia` itself; its parts lie beside each other in the source: `comitia.checker`, `comitia.impl`,
-`comitia.model`, `comitia.specs`.
+This is the top-level package. Its subpackages `checker`, `impl`, `model` and `specs` are top-level folders of the
+source tree. The names exported here are imported on first use, so that `import comitia` stays fast.
 """
 
 from __future__ import annotations
 
+from importlib import import_module
+
+TYPE_CHECKING = False  # importing `typing` for this would slow down `import comitia`
+if TYPE_CHECKING:
+    # These paths exist only in the installed package.
+    from .checker.api import Result, check, simulate  # pyright: ignore[reportMissingImports]
+    from .model.diagnostics import SpecError  # pyright: ignore[reportMissingImports]
+
+__all__ = ["Result", "SpecError", "check", "simulate"]
 __version__: str
 
 
-def __getattr__(name: str) -> str:
-    # Looking it up takes longer than most commands may.
+def __getattr__(name: str) -> object:
     if name == "__version__":
         from importlib.metadata import version
 
         return version(__name__)
+    if name in __all__:
+        return getattr(import_module(".model.diagnostics" if name == "SpecError" else ".checker.api", __name__), name)
     raise AttributeError(f"module {__name__!r} has no attribute {name!r}")
+
+
+def __dir__() -> list[str]:
+    return sorted({*globals(), *__all__, "__version__"})

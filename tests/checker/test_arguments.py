@@ -7,9 +7,10 @@ from pathlib import Path
 
 import pytest
 from click.testing import CliRunner
+from comitia.checker.api import Request, run_check
 from comitia.checker.catalog import Settings, find_target
-from comitia.checker.cli import main, make_engine, run_check, run_simulation
-from comitia.checker.engine import Limits, Simulation
+from comitia.checker.cli import main
+from comitia.checker.engine import Simulation
 from comitia.checker.report.terminal import counterexample_lines
 from comitia.checker.result import CheckResult
 from comitia.model.values import show
@@ -33,7 +34,7 @@ Spec == Init /\\ [][Next]_<<balance, log>> /\\ WF_balance(Next)
 def checked(folder: Path, engine: str, text: str = MODULE, **checks: tuple[str, ...]) -> CheckResult:
     module = folder / "Transfers.tla"
     module.write_text(text, encoding="utf-8")
-    return run_check(find_target(str(module), settings=Settings(**checks)), make_engine(engine, 1), Limits())
+    return run_check(find_target(str(module), settings=Settings(**checks)), Request(engine))
 
 
 def calls(result: CheckResult) -> list[str]:
@@ -83,5 +84,5 @@ def test_a_simulation_has_arguments(tmp_path: Path) -> None:
     (tmp_path / "Transfers.tla").write_text(MODULE, encoding="utf-8")
     settings = Settings(invariants=('balance["b"] < 2',))
     target = find_target(str(tmp_path / "Transfers.tla"), settings=settings)
-    result = run_simulation(target, make_engine("interpreted", 1), Simulation(20, 5, 1))
+    result = run_check(target, Request("interpreted", simulation=Simulation(20, 5, 1)))
     assert calls(result)[-1] == 'Move("a", "b")'

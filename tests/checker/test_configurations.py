@@ -7,9 +7,10 @@ from pathlib import Path
 
 import pytest
 from click.testing import CliRunner
+from comitia.checker.api import Request, run_check
 from comitia.checker.catalog import find_target
-from comitia.checker.cli import main, make_engine, run_check, run_simulation
-from comitia.checker.engine import Limits, Simulation
+from comitia.checker.cli import main
+from comitia.checker.engine import Simulation
 from comitia.checker.result import CheckResult, Verdict
 
 ENGINES = ("interpreted", "compiled")
@@ -70,7 +71,7 @@ def write(folder: Path, module: str, config: str) -> str:
 
 
 def check(folder: Path, engine: str, config: str, module: str = REACHED) -> CheckResult:
-    return run_check(find_target(write(folder, module, config)), make_engine(engine, 1), Limits())
+    return run_check(find_target(write(folder, module, config)), Request(engine))
 
 
 def test_operators_given_line_by_line(tmp_path: Path, engine: str) -> None:
@@ -98,11 +99,11 @@ def test_what_has_to_be_possible(
 
 def test_possible_in_both_engines(tmp_path: Path, engine: str) -> None:
     target = find_target(write(tmp_path, REACHED, "SPECIFICATION Spec _POSSIBLE Wraps AtThree Jumps"))
-    result = run_check(target, make_engine(engine, 1), Limits())
+    result = run_check(target, Request(engine))
     assert (result.verdict, result.violated, result.exit_code) == (Verdict.ASSUMPTION, "Jumps", 10)
     assert result.possible == (("Wraps", True), ("AtThree", True), ("Jumps", False))
     short, long = (
-        run_simulation(target, make_engine(engine, 1), Simulation(behaviours, depth, seed=1))
+        run_check(target, Request(engine, simulation=Simulation(behaviours, depth, seed=1)))
         for behaviours, depth in ((1, 2), (3, 20))
     )
     assert short.possible == (("Wraps", False), ("AtThree", False), ("Jumps", False))
@@ -145,5 +146,5 @@ def test_a_configuration_in_the_file_of_the_module(tmp_path: Path) -> None:
     file = tmp_path / "Reached.tla"
     file.write_text(section + REACHED)
     for target in (find_target(str(file)), find_target(str(file), file)):
-        result = run_check(target, make_engine("interpreted", 1), Limits())
+        result = run_check(target, Request("interpreted"))
         assert (result.verdict, result.violated) == (Verdict.INVARIANT, "Small")

@@ -6,11 +6,10 @@ from pathlib import Path
 
 import pytest
 from click.testing import CliRunner
+from comitia.checker.api import Request, run_check
 from comitia.checker.catalog import Target, find_target
-from comitia.checker.cli import main, run_check
+from comitia.checker.cli import main
 from comitia.checker.commands.export import exported, write
-from comitia.checker.engine import Limits
-from comitia.checker.interpreted.engine import InterpretedEngine
 from comitia.checker.result import CheckResult
 from comitia.model.structs import replace
 
@@ -63,7 +62,7 @@ def unpacked(path: Path, folder: Path) -> tuple[Target, Target]:
 
 
 def check(target: Target) -> CheckResult:
-    return run_check(target, InterpretedEngine(), Limits())
+    return run_check(target, Request("interpreted"))
 
 
 def test_the_folder_of_the_module_is_not_written_to(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:

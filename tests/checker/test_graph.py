@@ -8,7 +8,7 @@ from array import array
 from pathlib import Path
 
 import pytest
-from comitia.checker.report.graph import write_graph
+from comitia.checker.commands.check import write_graph
 from comitia.checker.result import StateGraph
 from comitia.model.diagnostics import InputError
 

@@ -5,9 +5,8 @@ from __future__ import annotations
 from pathlib import Path
 
 import pytest
+from comitia.checker.api import Request, run_check
 from comitia.checker.catalog import find_target
-from comitia.checker.cli import make_engine, run_check
-from comitia.checker.engine import Limits
 from comitia.checker.result import CheckResult, Verdict
 from comitia.model.diagnostics import SemanticError
 
@@ -55,7 +54,7 @@ def check(folder: Path, text: str, constants: str = "", engine: str = "interpret
     module = folder / f"{text.split()[2]}.tla"
     module.write_text(text, encoding="utf-8")
     module.with_suffix(".cfg").write_text(f"INIT Init NEXT Next INVARIANT Inv {constants}", encoding="utf-8")
-    return run_check(find_target(str(module)), make_engine(engine, 1), Limits())
+    return run_check(find_target(str(module)), Request(engine))
 
 
 def test_variants(engine: str, tmp_path: Path) -> None:

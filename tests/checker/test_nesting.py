@@ -5,9 +5,8 @@ from __future__ import annotations
 from pathlib import Path
 
 import pytest
+from comitia.checker.api import Request, run_check
 from comitia.checker.catalog import find_target
-from comitia.checker.cli import make_engine, run_check
-from comitia.checker.engine import Limits
 from comitia.checker.result import CheckResult, Verdict
 from comitia.model.diagnostics import SpecError, UnsupportedError
 
@@ -74,7 +73,7 @@ def check(
     text = MODULE.replace("{next}", following).replace("{invariant}", invariant).replace("{before}", before)
     module.write_text(text, encoding="utf-8")
     module.with_suffix(".cfg").write_text("INIT Init NEXT Next INVARIANT Inv CHECK_DEADLOCK FALSE", encoding="utf-8")
-    return run_check(find_target(str(module)), make_engine(engine, 1), Limits())
+    return run_check(find_target(str(module)), Request(engine))
 
 
 def figures(result: CheckResult) -> tuple[Verdict, int, int, int]:
@@ -135,5 +134,5 @@ def test_a_constant_nested_beyond_the_limit_is_refused(value: str, tmp_path: Pat
     module.write_text("---- MODULE Deep ----\nEXTENDS Integers\nCONSTANT C\nASSUME C = C\n====\n", encoding="utf-8")
     module.with_suffix(".cfg").write_text(f"CONSTANT C = {value}", encoding="utf-8")
     with pytest.raises(SpecError, match="nested more than 1,000 deep") as caught:
-        run_check(find_target(str(module)), make_engine("interpreted", 1), Limits())
+        run_check(find_target(str(module)), Request("interpreted"))
     assert caught.value.span is not None

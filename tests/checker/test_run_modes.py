@@ -12,7 +12,8 @@ from pathlib import Path
 
 import pytest
 from click.testing import CliRunner, Result
-from comitia.checker.cli import check, main
+from comitia.checker.cli import main
+from comitia.checker.commands.check import check
 
 from .interpreted.models import COUNTER, COUNTER_CONFIG, write_model
 
@@ -52,14 +53,14 @@ def report(*arguments: str) -> dict[str, object]:
 @pytest.mark.parametrize(
     ("options", "message"),
     [
-        (("--seed", "0"), "--seed says nothing without --simulate"),
-        (("--depth", "3"), "--depth says nothing without --simulate"),
-        (("--num", "3"), "--num says nothing without --simulate"),
-        (("--simulate", "--coverage"), "--coverage says nothing with --simulate"),
-        (("--simulate", "--continue"), "--continue says nothing with --simulate"),
-        (("--simulate", "--no-vacuity"), "--no-vacuity says nothing with --simulate"),
-        (("--simulate", "--resume", "x"), "--resume says nothing with --simulate"),
-        (("--checkpoint-minutes", "3"), "--checkpoint-minutes says nothing without --checkpoint"),
+        (("--seed", "0"), "--seed cannot be used without --simulate"),
+        (("--depth", "3"), "--depth cannot be used without --simulate"),
+        (("--num", "3"), "--num cannot be used without --simulate"),
+        (("--simulate", "--coverage"), "--coverage cannot be used with --simulate"),
+        (("--simulate", "--continue"), "--continue cannot be used with --simulate"),
+        (("--simulate", "--no-vacuity"), "--no-vacuity cannot be used with --simulate"),
+        (("--simulate", "--resume", "x"), "--resume cannot be used with --simulate"),
+        (("--checkpoint-minutes", "3"), "--checkpoint-minutes cannot be used without --checkpoint"),
         (("--dump", "graph.png"), "--dump writes files that end in .dot, .graphml or .ndjson, not graph.png"),
     ],
 )

@@ -4,9 +4,8 @@ from __future__ import annotations
 
 from pathlib import Path
 
+from comitia.checker.api import Request, run_check
 from comitia.checker.catalog import find_target
-from comitia.checker.cli import make_engine, run_check
-from comitia.checker.engine import Limits
 from comitia.checker.result import Verdict
 from comitia.model.semantics.operators import LANGUAGE_OPERATORS, STANDARD
 from comitia.model.semantics.symbols import NODE_OPERATORS
@@ -47,5 +46,5 @@ def test_all_signs(tmp_path: Path) -> None:
     module = tmp_path / "Signs.tla"
     module.write_text(MODULE.replace("{definitions}", definitions).replace("{uses}", uses), encoding="utf-8")
     module.with_suffix(".cfg").write_text("SPECIFICATION Spec INVARIANT Inv PROPERTY Live", encoding="utf-8")
-    result = run_check(find_target(str(module)), make_engine("interpreted", 1), Limits())
+    result = run_check(find_target(str(module)), Request("interpreted"))
     assert (result.verdict, result.stats.generated, result.stats.distinct) == (Verdict.PASS, 5, 4)

@@ -11,8 +11,8 @@ from dataclasses import dataclass, replace
 from pathlib import Path
 from random import Random
 
+from comitia.checker.api import Request, run_check
 from comitia.checker.catalog import Target
-from comitia.checker.cli import make_engine, run_check
 from comitia.checker.engine import Limits, Options
 from comitia.model.diagnostics import SpecError
 from comitia.model.syntax import tree
@@ -63,9 +63,7 @@ def engine_check(name: str, limits: Limits | None = None) -> Check:
         try:
             result = run_check(
                 Target(module.stem, module, config),
-                make_engine(name, 1),
-                limits or Limits(),
-                options=Options(vacuity=False),
+                Request(name, limits=limits or Limits(), options=Options(vacuity=False)),
             )
         except SpecError as error:
             return ("refused", str(error))

@@ -12,13 +12,10 @@ from pathlib import Path
 
 import pytest
 from comitia.checker import tlc
+from comitia.checker.api import Request, run_check
 from comitia.checker.catalog import CatalogModel, catalog, find_target
-from comitia.checker.cli import run_check
 from comitia.checker.commands.export import files_for_tlc
-from comitia.checker.compiled.engine import CompiledEngine
 from comitia.checker.compiled.toolchain.build import FLAGS_VARIABLE
-from comitia.checker.engine import Limits
-from comitia.checker.interpreted.engine import InterpretedEngine
 from comitia.checker.result import CheckResult, Verdict
 from comitia.model.diagnostics import InputError
 
@@ -61,8 +58,8 @@ def test_a_model_in_both(
         monkeypatch.delenv(JAVA_OPTIONS, raising=False)
     if (model.distinct or 0) > LONG_DISTINCT:
         monkeypatch.setenv(FLAGS_VARIABLE, "-O1")
-    engine = InterpretedEngine() if (model.generated or 0) < INTERPRETED_STATES else CompiledEngine(1)
-    ours = run_check(find_target(model.name), engine, Limits())
+    engine = "interpreted" if (model.generated or 0) < INTERPRETED_STATES else "compiled"
+    ours = run_check(find_target(model.name), Request(engine))
     assert figures_of(ours)[2:] == (model.generated, model.distinct, model.depth), "the catalog is out of date"
     assert (ours.verdict, ours.violated) == (model.verdict, model.violated), "the catalog is out of date"
     if model.simulate is not None:

@@ -16,8 +16,8 @@ from collections.abc import Callable
 from pathlib import Path
 
 import pytest
+from comitia.checker.api import make_engine
 from comitia.checker.catalog import Target
-from comitia.checker.cli import make_engine
 from comitia.checker.engine import Limits
 from comitia.checker.loading import load_problem
 from comitia.checker.result import CheckResult, Stats, Verdict

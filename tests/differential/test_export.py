@@ -6,11 +6,9 @@ from pathlib import Path
 
 import pytest
 from comitia.checker import tlc
+from comitia.checker.api import Request, run_check
 from comitia.checker.catalog import Target, find_target
-from comitia.checker.cli import run_check
 from comitia.checker.commands.export import exported, write
-from comitia.checker.engine import Limits
-from comitia.checker.interpreted.engine import InterpretedEngine
 from comitia.model.diagnostics import InputError
 
 from ..archive import read_archive
@@ -38,7 +36,7 @@ def run_exported(target: Target, folder: Path) -> tlc.TlcResult:
 
 
 def compare(target: Target, folder: Path) -> None:
-    ours, theirs = run_check(target, InterpretedEngine(), Limits()), run_exported(target, folder)
+    ours, theirs = run_check(target, Request("interpreted")), run_exported(target, folder)
     assert ours.verdict == theirs.verdict, theirs.message
     stats = ours.stats
     figures = [("generated", theirs.generated), ("distinct", theirs.distinct), ("depth", theirs.depth)]

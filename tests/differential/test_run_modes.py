@@ -9,9 +9,9 @@ from pathlib import Path
 
 import pytest
 from comitia.checker import tlc
+from comitia.checker.api import Request, run_check
 from comitia.checker.catalog import find_target
-from comitia.checker.cli import make_engine, run_check
-from comitia.checker.engine import Limits, Options
+from comitia.checker.engine import Options
 from comitia.checker.result import CheckResult, Verdict
 from comitia.model.diagnostics import InputError
 
@@ -62,7 +62,7 @@ def tlc_output(folder: Path, module: Path, *options: str) -> str:
 
 
 def ours(module: Path, options: Options) -> CheckResult:
-    return run_check(find_target(str(module)), make_engine("interpreted", 1), Limits(), None, True, options)
+    return run_check(find_target(str(module)), Request("interpreted", options=options, no_deadlock=True))
 
 
 def models() -> list[Path]:

@@ -6,9 +6,8 @@ from pathlib import Path
 
 import pytest
 from comitia.checker import tlc
+from comitia.checker.api import Request, run_check
 from comitia.checker.catalog import find_target
-from comitia.checker.cli import make_engine, run_check
-from comitia.checker.engine import Limits
 from comitia.checker.result import Verdict
 from comitia.model.diagnostics import InputError
 
@@ -30,7 +29,7 @@ def test_a_spec_in_both(module: Path) -> None:
     if not module.with_suffix(".cfg").exists():
         pytest.skip("a module that others use")
     target = find_target(str(module))
-    ours = run_check(target, make_engine("interpreted", 1), Limits())
+    ours = run_check(target, Request("interpreted"))
     theirs = tlc.run_tlc(target.module, target.config, timeout_seconds=TLC_SECONDS)
     assert ours.verdict == theirs.verdict, theirs.message
     if ours.verdict is not Verdict.ASSERT:

@@ -24,8 +24,8 @@ from pathlib import Path
 
 import click
 from comitia.checker import tlc
+from comitia.checker.api import make_engine
 from comitia.checker.catalog import Target
-from comitia.checker.cli import make_engine
 from comitia.checker.engine import Limits
 from comitia.checker.loading import load_problem
 from comitia.checker.result import EXIT_CODES, Verdict

@@ -1,0 +1,216 @@
+"""The entry point for running a check, from a command or from Python.
+
+`check`, `simulate` and `Result` are stable, and `comitia` exports them (docs/python.md). The commands call `run_check`,
+which returns the engines' full result.
+
+Checks run one at a time, because the order of strings, which decides how sets are enumerated, is process-wide.
+"""
+
+from __future__ import annotations
+
+import os
+from collections.abc import Iterable, Mapping
+from pathlib import Path
+from threading import RLock
+
+from ..model.diagnostics import InputError
+from ..model.files import is_folder
+from ..model.problem import Problem
+from ..model.structs import Struct, replace
+from .catalog import CONSTANT, Settings, Target, assignment, find_target
+from .engine import Engine, Limits, Observer, Options, Simulation
+from .plain_result import Result, plain_result
+from .result import CheckResult
+from .workers import AUTO, processors
+
+__all__ = ["Request", "Result", "check", "make_engine", "run_check", "simulate"]
+
+ENGINES = ("auto", "interpreted", "compiled")
+DEFAULT_BEHAVIOURS, DEFAULT_DEPTH = 1_000, 100
+MAX_RANDOM_SEED = 1 << 31
+
+AnyPath = str | os.PathLike[str]
+
+_ONE_AT_A_TIME = RLock()
+
+
+class Request(Struct, eq=True):
+    """How to check a model. With `simulation`, random behaviours are checked and `limits` and `options` are unused."""
+
+    engine: str = "auto"
+    workers: int = 1
+    limits: Limits = Limits()
+    options: Options = Options()
+    simulation: Simulation | None = None
+    no_deadlock: bool = False
+
+
+def check(
+    target: AnyPath,
+    *,
+    config: AnyPath | None = None,
+    constants: Mapping[str, int | bool | str] | None = None,
+    invariants: Iterable[str] = (),
+    properties: Iterable[str] = (),
+    library: Iterable[AnyPath] = (),
+    engine: str = "auto",
+    workers: int | str = 1,
+    deadlock: bool = True,
+    max_states: int | None = None,
+    max_depth: int | None = None,
+) -> Result:
+    """Check all reachable states of a model, as `comitia check` does. docs/python.md describes the parameters.
+
+    `target` is a .tla file or a name from `comitia list`. Raise SpecError if the model cannot be loaded, and TypeError
+    or ValueError for a bad argument. Violations and errors during the search are in the result.
+    """
+    for name, limit in (("max_states", max_states), ("max_depth", max_depth)):
+        if limit is not None:
+            _require_integer(name, limit)
+    request = replace(_request(engine, workers, deadlock), limits=Limits(max_states, max_depth))
+    return _run_plain(_target(target, config, constants, invariants, properties, library), request)
+
+
+def simulate(
+    target: AnyPath,
+    *,
+    config: AnyPath | None = None,
+    constants: Mapping[str, int | bool | str] | None = None,
+    invariants: Iterable[str] = (),
+    properties: Iterable[str] = (),
+    library: Iterable[AnyPath] = (),
+    engine: str = "auto",
+    workers: int | str = 1,
+    deadlock: bool = True,
+    behaviours: int = DEFAULT_BEHAVIOURS,
+    depth: int = DEFAULT_DEPTH,
+    seed: int | None = None,
+) -> Result:
+    """Check random behaviours of a model, as `comitia check --simulate` does. Errors are reported as by `check`.
+
+    The verdict is "incomplete" if nothing is violated. Without `seed`, one is drawn at random; the result holds it.
+    """
+    _require_integer("behaviours", behaviours)
+    _require_integer("depth", depth)
+    if seed is not None:
+        _require_integer("seed", seed, least=0)
+    request = replace(_request(engine, workers, deadlock), simulation=seeded_simulation(behaviours, depth, seed))
+    return _run_plain(_target(target, config, constants, invariants, properties, library), request)
+
+
+def run_check(target: Target, request: Request, observer: Observer | None = None) -> CheckResult:
+    """Load a model and check it. Raise SpecError if it cannot be loaded.
+
+    The TLA+ values in the result are valid only until the next check starts. A catalog model that is defined as a
+    simulation is simulated.
+    """
+    simulation = request.simulation or _catalog_simulation(target)
+    with _ONE_AT_A_TIME:
+        engine = make_engine(request.engine, request.workers)
+        problem = _load(target, request)
+        if simulation is None:
+            result = engine.check(problem, request.limits, observer, request.options)
+        else:
+            result = engine.simulate(problem, simulation, observer)
+    return replace(result, warnings=(*problem.warnings, *result.warnings))
+
+
+def generate_cpp(target: Target, request: Request) -> str:
+    """Return the C++ that the compiled engine would build. Raise SpecError if it does not support the model."""
+    from .compiled.engine import translation
+
+    with _ONE_AT_A_TIME:
+        return translation(_load(target, request), request.options)
+
+
+def make_engine(name: str, workers: int) -> Engine:
+    """Create the named engine. Only the modules of that engine are imported, to keep start-up short."""
+    assert name in ENGINES
+    if name == "interpreted":
+        from .interpreted.engine import InterpretedEngine
+
+        return InterpretedEngine()
+    if name == "compiled":
+        from .compiled.engine import CompiledEngine
+
+        return CompiledEngine(workers)
+    from .compiled.auto import AutoEngine
+
+    return AutoEngine(workers)
+
+
+def seeded_simulation(behaviours: int, depth: int, seed: int | None) -> Simulation:
+    """Return the parameters of a simulation, with a random seed if none is given."""
+    from secrets import randbelow
+
+    return Simulation(behaviours, depth, randbelow(MAX_RANDOM_SEED) if seed is None else seed)
+
+
+def _catalog_simulation(target: Target) -> Simulation | None:
+    if target.model is None or target.model.simulate is None:
+        return None
+    given = target.model.simulate
+    return Simulation(given["num"], given["depth"], given["seed"])
+
+
+def _load(target: Target, request: Request) -> Problem:
+    from .loading import load_problem
+
+    problem = load_problem(target)
+    if request.no_deadlock:
+        problem.check_deadlock = False
+    return problem
+
+
+def _run_plain(target: Target, request: Request) -> Result:
+    with _ONE_AT_A_TIME:  # the conversion reads the string order of this check
+        return plain_result(run_check(target, request))
+
+
+# --- arguments from Python --------------------------------------------------------------------------------------------
+
+
+def _request(engine: str, workers: int | str, deadlock: bool) -> Request:
+    if engine not in ENGINES:
+        raise ValueError(f"engine must be one of {', '.join(map(repr, ENGINES))}, not {engine!r}")
+    count = processors() if workers == AUTO else _require_integer("workers", workers)
+    return Request(engine, count, no_deadlock=not deadlock)
+
+
+def _require_integer(name: str, value: object, least: int = 1) -> int:
+    if not isinstance(value, int) or isinstance(value, bool):
+        raise TypeError(f"{name} must be an integer, not {value!r}")
+    if value < least:
+        raise ValueError(f"{name} must be at least {least}, not {value}")
+    return value
+
+
+def _target(
+    target: AnyPath,
+    config: AnyPath | None,
+    constants: Mapping[str, int | bool | str] | None,
+    invariants: Iterable[str],
+    properties: Iterable[str],
+    library: Iterable[AnyPath],
+) -> Target:
+    for name, items in (("invariants", invariants), ("properties", properties), ("library", library)):
+        if isinstance(items, str | os.PathLike):
+            raise TypeError(f"{name} must be a list; write {name}=[{items!r}]")
+    folders = tuple(map(Path, library))
+    for folder in folders:
+        if not is_folder(folder):
+            raise InputError(f"there is no folder {folder}")
+    assignments = tuple(_assignment(name, value) for name, value in (constants or {}).items())
+    settings = Settings(assignments, tuple(invariants), tuple(properties))
+    return find_target(os.fspath(target), None if config is None else Path(config), folders, settings)
+
+
+def _assignment(name: str, value: object) -> str:
+    """Return the configuration line that sets a constant. A string is TLA+ text, as on the command line."""
+    if not isinstance(value, int | str):
+        raise TypeError(f"the constant {name} must be an int, a bool or a str of TLA+ text, not {value!r}")
+    line = assignment(name, str(value).upper() if isinstance(value, bool) else str(value).strip())
+    match = CONSTANT.match(line)
+    if match is None or match[1] != name:
+        raise ValueError(f"a constant needs a name and a value, not {name!r}: {value!r}")
+    return line

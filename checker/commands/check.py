@@ -1,0 +1,117 @@
+"""`comitia check`: runs one check, prints its result and writes the files that the options name."""
+
+from __future__ import annotations
+
+import sys
+from collections.abc import Callable
+from pathlib import Path
+
+import click
+
+from ...model.diagnostics import InternalError, SpecError
+from ...model.structs import replace
+from ..api import Request, generate_cpp, run_check
+from ..catalog import Settings, Target, find_target
+from ..engine import Interrupted
+from ..report.progress import ProgressLine
+from ..result import CheckResult, StateGraph, Stats, Verdict
+from .check_options import CheckOptions, check_options, parse_check_options
+from .interrupts import STOP_REQUESTS
+from .output import STANDARD_OUTPUT, require_output, require_output_folder, write_json, write_output
+from .target_options import settings_options, target_options
+
+
+@click.command(short_help="Check a model.")
+@target_options
+@settings_options
+@check_options
+@click.pass_context
+def check(
+    ctx: click.Context,
+    target: str,
+    config: Path | None,
+    library: tuple[Path, ...],
+    constants: tuple[str, ...],
+    invariants: tuple[str, ...],
+    properties: tuple[str, ...],
+    **given: object,
+) -> None:
+    """Check TARGET: a .tla file, or a name from `comitia list`."""
+    find = lambda: find_target(target, config, library, Settings(constants, invariants, properties))  # noqa: E731
+    parsed = parse_check_options(given)
+    for file in (parsed.emit_cpp, parsed.json, parsed.itf, parsed.graph):
+        require_output(file)
+    if parsed.request.options.checkpointing is not None:
+        require_output_folder(parsed.request.options.checkpointing.folder)
+    if parsed.emit_cpp is not None:
+        write_output(parsed.emit_cpp, [generate_cpp(find(), parsed.request)])
+        return
+    with STOP_REQUESTS.stopping(parsed.interruption, parsed.seconds):
+        result, name = _run(target, find, parsed.request)
+        STOP_REQUESTS.report()
+        _report(result, name, parsed)
+    stopped = STOP_REQUESTS.exit_code if result.verdict is Verdict.INCOMPLETE else None
+    ctx.exit(result.exit_code if stopped is None else stopped)
+
+
+def _run(name: str, find: Callable[[], Target], request: Request) -> tuple[CheckResult, str]:
+    """Run the check and return its result with the model's name. Errors and interrupts become results too.
+
+    `name` is the target as the user typed it. It is returned if the model is not found.
+    """
+    progress = ProgressLine(sys.stderr)
+    try:
+        found = find()
+        name = found.name
+        result = run_check(found, request, progress)
+    except SpecError as error:
+        result = CheckResult(Verdict.ERROR, progress.last or Stats(), request.engine, error=error)
+    except Interrupted as interrupt:
+        result = replace(interrupt.result, seed=request.simulation.seed if request.simulation else None)
+    except KeyboardInterrupt:
+        result = CheckResult(Verdict.INCOMPLETE, Stats(), request.engine)
+    except (MemoryError, OSError, click.ClickException):
+        raise  # `Commands` reports these
+    except Exception as error:
+        result = CheckResult(Verdict.ERROR, Stats(), request.engine, error=InternalError(error))
+    finally:
+        progress.clear()
+    return result, name
+
+
+def _report(result: CheckResult, name: str, parsed: CheckOptions) -> None:
+    for warning in result.warnings:
+        click.echo(f"warning: {warning}", err=True)
+    if parsed.json != STANDARD_OUTPUT and (result.error is None or result.stats.generated):
+        from ..report.terminal import print_result
+
+        print_result(sys.stdout, result, name, changes_only=parsed.changes_only)
+    if result.error is not None:
+        sys.stdout.flush()
+        click.echo(str(result.error), err=True)
+    if parsed.json is not None:
+        from ..report.json_report import report_object
+
+        write_json(parsed.json, report_object(result, name, all_violations=parsed.request.options.keep_going))
+    if parsed.itf is not None:
+        _write_itf(parsed.itf, result, name)
+    if parsed.graph is not None and result.graph is None:
+        click.echo(f"there is no state graph: {parsed.graph} is not written", err=True)
+    elif parsed.graph is not None and result.graph is not None:
+        write_graph(parsed.graph, result.graph, name)
+
+
+def _write_itf(file: str, result: CheckResult, name: str) -> None:
+    from ..report.itf import typed_itf
+
+    if result.counterexample is None:
+        click.echo(f"there is no counterexample: {file} is not written", err=True)
+    else:
+        write_json(file, typed_itf(result.counterexample, name))
+
+
+def write_graph(path: Path, graph: StateGraph, name: str) -> None:
+    """Write a state graph atomically, in the format of the file's suffix. Raise InputError if that fails."""
+    from ..report.graph import FORMATS
+
+    write_output(path, FORMATS[path.suffix](graph, name))

@@ -1,0 +1,75 @@
+"""`comitia tlc`: checks a model with TLC and with Comitia, and compares the results."""
+
+from __future__ import annotations
+
+import tempfile
+from pathlib import Path
+
+import click
+
+from ..api import Request, run_check
+from ..catalog import find_target
+from ..engine import Options
+from ..result import CheckResult
+from ..tlc import TlcResult, run_tlc
+from .export import files_for_tlc
+from .target_options import target_options
+from .workers_option import workers_option
+
+DIFFERENT_FROM_TLC = 1
+NOT_REPORTED = "?"
+"""Shown in place of a count that TLC does not report, for example when an initial state violates an invariant."""
+
+
+@click.command(short_help="Compare the results of TLC and Comitia.")
+@target_options
+@workers_option
+@click.option("--no-deadlock", is_flag=True, help="Do not report deadlocks.")
+@click.pass_context
+def tlc(
+    ctx: click.Context, target: str, config: Path | None, library: tuple[Path, ...], workers: int, no_deadlock: bool
+) -> None:
+    """Check TARGET with TLC and with Comitia and compare their results. The exit code is 1 if they differ.
+
+    With several workers, TLC's depth varies from run to run. So do its counts if something is violated.
+    """
+    found = find_target(target, config, library)
+    with tempfile.TemporaryDirectory(prefix="comitia-tlc-") as folder:
+        theirs = run_tlc(
+            *files_for_tlc(found, Path(folder)),
+            check_deadlock=found.check_deadlock and not no_deadlock,
+            workers=workers,
+            library=found.library,
+        )
+    ours = run_check(found, Request(workers=workers, options=Options(vacuity=False), no_deadlock=no_deadlock))
+    is_equal = _print_comparison(ours, theirs)
+    ctx.exit(0 if is_equal else DIFFERENT_FROM_TLC)
+
+
+def _print_comparison(ours: CheckResult, theirs: TlcResult) -> bool:
+    """Print both results as a table, and return whether they agree.
+
+    The time taken, and anything that TLC does not report, is not compared.
+    """
+    is_unnamed = str(theirs.verdict) == "property" and theirs.violated is None  # TLC 2.15 does not name it
+    rows = [
+        ("verdict", str(ours.verdict), str(theirs.verdict)),
+        ("violated", ours.violated or "", NOT_REPORTED if is_unnamed else theirs.violated or ""),
+        ("generated", f"{ours.stats.generated:,}", _count(theirs.generated)),
+        ("distinct", f"{ours.stats.distinct:,}", _count(theirs.distinct)),
+        ("depth", f"{ours.stats.depth:,}", _count(theirs.depth)),
+    ]
+    different = {name for name, our_cell, their_cell in rows if their_cell not in (our_cell, NOT_REPORTED)}
+    times = ("seconds", f"{ours.stats.seconds:.2f}", f"{theirs.seconds:.2f}")
+    click.echo(f"{'':10} {'comitia':>20} {'TLC':>20}")
+    for name, our_cell, their_cell in [*rows, times]:
+        mark = "  differs" if name in different else ""
+        click.echo(f"{name:10} {our_cell:>20} {their_cell:>20}{mark}")
+    for message in (str(ours.error) if ours.error else "", theirs.message):
+        if message:
+            click.echo(f"\n{message}", err=True)
+    return not different
+
+
+def _count(number: int | None) -> str:
+    return NOT_REPORTED if number is None else f"{number:,}"

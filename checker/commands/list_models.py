@@ -1,0 +1,24 @@
+"""`comitia list`: lists the models of the catalog."""
+
+from __future__ import annotations
+
+import click
+
+from ..catalog import catalog
+
+
+@click.command(name="list", short_help="List the models of the catalog.")
+def list_models() -> None:
+    """List the models that come with Comitia, with their expected verdict and number of distinct states.
+
+    `*` marks the default model of a protocol.
+    """
+    rows = [("", "MODEL", "VERDICT", "DISTINCT", "MODULE")]
+    for model in catalog():
+        verdict = str(model.verdict) + (f" {model.violated}" if model.violated else "")
+        distinct = "" if model.distinct is None else f"{model.distinct:,}"
+        rows.append(("*" if model.default else "", model.name, verdict, distinct, model.module))
+    widths = [max(len(row[column]) for row in rows) for column in range(len(rows[0]))]
+    for mark, name, verdict, distinct, module in rows:
+        line = f"{mark:1} {name:{widths[1]}}  {verdict:{widths[2]}}  {distinct:>{widths[3]}}  {module}"
+        click.echo(line.rstrip())

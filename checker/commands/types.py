@@ -1,0 +1,41 @@
+"""`comitia types`: shows the types inferred for a model."""
+
+from __future__ import annotations
+
+from pathlib import Path
+
+import click
+
+from ...model.types import infer_types
+from ...model.values import set_string_order
+from ..catalog import find_target
+from ..interpreted.program import Program
+from ..interpreted.startup import create_startup_strings
+from ..loading import load_problem
+from ..report.types import types_lines, types_object
+from .output import STANDARD_OUTPUT, require_output, write_json
+from .target_options import target_options
+
+
+@click.command(name="types", short_help="Show the types inferred for a model.")
+@target_options
+@click.option("--definitions", is_flag=True, help="Show the types of definitions and their parameters too.")
+@click.option(
+    "--json", "json_file", metavar="FILE|-", help="Write the types as JSON to FILE. With `-`, print only that."
+)
+def show_types(
+    target: str, config: Path | None, library: tuple[Path, ...], definitions: bool, json_file: str | None
+) -> None:
+    """Show the type of each constant and variable of TARGET. If a type is not known, say why."""
+    require_output(json_file)
+    found = find_target(target, config, library)
+    problem = load_problem(found)
+    set_string_order(problem.strings)
+    program = Program(problem)
+    create_startup_strings(program)
+    types = infer_types(problem, program.constant_value)
+    if json_file != STANDARD_OUTPUT:
+        for line in types_lines(problem, types, definitions=definitions):
+            click.echo(line)
+    if json_file is not None:
+        write_json(json_file, types_object(problem, types, found.name, definitions=definitions))

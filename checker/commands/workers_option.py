@@ -1,0 +1,32 @@
+"""The option `--workers`, which takes a number or `auto`."""
+
+from __future__ import annotations
+
+from collections.abc import Callable
+from typing import Any
+
+import click
+
+from ..workers import AUTO, processors
+
+
+class _Workers(click.IntRange):
+    name = "workers"
+
+    def convert(self, value: Any, param: click.Parameter | None, ctx: click.Context | None) -> int:
+        return processors() if value == AUTO else super().convert(value, param, ctx)
+
+
+def workers_option_with(purpose: str) -> Callable[[click.decorators.FC], click.decorators.FC]:
+    """Return a decorator that adds `--workers`, with `purpose` as the start of its help text."""
+    return click.option(
+        "--workers",
+        type=_Workers(min=1),
+        default=1,
+        show_default=True,
+        metavar="N|auto",
+        help=f"{purpose} `auto`: one for each processor.",
+    )
+
+
+workers_option = workers_option_with("Number of threads.")
