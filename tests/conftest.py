@@ -1,10 +1,9 @@
-"""Options of the whole test suite: a corpus of modules to sweep, and golden files to write anew."""
+"""Command-line options and fixtures for the whole test suite."""
 
 from __future__ import annotations
 
 import os
 import signal
-from collections import Counter
 from collections.abc import Iterator
 from pathlib import Path
 
@@ -17,10 +16,12 @@ from comitia.checker.interpreted.engine import InterpretedEngine
 from comitia.model.caching import CACHE_VARIABLE
 from comitia.model.verifier import VERIFY_VARIABLE
 
+pytest_plugins = ["tests.tiers"]
+
 os.environ.setdefault(VERIFY_VARIABLE, "1")  # also for the commands that tests start
 
 JAVA_OPTIONS = "JDK_JAVA_OPTIONS"
-"""Java takes further options from this variable of the environment."""
+"""The environment variable from which Java reads extra options."""
 
 
 def pytest_addoption(parser: pytest.Parser) -> None:
@@ -46,14 +47,14 @@ def pytest_addoption(parser: pytest.Parser) -> None:
         help="check them with this engine (default auto, the one that a user gets)",
     )
     parser.addoption(
-        "--examples-workers", type=int, default=1, metavar="N", help="check them with so many workers (default 1)"
+        "--examples-workers", type=int, default=1, metavar="N", help="check them with N workers (default 1)"
     )
     parser.addoption(
         "--mutants",
         type=int,
         default=150,
         metavar="N",
-        help="change models at random N times for each seed (default 150): thousands now and then, by hand",
+        help="mutate models N times for each seed (default 150)",
     )
     parser.addoption(
         "--catalog-states",
@@ -74,22 +75,21 @@ def pytest_addoption(parser: pytest.Parser) -> None:
         type=int,
         default=4,
         metavar="N",
-        help="kill members of a cluster under load N times (default 4): a hundred now and then, by hand",
+        help="kill members of a cluster under load N times (default 4)",
     )
     parser.addoption(
         "--rewritings",
         type=int,
         default=40,
         metavar="N",
-        help="write N models in another way, which must change no figure (default 40)",
+        help="rewrite N models, which must not change their state counts (default 40)",
     )
-    parser.addoption("--all-cases", action="store_true", help="run every case of the tests that are marked `sampled`")
-    parser.addoption("--regenerate", action="store_true", help="write golden files anew instead of comparing with them")
+    parser.addoption("--regenerate", action="store_true", help="rewrite golden files instead of comparing with them")
 
 
 @pytest.fixture(scope="session", autouse=True)
 def compiled_objects(tmp_path_factory: pytest.TempPathFactory) -> Iterator[None]:
-    """What the compiled engine makes is kept for the session, made quickly rather than fast, and not the user's."""
+    """Give the test run its own compiler cache, and compile without optimisation to save time."""
     shared = tmp_path_factory.getbasetemp()
     if os.environ.get("PYTEST_XDIST_WORKER"):
         shared = shared.parent
@@ -102,7 +102,7 @@ def compiled_objects(tmp_path_factory: pytest.TempPathFactory) -> Iterator[None]
 
 @pytest.fixture(scope="session")
 def compiler() -> Compiler:
-    """That of the compiled engine; without one the test is skipped."""
+    """Return the C++ compiler, or skip the test if there is none."""
     try:
         return find_compiler()
     except CompilerMissing as missing:
@@ -111,7 +111,7 @@ def compiler() -> Compiler:
 
 @pytest.fixture(scope="session", autouse=True)
 def interruptible() -> Iterator[None]:
-    """Child processes heed interrupts even where the tests run in the background, and ignore them."""
+    """Let child processes receive SIGINT, which a shell ignores for tests that run in the background."""
     if signal.getsignal(signal.SIGINT) is signal.SIG_IGN:
         signal.signal(signal.SIGINT, signal.default_int_handler)
     yield
@@ -119,34 +119,15 @@ def interruptible() -> Iterator[None]:
 
 @pytest.fixture(scope="session", autouse=True)
 def quick_java() -> Iterator[None]:
-    """Most runs of TLC are over in a second: Java takes half as long where it optimises nothing."""
+    """Disable Java's optimising compiler. That halves the time of short TLC runs."""
     with pytest.MonkeyPatch.context() as patch:
         patch.setenv(JAVA_OPTIONS, "-XX:TieredStopAtLevel=1")
         yield
 
 
-def skip_unsampled(items: list[pytest.Item]) -> None:
-    """Of the cases of a test that is marked `sampled(N)`, the first and every Nth after it run."""
-    cases: Counter[str] = Counter()
-    for item in items:
-        if (sampled := item.get_closest_marker("sampled")) is not None:
-            test = item.nodeid.partition("[")[0]
-            if cases[test] % sampled.args[0]:
-                item.add_marker(pytest.mark.skip(reason="not in the sample (--all-cases)"))
-            cases[test] += 1
-
-
-@pytest.hookimpl(trylast=True)  # after -k has chosen
-def pytest_collection_modifyitems(config: pytest.Config, items: list[pytest.Item]) -> None:
-    """Tests that take minutes start first, so that no worker is left alone with one at the end."""
-    if not config.getoption("--all-cases"):
-        skip_unsampled(items)
-    items.sort(key=lambda item: item.get_closest_marker("long") is None)
-
-
 @pytest.fixture(scope="session")
 def corpus(request: pytest.FixtureRequest) -> list[Path]:
-    """The .tla files under the folders that `--corpus` names; without one the test is skipped."""
+    """Return the .tla files in the `--corpus` folders, or skip the test if none is given."""
     folders: list[str] = request.config.getoption("--corpus") or []
     if not folders:
         pytest.skip("no --corpus DIR given")
@@ -158,34 +139,34 @@ def corpus(request: pytest.FixtureRequest) -> list[Path]:
 
 @pytest.fixture
 def mutants(request: pytest.FixtureRequest) -> int:
-    """How many random changes of models are tried for each seed."""
+    """Return the number of model mutations for each seed."""
     count: int = request.config.getoption("--mutants") or 0
     return count
 
 
 @pytest.fixture
 def catalog_states(request: pytest.FixtureRequest) -> int:
-    """The number of generated states up to which models of the catalog are checked; 0 is no bound."""
+    """Return the largest number of generated states of a catalog model to check; 0 means no limit."""
     count: int = request.config.getoption("--catalog-states") or 0
     return count
 
 
 @pytest.fixture
 def tlc_states(request: pytest.FixtureRequest) -> int:
-    """The number of generated states up to which models of the catalog are checked by TLC too; 0 is no bound."""
+    """Return the largest number of generated states of a catalog model to check in TLC; 0 means no limit."""
     count: int = request.config.getoption("--tlc-states") or 0
     return count
 
 
 @pytest.fixture
 def regenerate(request: pytest.FixtureRequest) -> bool:
-    """Whether golden files are to be written anew."""
+    """Return whether golden files should be rewritten."""
     return bool(request.config.getoption("--regenerate"))
 
 
 @pytest.fixture(params=["interpreted", "compiled"])
 def engine(request: pytest.FixtureRequest) -> Engine:
-    """Each engine in turn."""
+    """Run the test once with each engine."""
     if request.param == "interpreted":
         return InterpretedEngine()
     request.getfixturevalue("compiler")

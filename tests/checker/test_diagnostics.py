@@ -56,8 +56,7 @@ def test_the_message(path: Path, tmp_path: Path, monkeypatch: pytest.MonkeyPatch
     assert actual == case.files[EXPECTED], "run pytest --regenerate if the change is meant"
 
 
-@every_case
-def test_the_exit_code_is_that_of_tlc(path: Path) -> None:
+def check_exit_code(path: Path) -> None:
     case = read_archive(path)
     if TLC not in case.files:
         assert "Spec.tla" not in case.files or "Spec.cfg" not in case.files or case.command != ["check", "Spec.tla"]
@@ -68,9 +67,8 @@ def test_the_exit_code_is_that_of_tlc(path: Path) -> None:
     assert (ours != theirs) is (DIFFERS in case.heading)
 
 
-@every_case
-def test_a_message_is_readable(path: Path) -> None:
-    """It fits on a screen, says where, and speaks of TLA+, not of our grammar."""
+def check_readability(path: Path) -> None:
+    """Check that a message fits on a screen, has a location and uses no terminal names of the grammar."""
     lines = read_archive(path).files[EXPECTED].splitlines()
     assert len(lines) <= MAX_LINES and max(map(len, lines)) <= MAX_COLUMNS
     if "error: " in lines[1] and not lines[1].startswith("input error: "):
@@ -79,6 +77,16 @@ def test_a_message_is_readable(path: Path) -> None:
     unquoted = {word.strip("`,.:;()") for line in lines[1:] if " | " not in line for word in line.split()}
     terminals = {name for row in lalr.parser().tables.actions for name in row if name.isupper() and "_" in name}
     assert not (terminals | {"IDENT", "DEFEQ", "RPAREN", "INFIX"}) & unquoted
+
+
+@pytest.mark.parametrize("check", [check_exit_code, check_readability])
+def test_the_recorded_messages_follow_the_rules(check) -> None:
+    for path in CASES:
+        try:
+            check(path)
+        except AssertionError as error:
+            error.add_note(f"in {path}")
+            raise
 
 
 def test_the_corpus_is_large_enough() -> None:

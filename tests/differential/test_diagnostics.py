@@ -12,8 +12,6 @@ from ..archive import read_archive
 from .tlc_exit_codes import tlc_exit_code
 
 CASES = sorted((Path(__file__).parent.parent / "testdata" / "diagnostics").rglob("*.txt"))
-EVERY = 40
-"""One in so many cases is run: TLC takes a second to start."""
 
 
 @pytest.fixture(autouse=True, scope="module")
@@ -26,7 +24,8 @@ def old_tlc() -> None:
         pytest.skip("the cases hold the codes of TLC 2.15")
 
 
-@pytest.mark.parametrize("path", CASES[::EVERY], ids=lambda path: f"{path.parent.name}/{path.stem}")
+@pytest.mark.sampled(40)
+@pytest.mark.parametrize("path", CASES, ids=lambda path: f"{path.parent.name}/{path.stem}")
 def test_the_exit_code(path: Path) -> None:
     case = read_archive(path)
     assert tlc_exit_code(case) == case.files.get("tlc")
