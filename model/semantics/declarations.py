@@ -1,4 +1,4 @@
-"""What the modules of a closure declare: the constants and variables for which an INSTANCE substitutes."""
+"""Lists the constants and variables that each module declares, which an INSTANCE must substitute."""
 
 from __future__ import annotations
 
@@ -12,7 +12,7 @@ from .symbols import InnerModule
 
 
 class Declared(Struct, eq=True):
-    """A constant or variable that a module, or one it extends, declares."""
+    """A constant or variable declared by a module or by a module that it extends."""
 
     name: str
     params: tuple[tree.Parameter, ...]
@@ -21,31 +21,31 @@ class Declared(Struct, eq=True):
 
 
 def placeholders(arity: int, span: Span) -> tuple[tree.Parameter, ...]:
-    """Formal parameters for something of which only the arity is known."""
+    """Invent formal parameters a1, a2, … for an operator whose declaration gives only its arity."""
     return tuple(tree.Parameter(span, f"a{i + 1}") for i in range(arity))
 
 
 class Declarations:
-    """Answers from the trees alone, before anything is resolved."""
+    """Finds the declarations of modules from their syntax trees, before any name is resolved."""
 
     def __init__(self, modules: Mapping[str, tree.Module]) -> None:
         self._modules = modules
         self._parameter_free: dict[str, bool] = {}
 
     def is_built_in(self, name: str) -> bool:
-        """Whether a module name stands for rows of the operator table."""
+        """Return True if the module comes from the table of built-in operators instead of a file."""
         return name in STANDARD or (name in BUILT_IN_MODULES and name not in self._modules)
 
     def is_parameter_free(self, name: str) -> bool:
-        """Whether neither the module nor one that it extends declares a constant or variable."""
+        """Return True if neither the module nor any that it extends declares a constant or variable."""
         if name not in self._parameter_free:
             self._parameter_free[name] = not self.of(name, {})
         return self._parameter_free[name]
 
     def of(self, module: str | InnerModule, visible: Mapping[str, InnerModule]) -> list[Declared]:
-        """What a module and those it extends declare, each name once, in the order of declaration.
+        """List the declarations of a module and of those that it extends, in order and without duplicates.
 
-        `visible` are the inner modules that it may extend.
+        `visible` has the inner modules that it may extend.
         """
         out: dict[str, Declared] = {}
         self._collect(module, visible, out, set())

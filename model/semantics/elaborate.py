@@ -1,12 +1,12 @@
-"""Modules: what their units declare and define, EXTENDS, INSTANCE and inner modules.
+"""Drives the resolution of modules and their definitions.
 
-A module and those it extends are resolved together as one universe (see `symbols`). The root, and each module that is
-instanced, is resolved in full and checked: every definition in order, so that a name has no meaning before it is
-defined. For an INSTANCE the module is then gone through again with its declarations substituted; the definitions of
-that universe are resolved when something refers to them. Modules without constants and variables are shared by all.
+A module and those that it extends are resolved together as one universe (see `symbols`). The root module and each
+instanced module are first resolved and checked in full, in source order, so a name cannot be used before its
+definition. Each INSTANCE then processes its module again with the substitutions applied, and resolves those definitions
+on first use. Modules without constants and variables are resolved once and shared.
 
-Differences from SANY (tla2sany/semantic/Generator.java): the first error ends the work; proofs are not looked at; a LET
-may hold an INSTANCE without a name; an operator handed over as an argument may be given the arguments of its instance.
+Differences from SANY (tla2sany/semantic/Generator.java): resolution stops at the first error, proofs are ignored, a LET
+may contain an unnamed INSTANCE, and an operator passed as an argument may include its instance's arguments.
 """
 
 from __future__ import annotations
@@ -27,8 +27,11 @@ from .units import elaborate_module, outermost, process_let
 
 
 class Elaborator:
-    """Resolves modules. `modules` holds the tree of every module of the closure that is read from a file; `home_of`
-    knows which module that could be extended defines a name."""
+    """Holds the state of resolving one specification.
+
+    `modules` has the syntax tree of every module that was read from a file. `home_of` returns a module that defines a
+    given name, for the hint to add it to EXTENDS.
+    """
 
     def __init__(
         self,
@@ -39,7 +42,7 @@ class Elaborator:
         self.modules = modules
         self.home_of = home_of
         self.companions = companions
-        """The modules among them that come along."""
+        """The names of the modules that are bundled with Comitia."""
         self.declarations = Declarations(modules)
         self.levels = Levels()
         self.stand_ins: Mapping[tuple[str, str], ir.Definition] = {}
@@ -53,12 +56,12 @@ class Elaborator:
         self.variables: list[ir.Variable] = []
         self.constants: dict[str, ir.Constant] = {}
         self.instances: list[Universe] = []
-        """Those of the modules that are instanced, but in a LET."""
+        """The universes of all INSTANCE statements outside a LET."""
         self.warnings: list[str] = []
         self.recursive_functions: dict[ir.Local, bool] = {}
-        """The functions being defined, and whether each has been referred to in its own body."""
+        """The function definitions in progress. The value is True once a body has referred to its own function."""
         self.labels: dict[Scope, set[str]] = {}
-        """The labels of each definition, and of each label."""
+        """The labels seen so far directly within each definition or label, to detect duplicates."""
         self.selections: dict[tuple[Defined, str], Defined] = {}
         self._pending: list[ir.Definition] = []
         self._checked_alone: dict[tree.Module, bool] = {}
@@ -66,11 +69,11 @@ class Elaborator:
     # --- definitions -------------------------------------------------------------------------------------------------
 
     def resolver(self, universe: Universe, frame: Frame, module: str) -> Resolver:
-        """A resolver for something that has been checked before."""
+        """Return a resolver that skips the checks, for text that has been checked before."""
         return Resolver(self, universe, frame, False, module, {})
 
     def definition(self, symbol: Defined, is_checked: bool = False) -> ir.Definition:
-        """The definition that a symbol stands for, resolved unless it is being resolved already."""
+        """Return the IR definition of a symbol, resolving it on first use. During recursion its body is still None."""
         if symbol.original is not None:
             return self._instanced(symbol, symbol.original)
         if symbol.definition is None:
@@ -83,11 +86,14 @@ class Elaborator:
         return definition
 
     def _instanced(self, symbol: Defined, original: Defined) -> ir.Definition:
-        """What an INSTANCE brings: a configuration may replace it and leave alone what its own module refers to."""
+        """Return the copy of a definition that an INSTANCE imports.
+
+        It is a copy so that a configuration can replace it without affecting calls inside the instanced module.
+        """
         if symbol.definition is None:
             definition = self.definition(original)
             if definition.body is None:
-                return definition  # it leads back to itself through the operators given to the instance
+                return definition  # still in progress: it is recursive through an operator passed to the instance
             symbol.definition = replace(definition, is_instanced=True)
             self._pending.append(symbol.definition)
         return symbol.definition
@@ -137,7 +143,7 @@ class Elaborator:
             self._pending.append(definition)
 
     def _body(self, r: Resolver, symbol: Defined, definition: ir.Definition) -> None:
-        """Fills in the parameters and the body of a definition."""
+        """Resolve the parameters and the body of a definition, and store them in it."""
         unit = symbol.unit
         own = len(definition.params) - len(symbol.params)
         scope = Scope(symbol.scope, kind=ScopeKind.DEFINITION)
@@ -150,7 +156,7 @@ class Elaborator:
             definition.body = r.expr(unit.body, scope)
 
     def substituted_definition(self, symbol: Substituted) -> ir.Definition:
-        """The definition `I!x` that holds what an INSTANCE substitutes for `x`, where that is not just a name."""
+        """Return the definition `I!x` that holds the expression substituted for `x`. A plain name needs none."""
         if symbol.definition is not None:
             return symbol.definition
         universe = symbol.universe
@@ -177,7 +183,7 @@ class Elaborator:
         return definition
 
     def define_local(self, r: Resolver, symbol: Defined) -> None:
-        """Resolves a definition of a LET, by the resolver of the definition around it."""
+        """Resolve a LET definition with the resolver of the enclosing definition."""
         if symbol.definition is None:
             self._create(symbol)
         assert symbol.definition is not None
@@ -187,13 +193,13 @@ class Elaborator:
         r.let_definitions.append(symbol.definition)
 
     def check_levels(self) -> None:
-        """Checks the levels of every definition resolved since the last call."""
+        """Check the levels of all definitions resolved since the last call."""
         pending, self._pending = self._pending, []
         for definition in pending:
             self.levels.check(definition)
 
     def later_definition(self, name: str, span: Span) -> str | None:
-        """A hint where `name` is being defined, or is defined further down, in the text that holds `span`."""
+        """Return a hint if `name` is used in its own definition, or is defined later in the same file."""
         for module in self.modules.values():
             if module.span.source is not span.source:
                 continue
@@ -208,7 +214,7 @@ class Elaborator:
         return None
 
     def hidden_definition(self, name: str) -> str | None:
-        """A hint where `name` is LOCAL to some module that has been read."""
+        """Return a hint if `name` is a LOCAL definition of a loaded module."""
         name = name.rpartition("!")[2]
         for module in self.modules.values():
             for unit in module.units:
@@ -219,7 +225,10 @@ class Elaborator:
     # --- modules -----------------------------------------------------------------------------------------------------
 
     def require_module(self, ident: tree.Ident) -> None:
-        """Raises a SemanticError unless a name, which is that of no inner module, is that of a module of a file."""
+        """Raise a SemanticError unless `ident` names a module that was read from a file.
+
+        The caller has ruled out the visible inner modules, so any other name is that of an inner module defined later.
+        """
         if ident.name not in self.modules:
             raise SemanticError(
                 f"the inner module `{ident.name}` is not defined before this",
@@ -228,7 +237,7 @@ class Elaborator:
             )
 
     def module(self, name: str, universe: Universe) -> ModuleNames:
-        """A module of a file, resolved in `universe`, or in the shared one where it declares nothing."""
+        """Resolve a top-level module once per universe. A module without declarations uses the shared universe."""
         if self.declarations.is_parameter_free(name):
             universe = self.shared
         found = universe.modules.get(name)
@@ -238,17 +247,20 @@ class Elaborator:
         return found
 
     def named_module(self, name: str, universe: Universe) -> ModuleNames:
-        """A module of a file, resolved for a named INSTANCE: its definitions have names of their own."""
+        """Resolve a top-level module for a named INSTANCE. It is never shared, because its names get a prefix."""
         found = elaborate_module(self, self.modules[name], universe, *outermost())
         universe.modules[name] = found
         return found
 
     def inner_module(self, inner: InnerModule, universe: Universe) -> ModuleNames:
-        """An inner module, resolved in `universe`."""
+        """Resolve an inner module in `universe`."""
         return elaborate_module(self, inner.module, universe, inner.scope, inner.visible)
 
     def is_constant_module(self, module: str | InnerModule) -> bool:
-        """Checks a module by itself, once; whether all it declares and defines is of constant level."""
+        """Return True if the module has no variables and only constant-level definitions.
+
+        The first call for a module also checks it on its own, without substitutions.
+        """
         node = self.modules[module] if isinstance(module, str) else module.module
         found = self._checked_alone.get(node)
         if found is None:
@@ -270,5 +282,5 @@ class Elaborator:
         return not isinstance(symbol, ir.Variable)
 
     def let_units(self, r: Resolver, units: tuple[tree.Unit, ...], scope: Scope) -> None:
-        """The definitions of a LET, in order, into `scope`."""
+        """Resolve the definitions of a LET in order, and add them to `scope`."""
         process_let(self, r, units, scope)

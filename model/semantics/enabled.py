@@ -1,8 +1,8 @@
-"""ENABLED within an instanced module: next values of the module's own variables.
+"""Rewrites ENABLED in an instanced module, where it binds the next values of that module's own variables.
 
-ENABLED A says that there are next values of which A is true. Where A stands in an instanced module these are values of
-that module's variables, and are bound: what an INSTANCE substitutes for a variable x is not put in place of x' here, as
-it is elsewhere (Lamport, Specifying Systems, section 17.8). So x' becomes a variable of its own.
+ENABLED A means that some next values satisfy A. In an instanced module those are bound values of the module's
+variables, so the substitution for x does not apply to x' as it does elsewhere (Lamport, Specifying Systems, section
+17.8). The rewriting gives such an x' a separate, auxiliary variable.
 """
 
 from __future__ import annotations
@@ -22,11 +22,11 @@ def with_own_variables(
     resolve: Callable[[object], object],
     variable: Callable[[ir.Variable], ir.Variable],
 ) -> ir.Expr:
-    """The action of an ENABLED in which next values of `own` variables are those of variables of their own.
+    """Rewrite the action of an ENABLED so that the next values of the `own` variables use auxiliary variables.
 
-    `resolve` gives what the configuration puts in place of a definition, `variable` the variable to use for one of
-    `own`. A variable of the problem that stands for a single one of them, and is not spoken of beside it, serves as
-    that one: the names of bound variables do not matter. The names that are free in `action` must be values.
+    `resolve` applies the configuration's replacements, and `variable` returns the auxiliary variable for one of `own`.
+    None is needed for `x <- y` if the action uses the state variable y only as x, since renaming a bound variable
+    changes nothing. The free names of `action` must be bound to values.
     """
     references = _References(own, resolve)
     references.add(action)
@@ -37,15 +37,15 @@ def with_own_variables(
 
 
 class _References:
-    """What an action refers to, directly and through definitions."""
+    """Collects the variables that an action refers to, directly or through definitions."""
 
     def __init__(self, own: Set[ir.Variable], resolve: Callable[[object], object]) -> None:
         self.own = own
         self.resolve = resolve
         self.variables: dict[ir.Variable, set[ir.Variable | None]] = {}
-        """The variables of the problem, and the own variables for which each stands (None: for itself)."""
+        """Maps each state variable to the `own` variables that it is substituted for. None marks a direct use."""
         self.substituted: set[ir.Variable] = set()
-        """The own variables for which something else stands."""
+        """The `own` variables whose substitution is not a plain state variable."""
         self._seen: set[ir.Definition] = set()
 
     def add(self, node: ir.Node) -> None:
@@ -62,24 +62,24 @@ class _References:
             self.add(child)
 
     def own_variable(self, node: ir.Node) -> ir.Variable | None:
-        """The one of `own` that a reference stands for: that of the innermost instance."""
+        """Return the `own` variable that a reference was substituted for, preferring the innermost instance."""
         if not isinstance(node, ir.VariableRef | ir.LocalRef | ir.Call):
             return None
         return next((one for one in reversed(node.stands_for) if one in self.own), None)
 
     def definition(self, node: ir.Node) -> ir.Definition | None:
-        """The definition that a node refers to."""
+        """Return the definition that a node refers to after replacements, or None."""
         target = self.resolve(node.target) if isinstance(node, ir.Call | ir.OperatorRef) else None
         return target if isinstance(target, ir.Definition) else None
 
     def to_be_told_apart(self) -> Set[ir.Variable]:
-        """The own variables that no variable of the problem can serve as."""
+        """Return the `own` variables that need an auxiliary variable, because no state variable can represent them."""
         shared = (one for known in self.variables.values() if len(known) > 1 for one in known if one is not None)
         return self.substituted.union(shared)
 
 
 class _Search:
-    """Looks for a kind of node in expressions and the definitions that they use, but not below `skipped` nodes."""
+    """Searches expressions and the definitions that they call for a matching node. `skipped` nodes are not entered."""
 
     def __init__(
         self, references: _References, is_wanted: Callable[[ir.Node], bool], skipped: tuple[type[ir.Node], ...] = ()
@@ -112,7 +112,7 @@ def _is_about_step(node: ir.Node) -> bool:
 
 
 class _Rewriting:
-    """Puts variables of their own in place of the next values of the variables `apart`."""
+    """Replaces the next values of the variables in `apart` with auxiliary variables."""
 
     def __init__(
         self, references: _References, apart: Set[ir.Variable], variable: Callable[[ir.Variable], ir.Variable]
@@ -123,14 +123,14 @@ class _Rewriting:
         self._mentions = _Search(references, lambda node: self.own_variable(node) is not None)
         self._primes = _Search(references, _is_about_step, skipped=(ir.Enabled,))
         self._copies: dict[tuple[ir.Definition, bool], ir.Definition] = {}
-        """Rewritten recursive definitions, by whether next values are wanted."""
+        """The rewritten copies of recursive definitions, keyed by the definition and whether the call is primed."""
 
     def own_variable(self, node: ir.Node) -> ir.Variable | None:
         one = self.references.own_variable(node)
         return one if one in self.apart else None
 
     def is_affected(self, node: ir.Node, *, primed: bool) -> bool:
-        """Test whether a node may refer to the next value of one of the variables."""
+        """Return True if the node may refer to the next value of a variable in `apart`."""
         return (primed or self._primes.is_in(node)) and self._mentions.is_in(node)
 
     def rewrite(self, value: Any, *, primed: bool) -> Any:
@@ -145,7 +145,7 @@ class _Rewriting:
             case ir.Call() if target is not None and not target.is_recursive:
                 return self.rewrite(unfold(value, target), primed=primed)
             case ir.Call() if target is not None:
-                # Its parameters are not primed within it (see `levels`), so its arguments are values here.
+                # A recursive operator cannot prime its parameters (see `levels`), so the arguments are plain values.
                 arguments = self.rewrite(value.args, primed=primed)
                 return ir.Call(value.span, self._copy(target, primed=primed), arguments)
             case ir.OperatorRef() if target is not None and target.is_recursive:
@@ -167,13 +167,13 @@ class _Rewriting:
                 return replace(value, **{name: self.rewrite(getattr(value, name), primed=primed) for name in fields})
 
     def _let(self, let: ir.Let, *, primed: bool) -> ir.Let:
-        """Rewrite a LET. Its definitions are unfolded where they are used; it binds the copies of recursive ones."""
+        """Rewrite a LET. Its definitions are inlined, except recursive ones, whose rewritten copies are added to it."""
         body = self.rewrite(let.body, primed=primed)
         copies = [self._copies.pop(key) for key in list(self._copies) if key[0] in let.definitions]
         return ir.Let(let.span, (*let.definitions, *copies), body)
 
     def _copy(self, definition: ir.Definition, *, primed: bool) -> ir.Definition:
-        """Rewrite a recursive definition."""
+        """Return the rewritten copy of a recursive definition, creating it on first use."""
         key = definition, primed
         if key not in self._copies:
             params = tuple([replace(param) for param in definition.params])
@@ -183,7 +183,7 @@ class _Rewriting:
         return self._copies[key]
 
     def _unchanged(self, node: ir.Node, expr: ir.Expr) -> ir.Expr:
-        """`e' = e`, for each component of a tuple."""
+        """Rewrite `UNCHANGED e` to `e' = e`, with one equation per component if `e` is a tuple."""
         if isinstance(expr, ir.Tuple):
             return ir.Junction(node.span, True, tuple([self._unchanged(node, item) for item in expr.elements]))
         if isinstance(expr, ir.Call) and self.own_variable(expr) is None:

@@ -1,7 +1,7 @@
-"""Expressions: syntax tree → core IR, one function per class of syntax node.
+"""Translates expressions from the syntax tree to the core IR, with one function per node class.
 
-A `Resolver` resolves one definition. It knows the universe the definition belongs to and the frame: the leading
-parameters that the definition takes on behalf of the instances around it (see `symbols`).
+A `Resolver` handles one definition. It holds the definition's universe and its frame, the extra leading parameters that
+come from enclosing instances. `symbols` explains both terms.
 """
 
 from __future__ import annotations
@@ -34,11 +34,11 @@ if TYPE_CHECKING:
 
 FUNCTION_SET = LANGUAGE_OPERATORS["FunctionSet"]
 MAX_DEPTH = 1_000
-"""How deep the expressions of a definition may be nested: what evaluates them follows them by recursion."""
+"""The deepest nesting of expressions allowed in a definition. Later passes recurse over them."""
 
 
 def too_deep(span: Span) -> UnsupportedError:
-    """The error for an expression that lies too deep in others."""
+    """Build the error for an expression that is nested more than MAX_DEPTH deep."""
     hint = "give parts of it definitions of their own"
     return UnsupportedError(f"expressions are nested more than {MAX_DEPTH:,} deep", span, hint=hint)
 
@@ -65,14 +65,14 @@ class Resolver:
         self.module = module
         self.inner_modules = inner_modules
         self.depth = 0
-        """How many expressions enclose the one that is being resolved."""
+        """The nesting depth of the expression that is being resolved."""
 
     def expr(self, node: tree.Expr, scope: Scope) -> ir.Expr:
-        """The meaning of an expression in `scope`."""
+        """Resolve an expression in `scope`."""
         return self.exprs((node,), scope)[0]
 
     def exprs(self, nodes: Iterable[tree.Expr], scope: Scope) -> tuple[ir.Expr, ...]:
-        """The meanings of expressions that stand side by side."""
+        """Resolve sibling expressions in `scope`."""
         self.depth += 1
         if self.depth > MAX_DEPTH:
             raise too_deep(next(iter(nodes)).span)
@@ -81,7 +81,7 @@ class Resolver:
         return found
 
     def declare(self, scope: Scope, name: str, symbol: Symbol, span: Span) -> None:
-        """Binds a name in `scope`; a parameter or bound variable must not have a meaning already."""
+        """Bind a parameter or bound variable in `scope`. It must not shadow another name."""
         if self.is_checked:
             previous = scope.taken(name)
             if previous is not None:
@@ -89,7 +89,7 @@ class Resolver:
         scope.names[name] = symbol
 
     def parameters(self, params: Iterable[tree.Parameter | tree.Ident], scope: Scope) -> tuple[ir.Local, ...]:
-        """New locals for formal parameters, declared in `scope`."""
+        """Create a local for each formal parameter, and declare it in `scope`."""
         out: list[ir.Local] = []
         for param in params:
             local = ir.Local(param.name, param.arity if isinstance(param, tree.Parameter) else 0, param.span)
@@ -98,7 +98,10 @@ class Resolver:
         return tuple(out)
 
     def bounds(self, bounds: Iterable[tree.Bound], scope: Scope) -> tuple[tuple[ir.Bound, ...], Scope]:
-        """Bounded variables and the scope in which they have their meaning; the sets are read outside of it."""
+        r"""Resolve bounds such as `x \in S`, and return them with a new scope for their variables.
+
+        The sets are resolved in the outer scope, so they cannot refer to these variables.
+        """
         inner = Scope(scope, kind=ScopeKind.BOUND)
         out: list[ir.Bound] = []
         for bound in bounds:
@@ -109,7 +112,7 @@ class Resolver:
 
 
 def clash(name: str, previous: Symbol, span: Span) -> SemanticError:
-    """A name that is given a second meaning."""
+    """Build the error for a name that is defined twice."""
     if LANGUAGE_SCOPE.names.get(name) is previous:
         return SemanticError(f"`{name}` is a built-in operator and cannot be redefined", span)
     kind = describe(previous)
@@ -123,7 +126,7 @@ def clash(name: str, previous: Symbol, span: Span) -> SemanticError:
     )
 
 
-# --- one rule per class of node --------------------------------------------------------------------------------------
+# --- one rule per node class ------------------------------------------------------------------------------------------
 
 
 def _name(r: Resolver, node: tree.Name, scope: Scope) -> ir.Expr:
@@ -191,7 +194,7 @@ def _function_constructor(r: Resolver, node: tree.FunctionConstructor, scope: Sc
 
 
 def function_definition(r: Resolver, node: tree.FunctionDefinition, scope: Scope) -> ir.FunctionConstructor:
-    """The function of `f[x \\in S] == e`; `f` stands for itself in `e`."""
+    r"""Resolve `f[x \in S] == e`, where `e` may refer to `f`."""
     bounds, inner = r.bounds(node.bounds, scope)
     this = ir.Local(node.name.name, 0, node.name.span)
     recursive = r.elaborator.recursive_functions
@@ -314,7 +317,10 @@ def _label(r: Resolver, node: tree.Label, scope: Scope) -> ir.Expr:
 
 
 def _check_label(r: Resolver, node: tree.Label, scope: Scope) -> None:
-    """A label has the variables bound around it as parameters, up to the next label or definition."""
+    """Check a label's position and uniqueness, and that its parameters are the bound variables in scope.
+
+    Only variables bound since the enclosing label or definition count.
+    """
     bound: set[str] = set()
     home: Scope | None = scope
     while home is not None and home.kind not in (ScopeKind.LABEL, ScopeKind.DEFINITION):

@@ -1,8 +1,8 @@
-"""INSTANCE: which module, what is substituted for its declarations, and the universe that results.
+"""Resolves INSTANCE statements: finds the module, checks the substitutions and creates the instance's universe.
 
-A declaration that WITH does not mention stands for what has its name at the place of the INSTANCE (Specifying Systems,
-section 17.5). A module that is not a constant module takes constants for its constants and state functions for its
-variables.
+A declaration that WITH omits is substituted by the same name in the scope of the INSTANCE (Specifying Systems, section
+17.5). Unless the module is a constant module, its constants require constant expressions and its variables require
+state functions.
 """
 
 from __future__ import annotations
@@ -24,11 +24,11 @@ if TYPE_CHECKING:
     from .units import Site
 
 NO_INDEX = -1
-"""Of a variable that is no component of a state."""
+"""The index of a variable of an instanced module, which is not part of the state."""
 
 
 def instance(e: Elaborator, site: Site, unit: tree.Instance) -> InstanceName:
-    """What an INSTANCE brings. The result has a name where the unit gives one."""
+    """Resolve an INSTANCE statement, and return the definitions that it imports."""
     universe = _universe(site, unit)
     if e.declarations.is_built_in(unit.module.name) and unit.module.name not in site.modules:
         return _standard(unit, universe)
@@ -67,14 +67,14 @@ def instance(e: Elaborator, site: Site, unit: tree.Instance) -> InstanceName:
 
 
 def _brought_into_let(symbol: Symbol) -> Symbol:
-    """Copy a definition of a LET's instance: replacing the one that its module refers to leaves the copy alone."""
+    """Copy a definition that an INSTANCE in a LET imports, so that replacing the original does not affect the copy."""
     if not isinstance(symbol, Defined) or symbol.universe.let_definitions is None:
         return symbol
     return replace(symbol, definition=None, is_resolved=False, is_brought=True)
 
 
 def _is_identity(one: Substituted) -> bool:
-    """Test whether a declaration is substituted for itself, in a module that extends the instanced one."""
+    """Return True if a declaration is substituted for itself, as happens in a module that extends the instanced one."""
     found = one.scope.lookup(one.value.name) if isinstance(one.value, tree.Name) and not one.value.path else None
     return isinstance(found, ir.Variable | ir.Constant) and found.span == one.span
 
@@ -95,7 +95,7 @@ def _universe(site: Site, unit: tree.Instance) -> Universe:
             let_definitions=outer.let_definitions,
             param_limits=dict(outer.param_limits),
         )
-    # Within a definition the frame consists of its own parameters.
+    # Inside a definition, the frame holds only that definition's own parameters.
     captured = cast("tuple[ir.Local, ...]", site.resolver.frame)
     return Universe(prefix, captured, unit.params, let_definitions=site.resolver.let_definitions)
 
@@ -116,7 +116,7 @@ def _is_constant_inner(e: Elaborator, inner: InnerModule) -> bool:
 
 
 def _site_resolver(site: Site) -> Resolver:
-    """Resolves what stands at the place of the INSTANCE."""
+    """Return a resolver for expressions in the context of the INSTANCE statement."""
     if site.resolver is not None:
         return site.resolver
     frame = site.universe.captured + tuple(ir.Local(p.name, p.arity, p.span) for p in site.universe.params)
@@ -166,9 +166,9 @@ def _check(
     is_constant: bool,
     own: dict[ir.Local, tree.Parameter],
 ) -> None:
-    """Whether what is substituted exists and has the arity and level that its place wants.
+    """Check that a substitution exists and has the arity and level that the declaration requires.
 
-    Where the level depends on a parameter, it is the parameter whose level is limited.
+    If its level depends on a parameter, limit the level of that parameter's arguments.
     """
     value = substituted.value
     name = substituted.name

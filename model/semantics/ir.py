@@ -1,10 +1,10 @@
-"""The core IR: what every engine works on. Names are resolved, INSTANCE is substituted away, sugar is gone.
+"""The core IR, which all engines consume. Names are resolved, INSTANCE is expanded and syntactic sugar is removed.
 
-A module's operators become `Definition`s. References are to objects, never to strings. Variables and constants are
-those of the root module alone: what an INSTANCE substitutes has been put in its place, so that `x'` inside an
-instanced module whose `x` stands for `e` is `Prime(e)`.
+Each operator of a module becomes a `Definition`. References point to objects, never to names. Only the root module has
+variables and constants, because INSTANCE substitutions are already applied: with `x <- e`, the `x'` of the instanced
+module is `Prime(e)`.
 
-Nodes are compared by identity, so that each occurrence has its own place and its own coverage.
+Nodes compare by identity, so each occurrence has its own source location and coverage count.
 """
 
 from __future__ import annotations
@@ -23,7 +23,7 @@ if TYPE_CHECKING:
 
 
 class Level(IntEnum):
-    """Specifying Systems, section 17.2."""
+    """The level of an expression (Specifying Systems, section 17.2)."""
 
     CONSTANT = 0
     STATE = 1
@@ -31,11 +31,11 @@ class Level(IntEnum):
     TEMPORAL = 3
 
 
-# --- what names stand for --------------------------------------------------------------------------------------------
+# --- declarations and definitions -------------------------------------------------------------------------------------
 
 
 class Variable(Struct, frozen=False):
-    """A state variable; `index` is its place in the state, in order of declaration as TLC counts them."""
+    """A state variable. `index` is its position in a state, which follows TLC's order of declaration."""
 
     name: str
     index: int
@@ -51,7 +51,10 @@ class Constant(Struct, frozen=False):
 
 
 class Local(Struct, frozen=False):
-    """A bound variable, a parameter (arity > 0: an operator), `@`, or the function of a recursive function."""
+    """A locally bound name: a bound variable, `@`, a recursive function within its own body, or a parameter.
+
+    An operator parameter has arity > 0.
+    """
 
     name: str
     arity: int = 0
@@ -59,7 +62,7 @@ class Local(Struct, frozen=False):
 
 
 class Definition(Struct, frozen=False):
-    """`name(params) == body`. `name` is what a user would write, with instance prefixes (`I!Op`)."""
+    """An operator definition `name(params) == body`. `name` includes instance prefixes, as in `I!Op`."""
 
     name: str
     params: tuple[Local, ...]
@@ -67,13 +70,13 @@ class Definition(Struct, frozen=False):
     module: str
     body: Expr = None  # type: ignore[assignment]  # filled in after the definitions it may refer to exist
     level: Level = Level.CONSTANT
-    """The level as the module is written. `Problem.levels` has the level under a configuration."""
+    """The level before the configuration's replacements. `Problem.levels` gives the level after them."""
     is_recursive: bool = False
     is_local: bool = False
     leading: int = 0
-    """How many of the parameters are those of the instances around it (`I(p) == INSTANCE M`), which come first."""
+    """The number of leading parameters that belong to enclosing instances, like `p` of `I(p) == INSTANCE M`."""
     is_instanced: bool = False
-    """Whether this is what an INSTANCE brings to its place, beside the definition that its own module refers to."""
+    """True for the copy that an INSTANCE imports. Code inside the instanced module calls the original instead."""
 
     def __repr__(self) -> str:
         return f"Definition({self.name}/{len(self.params)})"
@@ -93,15 +96,18 @@ class Literal(Node):
 
 
 class VariableRef(Node):
-    """`stands_for`, here and in other references: the variables of instanced modules for which an INSTANCE substitutes
-    what is referred to, that of the innermost instance last (see `enabled`)."""
+    """A reference to a state variable.
+
+    `stands_for`, here and in the other references, lists the variables of instanced modules that this reference was
+    substituted for, innermost instance last. ENABLED needs them; see `enabled`.
+    """
 
     variable: Variable
     stands_for: tuple[Variable, ...] = ()
 
 
 class LocalRef(Node):
-    """A value-like local (arity 0)."""
+    """A reference to a local that is a value (arity 0), not an operator."""
 
     local: Local
     stands_for: tuple[Variable, ...] = ()
@@ -119,7 +125,7 @@ class Call(Node):
 
 
 class Builtin(Node):
-    """A row of the operator table applied to its arguments."""
+    """A call of a built-in operator from the table in `operators`."""
 
     operator: Operator
     args: tuple[Argument, ...] = ()
@@ -137,7 +143,7 @@ class Lambda(Node):
 
 
 class Bound(Node):
-    """`x, y \\in S`: each local ranges over S. `<<x, y>> \\in S` (is_tuple): the locals are the components."""
+    r"""The range of bound variables: `x, y \in S`, or `<<x, y>> \in S` if `is_tuple`."""
 
     locals: tuple[Local, ...]
     set: Expr
@@ -153,7 +159,7 @@ class Quantifier(Node):
 
 
 class UnboundedQuantifier(Node):
-    """`\\A x : P`, `\\E x : P`, `\\AA`, `\\EE`, and CHOOSE without a set (kind "CHOOSE"): resolved, not evaluated."""
+    r"""`\A x : P`, `\E x : P`, `\AA`, `\EE`, or CHOOSE without a set. These cannot be evaluated."""
 
     kind: str
     locals: tuple[Local, ...]
@@ -180,9 +186,9 @@ class SetMap(Node):
 
 
 class FunctionConstructor(Node):
-    """`[x \\in S, y \\in T |-> e]`. With more than one local (in all bounds together) the domain is a product.
+    r"""`[x \in S, y \in T |-> e]`. With several bound variables the domain is a Cartesian product.
 
-    `this` is the function itself where the definition was `f[x \\in S] == …f…`.
+    In a recursive definition `f[x \in S] == …f…`, `this` is the local by which the body refers to `f`.
     """
 
     bounds: tuple[Bound, ...]
@@ -214,7 +220,7 @@ class FunctionApplication(Node):
 
 
 class Update(Node):
-    """`![i].a = e`. `at` is what `@` in `value` refers to."""
+    """One clause `![i].a = e` of an EXCEPT. `at` is the local that `@` refers to within `value`."""
 
     path: tuple[Expr, ...]
     at: Local
@@ -258,8 +264,10 @@ class Unchanged(Node):
 
 
 class Enabled(Node):
-    """`own`: the variables of the instanced module that the node is written in. Their next values are bound by it (see
-    `enabled`)."""
+    """`ENABLED A`. In an instanced module, `own` holds that module's variables, whose next values ENABLED binds.
+
+    See the module `enabled`.
+    """
 
     action: Expr
     own: Set[Variable] = frozenset()
@@ -287,7 +295,7 @@ class LeadsTo(Node):
 
 
 class Fairness(Node):
-    """`own` is that of the ENABLED in what it stands for."""
+    """`WF_v(A)` or `SF_v(A)`. `own` is `Enabled.own` for the ENABLED that the condition implies."""
 
     is_strong: bool
     subscript: Expr
@@ -296,7 +304,10 @@ class Fairness(Node):
 
 
 class TemporalOperator(Node):
-    """`-+->` and the like (kind is the symbol): resolved, not evaluated. Also `\\cdot`, and decimals (without args)."""
+    r"""An operator without a node class of its own, such as `-+->` or `\cdot`. `kind` is its symbol.
+
+    A decimal number, which cannot be evaluated, also uses this class, with no arguments.
+    """
 
     kind: str
     args: tuple[Expr, ...]
@@ -345,7 +356,7 @@ class Assumption(Struct, frozen=False):
 
 
 def _no_levels() -> Levels:
-    from .levels import Levels  # levels are computed over this IR
+    from .levels import Levels  # `levels` imports this module
 
     return Levels()
 
@@ -367,57 +378,62 @@ def _no_modules(_replaced: Collection[tuple[str, str]]) -> ResolvedModule:
 
 
 class ResolvedModule(Struct, frozen=False):
-    """A root module with everything it extends and instances, resolved."""
+    """A resolved root module, including everything that it extends and instances."""
 
     name: str
     constants: dict[str, Constant] = field(default_factory=dict)
     variables: list[Variable] = field(default_factory=list)
     definitions: Mapping[str, Definition] = field(default_factory=dict)
-    """All that a configuration may name, by the name a user writes, in order of definition; `I!Op` included.
+    """The definitions that a configuration may name, `I!Op` included, in source order.
 
-    A definition of an instance is resolved when it is looked up, so going through all of them may be slow.
+    Definitions of instances are resolved on first lookup, so iterating over all values may be slow.
     """
     assumptions: list[Assumption] = field(default_factory=list)
     theorems: list[Assumption] = field(default_factory=list)
     module_names: list[str] = field(default_factory=list)
-    """Every module read, the root first."""
+    """The names of all loaded modules, root first."""
     sources: list[Source] = field(default_factory=list)
-    """The texts of those that have a file, the root first."""
+    """The source texts of the modules that were read from files, root first."""
     strings: list[str] = field(default_factory=list)
-    """Strings and identifiers in the order in which TLC first meets them: the order of string values."""
+    """Strings and identifiers in the order in which TLC first reads them. String values sort in this order."""
     comparison_order: list[int] = field(default_factory=list)
     """The indices of the variables in the order in which TLC compares states under SYMMETRY."""
     startup_values: list[str] = field(default_factory=list)
     """The constants and the definitions without parameters, in the order in which TLC evaluates them at start-up."""
     levels: Levels = field(default_factory=_no_levels)
-    """Gives the level of any expression of this module."""
+    """Computes the level of any expression in this module."""
     operators: dict[str, Operator] = field(default_factory=dict)
-    """The rows of the operator table that have a name in the root module."""
+    """The built-in operators that are in scope in the root module, by name."""
     warnings: list[str] = field(default_factory=list)
     exported: frozenset[str] = frozenset()
-    """What a module that extends this one may name: all but what is LOCAL."""
+    """The names that an extending module can use: all except the LOCAL ones."""
     define: Callable[[str, tree.Expr, Mapping[str, Constant | Local]], Definition] = _no_scope
-    """Makes the definition `name == body` as if it stood at the end of the root module, where the names of `more` stand
-    for those locals, and for those constants unless they have a meaning. Raises SemanticError, UnsupportedError."""
+    """`define(name, body, more)` resolves `name == body` as if it were at the end of the root module.
+
+    `more` adds names to the scope: its locals always, its constants only if the name is free. Raises SemanticError or
+    UnsupportedError.
+    """
     copies: Callable[..., list[tuple[Definition, Definition | None]]] = _no_copies
-    """Gives a definition as each instance of its module has it, and a replacement as it reads there: `replacements`."""
+    """Returns a definition's copy in each instance of its module, with its replacement. See `replacements.copies`."""
     in_module: Callable[[str, str], list[Definition]] = _no_definitions
-    """Gives the definitions that a name has in a module, one for each instance of it, LOCAL ones included."""
+    """`in_module(module, name)` returns the definition in each instance of the module, even if it is LOCAL."""
     instanced_in_let: Collection[tuple[str, str]] = ()
     """The definitions that an INSTANCE in a LET uses, by module and name."""
     substituted_in_let: Collection[Span | None] = ()
-    """The places of the declarations for which an INSTANCE in a LET substitutes something else."""
+    """The source locations of the declarations for which an INSTANCE in a LET substitutes something else."""
     stand_ins: Mapping[tuple[str, str], Definition] = field(default_factory=dict)
-    """Definitions that a configuration replaces in place of built-in operators and of `instanced_in_let`, by module and
-    name: see `stand_ins`."""
+    """Placeholder definitions, by module and name, for replaced built-in operators and `instanced_in_let` entries.
+
+    The configuration replaces the placeholder. See the module `stand_ins`.
+    """
     with_stand_ins: Callable[[Collection[tuple[str, str]]], ResolvedModule] = _no_modules
     """Resolves the module again, with stand-ins under these keys."""
 
 
 def children(node: Node) -> list[Node]:
-    """The nodes directly below `node`, in source order; definitions of a LET are entered."""
+    """Return the direct children of a node in source order, including the bodies of a LET's definitions."""
     found: list[Node] = []
-    for name in names_of(node)[1:]:  # after its span
+    for name in names_of(node)[1:]:  # skip the span
         value = getattr(node, name)
         if isinstance(value, Node):
             found.append(value)

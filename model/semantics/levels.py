@@ -1,10 +1,8 @@
-"""Levels: constant, state function, action, temporal formula (Specifying Systems, section 17.2).
+"""Level checking: constant, state function, action or temporal formula (Specifying Systems, section 17.2).
 
-The level of an expression within a definition depends on what the definition's parameters will stand for. `Info` says
-how: `params` are the parameters whose level adds to that of the expression, `limits` the greatest level each may have;
-for a parameter that is an operator, `argument_limits` holds the least that its own arguments must admit, and
-`argument_params` the parameters that are handed to it. The scheme is SANY's (tla2sany/semantic/LevelNode.java), without
-the part that concerns the declarations of an instanced module: those are substituted before levels are computed.
+The level of an expression inside a definition depends on the arguments of that definition; `Info` records how. The
+algorithm is SANY's (tla2sany/semantic/LevelNode.java), without the part for the declarations of instanced modules,
+which are substituted before levels are computed.
 """
 
 from __future__ import annotations
@@ -35,7 +33,7 @@ LEVELS_UP_TO = {
     ACTION: "an action, a state function or a constant",
     TEMPORAL: "a formula of any level",
 }
-"""What is wanted where a level is the greatest allowed."""
+"""The "expected" text of a level error, by the highest level allowed."""
 
 TEMPORAL_ROWS = {
     (None, r"\lnot"),
@@ -45,19 +43,24 @@ TEMPORAL_ROWS = {
     ("TLC", "PrintT"),
     ("TLC", "TLCEval"),
 }
-"""The rows whose arguments may be temporal; those of every other row are actions at most."""
+"""The built-in operators that accept temporal arguments. All others accept at most actions."""
 
 ROW_LEVELS: dict[tuple[str | None, str], tuple[Level, tuple[Level, ...]]] = {
     ("RealTime", "RTnow"): (TEMPORAL, (STATE,)),
     ("RealTime", "RTBound"): (TEMPORAL, (ACTION, STATE, STATE, STATE)),
 }
-"""Rows that are not of constant level: their own level and the greatest of each argument."""
+"""The built-in operators above constant level, each with its own level and the highest level of each argument."""
 
 Parameter = ir.Local
 
 
 class Info(Struct, frozen=False):
-    """The level of an expression, as far as parameters leave it open."""
+    """The level of an expression, and its constraints on the parameters of the enclosing definitions.
+
+    `level` applies if all arguments are constants, and an argument for one of `params` can raise it. `limits` is the
+    highest level allowed for each parameter. For an operator parameter F, `argument_limits[F, k]` is the level that its
+    k-th argument must accept, and `(F, k, p)` is in `argument_params` if parameter p occurs in that argument.
+    """
 
     level: Level
     params: frozenset[Parameter] = frozenset()
@@ -65,7 +68,7 @@ class Info(Struct, frozen=False):
     argument_limits: dict[tuple[Parameter, int], Level] = field(default_factory=dict)
     argument_params: frozenset[tuple[Parameter, int, Parameter]] = frozenset()
     opaque: frozenset[Parameter] = frozenset()
-    """The parameters under a prime, ENABLED or a temporal operator: equals cannot be put for equals there."""
+    """The parameters under a prime, ENABLED or a temporal operator, where equal values are not interchangeable."""
 
     @property
     def is_plain(self) -> bool:
@@ -76,7 +79,11 @@ PLAIN = {level: Info(level) for level in Level}
 
 
 class OperatorInfo(Struct, frozen=False):
-    """The levels of an operator: of its body, and what each argument may be and adds."""
+    """Level information for an operator.
+
+    For each parameter, `max_levels` has the highest level allowed, and `weights` says if it can raise the result's
+    level.
+    """
 
     params: tuple[Parameter, ...]
     body: Info
@@ -85,12 +92,12 @@ class OperatorInfo(Struct, frozen=False):
 
     @property
     def is_leibniz(self) -> bool:
-        """Whether equals may be put for equals in every argument."""
+        """True if equal arguments always give equal results."""
         return self.body.opaque.isdisjoint(self.params)
 
 
 class Part(Struct, frozen=False):
-    """A part of an expression: the greatest level it may have, and whether its level adds to that of the whole."""
+    """A subexpression, with the highest level allowed for it. If `counts`, its level can raise that of its parent."""
 
     info: Info
     node: ir.Node
@@ -100,10 +107,10 @@ class Part(Struct, frozen=False):
 
 
 class Levels:
-    """Computes and checks levels; what is known of a definition is kept.
+    """Computes and checks levels, and caches the result for each definition.
 
-    With `replacements` (those of a configuration, which may be of a higher level than what they replace) levels are
-    computed and not checked, and definitions keep the level they have.
+    With the `replacements` of a configuration, levels are only computed: nothing is checked, and `Definition.level` is
+    not updated. A replacement may have a higher level than the definition that it replaces.
     """
 
     def __init__(self, replacements: Mapping[ir.Constant | ir.Definition, object] | None = None) -> None:
@@ -111,17 +118,17 @@ class Levels:
         self.is_checked = replacements is None
         self._known: dict[ir.Definition, OperatorInfo] = {}
         self._active: dict[ir.Definition, bool] = {}
-        """The definitions being computed, and whether each has been reached from its own body."""
+        """The definitions in progress. The value is True once a definition has been reached from its own body."""
         self._estimates: dict[ir.Definition, OperatorInfo] = {}
         self._tracked: set[Parameter] = set()
         self._limits: dict[Parameter, Level] = {}
 
     def check(self, definition: ir.Definition) -> None:
-        """Checks a definition, and sets its level: what it is of when its arguments are constants."""
+        """Check a definition, and set `definition.level` to its level for constant arguments."""
         self.operator(definition)
 
     def level_of(self, expr: ir.Expr) -> Level:
-        """The level of an expression whose parameters, if any, are constants."""
+        """Return the level of an expression, treating any parameters in it as constants."""
         return self.info(expr).level
 
     def definition_level(self, definition: ir.Definition) -> Level:
@@ -132,25 +139,25 @@ class Levels:
             raise UnsupportedError(TOO_DEEP, definition.span) from None
 
     def argument_level(self, argument: ir.Argument) -> Level:
-        """The level of an expression or operator."""
+        """Return the level of an argument, which may be an expression or an operator."""
         return self.argument_info(argument).level
 
     def argument_info(self, argument: ir.Argument) -> Info:
-        """What is known of the level of an expression or operator."""
+        """Return the level information of an argument, which may be an expression or an operator."""
         if isinstance(argument, ir.OperatorRef | ir.Lambda):
             return self._operator_argument(argument)[0]
         return self.info(argument)
 
     def track(self, params: Iterable[Parameter]) -> None:
-        """Makes levels depend on `params`. Other locals are bound variables, and constant."""
+        """Register `params` as parameters, on which levels depend. Other locals are bound variables and so constant."""
         self._tracked.update(params)
 
     def limit(self, param: Parameter, level: Level) -> None:
-        """Limits what may be given for a parameter, beyond what the body of its definition does."""
+        """Limit the level of a parameter, in addition to the limits that its definition's body implies."""
         self._limits[param] = min(level, self._limits.get(param, TEMPORAL))
 
     def is_leibniz(self, argument: ir.Argument) -> bool:
-        """Whether equals may be put for equals in the arguments of an operator handed over."""
+        """Return False if the argument is an operator that may give different results for equal arguments."""
         if not isinstance(argument, ir.OperatorRef | ir.Lambda):
             return True
         known = self._operator_argument(argument)[1]
@@ -162,7 +169,7 @@ class Levels:
     # --- operators ---------------------------------------------------------------------------------------------------
 
     def operator(self, definition: ir.Definition) -> OperatorInfo:
-        """Return what is known of a definition, or of what replaces it."""
+        """Return the level information of a definition, or of its replacement if it has one."""
         replacement = self._replacements.get(definition, definition)
         if not isinstance(replacement, ir.Definition) or replacement.body is None:
             return self._unknown(definition.params)
@@ -181,7 +188,7 @@ class Levels:
         return known
 
     def _fixed_point(self, definition: ir.Definition) -> OperatorInfo:
-        """Compute a definition's levels. On a cycle of calls, repeat that until they no longer rise."""
+        """Compute a definition's levels. If it is recursive, iterate until they stop rising."""
         self._active[definition] = False
         while True:
             count, estimate = len(self._known), self._estimates.get(definition)
@@ -194,7 +201,7 @@ class Levels:
                 self._known.popitem()  # computed from the previous estimate
 
     def _check_unprimed(self, definition: ir.Definition, known: OperatorInfo) -> None:
-        """A recursive operator must not prime a parameter: what it calls itself with could then be primed twice."""
+        """Reject a recursive operator that primes a parameter, since a recursive call could prime it twice."""
         for param, limit in zip(known.params, known.max_levels, strict=True):
             if limit < ACTION and param not in self._limits:
                 raise SemanticError(
@@ -213,7 +220,7 @@ class Levels:
         return OperatorInfo(params, info, limits, weights)
 
     def _operator_argument(self, node: ir.OperatorRef | ir.Lambda) -> tuple[Info, OperatorInfo | Parameter | None]:
-        """The level of an operator as such, and what is known of its arguments (None: they may be anything)."""
+        """Return the level of an operator argument, and the limits on its own arguments (None if there are none)."""
         if isinstance(node, ir.Lambda):
             known = self._operator(node.params, node.body)
             return _without(known.body, node.params), known
@@ -236,7 +243,7 @@ class Levels:
     # --- applications ------------------------------------------------------------------------------------------------
 
     def call(self, node: ir.Call) -> Info:
-        """The level of an application of a definition, a constant or an operator parameter."""
+        """Return the level information for a call of a definition, a constant or an operator parameter."""
         target = node.target
         if isinstance(target, ir.Constant) and isinstance(replacement := self._replacements.get(target), ir.Definition):
             target = replacement
@@ -265,7 +272,7 @@ class Levels:
 
 
 class _Application:
-    """One call of a definition: its arguments against what the definition says of its parameters."""
+    """Checks the arguments of one call against the level constraints on the called definition's parameters."""
 
     def __init__(self, levels: Levels, node: ir.Call, target: ir.Definition, known: OperatorInfo) -> None:
         self.levels = levels
@@ -321,7 +328,7 @@ class _Application:
         argument_limits: dict[tuple[Parameter, int], Level],
         argument_params: set[tuple[Parameter, int, Parameter]],
     ) -> None:
-        """The k-th argument of operator `op` must admit `level`, and the level of each of `params`."""
+        """Require the k-th argument of the operator parameter `op` to accept `level` and the levels of `params`."""
         position = self.index.get(op)
         actual = op if position is None else self.operators[position]
         if isinstance(actual, ir.Local):
@@ -339,7 +346,7 @@ class _Application:
 
 
 def row_levels(row: Operator) -> tuple[Level, tuple[Level, ...]]:
-    """The level of a built-in operator, and the greatest level of each argument."""
+    """Return the level of a built-in operator, and the highest level allowed for each argument."""
     special = ROW_LEVELS.get((row.module, row.name))
     if special is not None:
         return special
@@ -347,7 +354,7 @@ def row_levels(row: Operator) -> tuple[Level, tuple[Level, ...]]:
 
 
 def _without(info: Info, params: tuple[Parameter, ...]) -> Info:
-    """`info` outside of the definition whose parameters are `params`."""
+    """Remove from `info` everything about `params`, for use outside the definition that binds them."""
     if info.is_plain:
         return info
     gone = set(params)
@@ -362,7 +369,7 @@ def _without(info: Info, params: tuple[Parameter, ...]) -> Info:
 
 
 def too_high(node: ir.Node, what: str, allowed: Level, got: Level) -> SemanticError:
-    """A part of an expression has a level that its place does not admit."""
+    """Build the error for a subexpression whose level is higher than its position allows."""
     return SemanticError(
         f"{what} cannot be {LEVEL_NAMES[got]}",
         node.span,
@@ -372,7 +379,7 @@ def too_high(node: ir.Node, what: str, allowed: Level, got: Level) -> SemanticEr
 
 
 def combine(levels: Levels, own: Level, parts: list[Part], name: str) -> Info:
-    """The level of an expression from its parts."""
+    """Check the levels of an expression's parts and merge them. `own` is the level of the operator called `name`."""
     level = own
     is_plain = True
     for position, part in enumerate(parts):
@@ -409,7 +416,7 @@ def combine(levels: Levels, own: Level, parts: list[Part], name: str) -> Info:
     return Info(level, frozenset(params), limits, argument_limits, frozenset(argument_params), frozenset(opaque))
 
 
-# --- one rule per class of node --------------------------------------------------------------------------------------
+# --- one rule per node class ------------------------------------------------------------------------------------------
 
 Rule = Callable[[Levels, Any], Info]
 
@@ -423,7 +430,7 @@ def _bounds(levels: Levels, bounds: Iterable[ir.Bound]) -> list[Part]:
 
 
 def _parts(name: str, own: Level, *fields: tuple[str, Level, bool]) -> Rule:
-    """A rule for a node with the parts `fields`: the name of each, its greatest level, and whether it counts."""
+    """Build the level rule for a node class. Each field is (attribute, highest level allowed, `Part.counts`)."""
 
     def rule(levels: Levels, node: Any) -> Info:
         parts = [
@@ -508,7 +515,7 @@ def _let(levels: Levels, node: ir.Let) -> Info:
 
 
 def _mixed(levels: Levels, parts: list[Part], name: str) -> None:
-    """An action beside a temporal formula has no meaning as either."""
+    """Reject a Boolean operator that has both an action and a temporal formula as operands."""
     actions = [p for p in parts if p.info.level == ACTION]
     if levels.is_checked and actions and any(p.info.level == TEMPORAL for p in parts):
         raise SemanticError(

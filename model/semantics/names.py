@@ -1,4 +1,4 @@
-"""The names that IR nodes bind and the names that they refer to."""
+"""Finds the bound and free names of IR nodes."""
 
 from __future__ import annotations
 
@@ -53,7 +53,7 @@ def free_names(node: ir.Node) -> list[Name]:
 
 
 def within(let: ir.Let, expr: ir.Expr) -> ir.Expr:
-    """Put a part of a LET within those of its definitions that the part uses, directly or through others."""
+    """Wrap `expr`, a part of `let`, in a LET with only the definitions that it uses directly or indirectly."""
     used: set[Name] = set()
     pending = [expr]
     while pending:

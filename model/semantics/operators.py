@@ -1,7 +1,7 @@
-"""The operator table: one row for each operator that is built in, of the language or of a standard module.
+"""The table of built-in operators: those of the language and those of the standard modules.
 
-Each engine implements or rejects every row; `tests/checker` proves it. Language operators that change how names or
-levels work (quantifiers, `'`, ENABLED, [A]_v …) are nodes of the IR instead and have no row here.
+Each engine must implement or reject every row, which `tests/checker` verifies. Operators that bind names or change
+levels (quantifiers, `'`, ENABLED, [A]_v …) are IR nodes and have no row here.
 """
 
 from __future__ import annotations
@@ -10,7 +10,7 @@ from ..structs import Struct
 
 
 class Operator(Struct):
-    """`arity` is the number of arguments; `operator_params` maps the index of each operator argument to its arity."""
+    """A built-in operator. `operator_params` has the index and arity of each argument that is itself an operator."""
 
     name: str
     module: str | None
@@ -33,7 +33,7 @@ LANGUAGE = _rows(
         2: r"=> \equiv = # \in \notin \subseteq \cup \cap \ FunctionSet",
     },
 )
-"""`TRUE` and `FALSE` are literals; `/\\` and `\\/` are Junction; `[S -> T]` is the row FunctionSet."""
+r"""The operators of the language. `[S -> T]` is FunctionSet. TRUE, FALSE, `/\` and `\/` are IR nodes instead."""
 
 STANDARD: dict[str, list[Operator]] = {
     "Naturals": _rows("Naturals", {0: "Nat", 2: r"+ - * ^ < > \leq \geq % \div .."}),
@@ -81,7 +81,7 @@ STANDARD: dict[str, list[Operator]] = {
     "_Possible": _rows("_Possible", {0: "_Counts _PrintCounts", 1: "_CheckName", 2: "_Track"}),
     "RealTime": _rows("RealTime", {1: "RTnow", 4: "RTBound"}),
 }
-"""The modules of Specifying Systems and those that come with TLC: always these rows, whatever files lie about."""
+"""The standard modules of Specifying Systems and TLC. They are always built in; files of the same name are ignored."""
 
 FALLBACK: dict[str, list[Operator]] = {
     "Json": _rows(
@@ -121,11 +121,11 @@ FALLBACK: dict[str, list[Operator]] = {
     "NaturalsInduction": [],
     "WellFoundedInduction": [],
 }
-"""Modules that tools bring along: these rows serve where no file of the name is found.
+"""Modules that ship with other TLA+ tools. The built-in version is used only if no file of that name is found.
 
-Community modules whose operators have a definition are texts (`model.modules.library`); those here act on files, and
-have none. TLAPS names the provers of the proof system, each equal to TRUE. Its theorem libraries are cited only in
-proofs, which are skipped.
+Community modules written in TLA+ are bundled as source (`model.modules.library`). The ones here do I/O and have no TLA+
+definition. TLAPS defines the names of the proof system's provers, each equal to TRUE. Its theorem libraries are empty
+here, because only proofs cite them and proofs are skipped.
 """
 
 EXPORTS: dict[str, tuple[str, ...]] = {
@@ -149,7 +149,7 @@ EXPORTS: dict[str, tuple[str, ...]] = {
     "NaturalsInduction": ("Naturals", "Integers"),
     "WellFoundedInduction": ("Naturals", "Integers"),
 }
-"""What EXTENDS of a built-in module brings: its own rows and those of the modules it extends."""
+"""For each built-in module, the modules whose operators it exports: itself and the ones that it extends."""
 
 STANDARD_INSTANCES: dict[str, tuple[str, ...]] = {
     "Sequences": ("Naturals",),
@@ -160,7 +160,7 @@ STANDARD_INSTANCES: dict[str, tuple[str, ...]] = {
     "Randomization": ("Naturals", "FiniteSets"),
     "_Possible": ("TLC", "TLCExt", "Naturals", "Sequences"),
 }
-"""The modules that a standard module instances for itself: TLC reads them too."""
+"""The modules that each standard module imports with LOCAL INSTANCE. TLC loads these too."""
 
 STANDARD_VARIABLES: dict[str, tuple[str, ...]] = {"RealTime": ("now",)}
 """The state variables that a standard module declares."""
@@ -169,7 +169,7 @@ BUILT_IN_MODULES: dict[str, list[Operator]] = {**STANDARD, **FALLBACK}
 
 
 def exported_rows(module: str) -> list[Operator]:
-    """The operators that EXTENDS or INSTANCE of a built-in module brings."""
+    """Return the operators that EXTENDS or INSTANCE of a built-in module imports."""
     return [row for name in EXPORTS[module] for row in BUILT_IN_MODULES[name]]
 
 
@@ -177,7 +177,7 @@ LANGUAGE_OPERATORS: dict[str, Operator] = {row.name: row for row in LANGUAGE}
 
 
 def all_operators() -> list[Operator]:
-    """Every row."""
+    """Return every built-in operator."""
     return [*LANGUAGE, *(row for rows in BUILT_IN_MODULES.values() for row in rows)]
 
 
@@ -226,4 +226,4 @@ CANONICAL_SYMBOLS: dict[str, str] = {
     "↝": "~>",
     "′": "'",
 }
-"""Spellings of one operator (Specifying Systems, table 8; the unicode set of tlaplus/rfcs#5) → the one used here."""
+"""Maps alternative spellings to the canonical one (Specifying Systems, table 8; Unicode from tlaplus/rfcs#5)."""

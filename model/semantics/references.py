@@ -1,8 +1,8 @@
-"""Names and applications: what a name stands for, whether its arguments fit, and the IR of the whole.
+"""Resolves names and operator applications to IR, and checks their arguments.
 
-A compound name `I(a)!J!Op` is followed from instance to instance; the arguments on the way become the leading
-arguments (the frame) of what is found at the end. A declaration of an instanced module leads on to what was substituted
-for it, read at the place of the INSTANCE.
+A compound name `I(a)!J!Op` is followed from instance to instance. The instances' arguments become the leading arguments
+(the frame) of the final definition. A constant or variable of an instanced module resolves to its substitution, in the
+scope of the INSTANCE statement.
 """
 
 from __future__ import annotations
@@ -36,32 +36,32 @@ if TYPE_CHECKING:
 
 
 NUMBER_SETS = {"ℕ": "Nat", "ℤ": "Int", "ℝ": "Real"}
-"""Names that a module may define, as in TLC, and that have a meaning here where it does not."""
+"""Unicode names of the number sets. They mean the standard sets unless the module defines them, which TLC allows."""
 
 
 class Target(Struct, frozen=False):
-    """What a name leads to, and the frame under which it is to be read."""
+    """The result of looking up a name: the symbol, and the frame of instance arguments that applies to it."""
 
     symbol: Symbol | ir.Expr
     frame: Frame
     extra: tuple[ir.Argument, ...] = ()
-    """Arguments given on the way, of a definition from which a part was selected."""
+    """For a subexpression name such as `Op(a)!1`, the arguments of `Op` and of the selectors."""
     is_selection: bool = False
-    """Whether the arguments of the name itself were taken for bound variables of such a part."""
+    """True for a subexpression name whose final arguments are already in `extra`."""
     open_params: tuple[ir.Local, ...] = ()
-    """Parameters of instances on the way that were left out, as `I!Op` may be where an operator is wanted."""
+    """Parameters for omitted instance arguments. `I!Op` may omit them when it is passed as an operator."""
     stands_for: tuple[ir.Variable, ...] = ()
-    """The variables of instanced modules for which it is substituted."""
+    """The variables of instanced modules that this symbol was substituted for."""
 
 
 def reference(r: Resolver, name: tree.Name, args: tuple[tree.Argument, ...], scope: Scope, span: Span) -> ir.Expr:
-    """The IR of `name(args)`."""
+    """Resolve `name(args)`."""
     target = locate(r, name, scope, args)
     symbol = target.symbol
     if target.is_selection:
         args = ()
     if isinstance(symbol, ir.Node):
-        # A substituted literal; its place is the one where it is used.
+        # The name resolved to a substituted literal, which carries the location of this use.
         check_arity(printed(name), 0, len(args), span, None)
         return symbol
     if isinstance(symbol, InstanceName):
@@ -84,15 +84,14 @@ def reference(r: Resolver, name: tree.Name, args: tuple[tree.Argument, ...], sco
 
 
 def printed(name: tree.Name) -> str:
-    """The name as written, without the arguments on its path."""
+    """Return the name as written, without the arguments of its instances."""
     return "!".join([*(step.name for step in name.path), name.name]) if name.path else name.name
 
 
 def check_arity(
     name: str, expected: int, got: int, span: Span, declared: Span | None, *, is_value: bool = False
 ) -> None:
-    """Raises a SemanticError unless an operator has the number of arguments it takes; `is_value`: it might be a
-    function."""
+    """Raise a SemanticError if the number of arguments is wrong. `is_value` adds a hint on applying functions."""
     if expected == got:
         return
     raise SemanticError(
@@ -105,15 +104,15 @@ def check_arity(
     )
 
 
-# --- where a name leads ----------------------------------------------------------------------------------------------
+# --- name lookup ------------------------------------------------------------------------------------------------------
 
 
 def locate(
     r: Resolver, name: tree.Name, scope: Scope, args: tuple[tree.Argument, ...] = (), *, is_operator: bool = False
 ) -> Target:
-    """What a simple or compound name stands for in `scope`.
+    """Look up a simple or compound name in `scope`.
 
-    `args` are the arguments after it. With `is_operator` the arguments of instances may be left out.
+    `args` are the arguments that follow the name. With `is_operator`, the arguments of instances may be omitted.
     """
     if not name.path:
         plain = NUMBER_SETS.get(name.name, name.name)
@@ -180,7 +179,7 @@ def _selected(
     span: Span,
     may_be_open: bool,
 ) -> Target:
-    """A part of the definition `symbol`, chosen by the steps after the first."""
+    """Resolve a subexpression name. `steps[0]` names the definition `symbol`, and the other steps select a part."""
     if not isinstance(symbol, Defined):
         raise SemanticError(
             f"`{steps[0].name}` is not an instance",
@@ -206,7 +205,7 @@ def _no_lambda(node: tree.Lambda) -> ir.Expr:
 
 
 def unknown(r: Resolver, name: str, known: list[str], span: Span) -> SemanticError:
-    """An unknown name, with the best hint there is."""
+    """Build the error for an unknown name, with the most specific hint available."""
     hint = r.elaborator.later_definition(name, span) or r.elaborator.hidden_definition(name)
     if hint is None and r.is_checked:
         homes = [module for module, rows in BUILT_IN_MODULES.items() if any(row.name == name for row in rows)]
@@ -224,7 +223,7 @@ def unknown(r: Resolver, name: str, known: list[str], span: Span) -> SemanticErr
 
 
 def _substituted(r: Resolver, symbol: Substituted, span: Span) -> Target:
-    """What was substituted for a declaration of the module being resolved."""
+    """Resolve a constant or variable of an instanced module to the value that INSTANCE substitutes for it."""
     depth = symbol.universe.depth
     assert len(r.frame) >= depth, "a declaration is seen only from within its module"
     own = len(symbol.own_params)
@@ -244,7 +243,8 @@ def _substituted(r: Resolver, symbol: Substituted, span: Span) -> Target:
     elif isinstance(value, tree.Number | tree.String) and not symbol.is_variable:
         literal = r.elaborator.resolver(symbol.site, site_frame, symbol.module).expr(value, symbol.scope)
         return Target(replace(literal, span=span), r.frame)
-    # A constant in place of a variable has a definition too: an ENABLED speaks of that (see `enabled`).
+    # Even a constant that is substituted for a variable gets a definition, so that ENABLED can tell which variable it
+    # stands for (see `enabled`).
     r.elaborator.substituted_definition(symbol)
     return Target(symbol, r.frame)
 
@@ -258,9 +258,9 @@ def _as_local(item: ir.Local | ir.Argument) -> ir.Local:
 
 
 def argument(r: Resolver, node: tree.Argument, arity: int, scope: Scope, what: str) -> ir.Argument:
-    """An argument for a parameter that takes `arity` arguments itself (0: an expression is wanted).
+    """Resolve an argument for a parameter of the given arity. Arity 0 means an ordinary expression.
 
-    `what` is how a message calls it.
+    `what` describes the argument in error messages.
     """
     if arity == 0:
         return r.expr(node, scope) if not isinstance(node, tree.Lambda) else _no_lambda(node)
@@ -286,12 +286,12 @@ def argument(r: Resolver, node: tree.Argument, arity: int, scope: Scope, what: s
 
 
 def count(number: int, noun: str) -> str:
-    """`no arguments`, `1 argument`, `2 arguments`."""
+    """Format a count for a message: `no arguments`, `1 argument`, `2 arguments`."""
     return f"{number or 'no'} {noun}{'' if number == 1 else 's'}"
 
 
 def operator_argument(r: Resolver, target: Target, arity: int, span: Span) -> ir.Argument:
-    """An operator handed over as an argument; a LAMBDA where it needs more than its own arguments."""
+    """Resolve an operator that is passed as an argument. Wrap it in a LAMBDA if it also needs leading arguments."""
     symbol = target.symbol
     if isinstance(symbol, Operator):
         return ir.OperatorRef(span, stand_in(r.elaborator.stand_ins, symbol, span) or symbol)
@@ -310,7 +310,7 @@ def operator_argument(r: Resolver, target: Target, arity: int, span: Span) -> ir
 
 
 def apply(r: Resolver, target: Target, args: tuple[ir.Argument, ...], span: Span) -> ir.Expr:
-    """The IR of what a name led to, applied to resolved arguments of the right number."""
+    """Build the IR that applies `target` to resolved arguments. The caller has checked their number."""
     symbol = target.symbol
     match symbol:
         case ir.Variable():
@@ -344,7 +344,7 @@ def _definition(r: Resolver, symbol: Defined | Substituted) -> ir.Definition:
 
 
 def _leading(symbol: Defined | Substituted, frame: Frame, span: Span) -> tuple[ir.Argument, ...]:
-    """The part of the frame that a definition takes as its leading arguments."""
+    """Return the instance arguments in `frame` that a call of the definition must pass first."""
     universe = symbol.universe
     if not universe.params or (isinstance(symbol, Defined) and symbol.local_frame is not None):
         return ()

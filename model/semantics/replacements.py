@@ -1,8 +1,8 @@
-"""What a configuration replaces, as the instances of a module have it.
+"""Applies the replacements of a configuration to the instances of a module.
 
-A definition that is replaced is replaced in every instance of its module, and the replacement is read there: where it
-speaks of a constant or variable of that module, it speaks of what the INSTANCE substitutes for it. In TLC this follows
-from the context in which a replacement is evaluated (tlc2/tool/impl/SymbolNodeValueLookupProvider.java, `lookup`).
+A replaced definition is replaced in every instance of its module, and the instance's substitutions also apply to the
+replacement. In TLC this follows from the context in which a replacement is evaluated
+(tlc2/tool/impl/SymbolNodeValueLookupProvider.java, `lookup`).
 """
 
 from __future__ import annotations
@@ -22,9 +22,9 @@ Copy = tuple[ir.Definition, ir.Definition | None]
 
 
 def copies(elaborator: Elaborator, root: tree.Module, names: ModuleNames) -> Callable[..., list[Copy]]:
-    """A function that gives a definition as each instance of its module has it.
+    """Return a function that lists a definition's copy in each instance of its module.
 
-    With each comes the definition of the root module called `replacement`, as it reads in that instance.
+    Each copy is paired with the root module's definition `replacement`, resolved with that instance's substitutions.
     """
 
     def found(definition: ir.Definition, replacement: str | None = None) -> Iterator[Copy]:
@@ -60,7 +60,7 @@ def in_module(elaborator: Elaborator) -> Callable[[str, str], list[ir.Definition
 def _read(
     elaborator: Elaborator, root: tree.Module, names: ModuleNames, universe: Universe, name: str
 ) -> ir.Definition | None:
-    """The definition of the root module called `name`, as it reads in an instance of a module that the root extends."""
+    """Resolve the root module's definition `name` with the substitutions of an instance of a module that it extends."""
     declared = elaborator.root.declared
     substitutions = {
         other: one
@@ -83,13 +83,13 @@ def _read(
 
 
 def _is_same(one: Substituted, declared: ir.Variable | ir.Constant) -> bool:
-    """Whether a declaration of the root module stands for itself."""
+    """Return True if the substitution maps a declaration of the root module to itself."""
     value = one.value
     return isinstance(value, tree.Name) and not value.path and one.scope.lookup(value.name) is declared
 
 
 def _itself(declared: ir.Variable | ir.Constant, names: ModuleNames, root: Universe, within: Universe) -> Substituted:
-    """A declaration of the root module that stands for itself."""
+    """Build the identity substitution for a declaration of the root module."""
     span = declared.span
     assert span is not None
     variable = ir.Variable(within.prefix + declared.name, NO_INDEX, span) if isinstance(declared, ir.Variable) else None

@@ -1,4 +1,4 @@
-"""From the syntax trees of a closure of modules to a `ResolvedModule`."""
+"""The entry point of name resolution: turns the syntax trees of a specification into a `ResolvedModule`."""
 
 from __future__ import annotations
 
@@ -18,11 +18,11 @@ from .symbols import Defined, InstanceName, ModuleNames, Scope, ScopeKind, Symbo
 from .units import elaborate_module, outermost
 
 RECURSION_LIMIT = 20_000
-"""Resolution recurses as deep as expressions nest: a CASE or IF chain of a hundred arms takes some hundred frames."""
+"""Python's recursion limit for resolution, which uses several stack frames for each level of nested expressions."""
 
 
 class Definitions(Mapping[str, ir.Definition]):
-    """The definitions that a configuration may name. One of an instance is resolved when it is first asked for."""
+    """The definitions that a configuration may name. Definitions of instances are resolved on first lookup."""
 
     def __init__(self, elaborator: Elaborator, names: ModuleNames) -> None:
         self._elaborator = elaborator
@@ -58,15 +58,14 @@ def resolve(
     companions: Collection[str] = (),
     stand_ins: Mapping[Key, ir.Definition] | None = None,
 ) -> ir.ResolvedModule:
-    """Resolves `root`; `modules` holds the tree of every module of its closure, itself included, by name.
+    """Resolve the module `root`. `modules` has the syntax trees of it and all its dependencies, by name.
 
-    `home_of` gives, for a hint, the module that would bring a name; `companions` are the modules that come along.
-    For `stand_ins`, see `ResolvedModule.stand_ins`.
+    `home_of` returns a module that defines a given name, for hints. `companions` names the modules that are bundled
+    with Comitia. For `stand_ins`, see `ResolvedModule.stand_ins`.
 
     Raises:
-        SemanticError: a name is unknown or has two meanings, an arity or a level does not fit, or an INSTANCE
-            lacks a value.
-        UnsupportedError: the module uses what has no place in the IR.
+        SemanticError: a name is unknown or defined twice, an arity or level is wrong, or a substitution is missing.
+        UnsupportedError: the module uses a construct that the IR cannot represent.
     """
     sys.setrecursionlimit(max(sys.getrecursionlimit(), RECURSION_LIMIT))
     elaborator = Elaborator(modules, home_of, companions)
@@ -92,7 +91,7 @@ def resolve(
         again = resolve(root, modules, home_of, companions, made)
         return replace(module, **{name: getattr(again, name) for name in resolved})
 
-    # The fields that hold IR. The others, some of which the loader sets, are the same in each resolution.
+    # `with_stand_ins` replaces only these fields, which hold IR. The others do not change, and the loader sets some.
     resolved: dict[str, Any] = {
         "constants": elaborator.constants,
         "variables": elaborator.variables,

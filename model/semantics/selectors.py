@@ -1,7 +1,7 @@
-"""Subexpression names such as `Op!1!2`, `Op!label(x)`, `Op!(x)!<<`: a part of a definition as a definition of its own.
+"""Resolves subexpression names such as `Op!1!2`, `Op!label(x)` and `Op!(x)!<<` by making the part a new definition.
 
-The TLA+2 notation (Lamport, TLA+2: A Preliminary Guide, section 6). Bound variables that the path enters become
-parameters, in the order in which it enters them.
+The notation is from Lamport, TLA+2: A Preliminary Guide, section 6. Bound variables along the path become parameters of
+the new definition, outermost first.
 """
 
 from __future__ import annotations
@@ -21,11 +21,11 @@ FIRST, LAST = "<<", ">>"
 
 
 class _Path(Struct, frozen=False):
-    """Where a selection has come to, and what it has passed."""
+    """The state of a selection: the current node, and the LETs, bound variables and arguments collected so far."""
 
     node: Any
     is_open: bool
-    """Whether arguments are left out, those of the operator and those for bound variables, as `Op!@` may."""
+    """True if the arguments of the operator and of bound variables are omitted, as in `Op!@` passed as an operator."""
     lets: list[tree.Let] = field(default_factory=list)
     bound: list[tree.Ident] = field(default_factory=list)
     args: list[tree.Argument] = field(default_factory=list)
@@ -45,9 +45,9 @@ class _Path(Struct, frozen=False):
 def select(
     elaborator: Elaborator, symbol: Defined, steps: list[tree.Selector], span: Span, is_open: bool
 ) -> tuple[Defined, list[tree.Argument]]:
-    """The part of `symbol` that `steps` choose, and the arguments given for bound variables on the way.
+    """Return a definition for the part of `symbol` that `steps` select, and the arguments for its bound variables.
 
-    With `is_open` there are none, and the part takes them itself.
+    With `is_open` the steps give no arguments, and the caller supplies them later.
     """
     if symbol.unit is None or symbol.local_frame is not None:
         raise UnsupportedError(f"a part of `{symbol.name}` cannot be selected here", span)
@@ -106,7 +106,7 @@ def _step(path: _Path, step: tree.Selector) -> None:
 
 
 def _local_definition(path: _Path, let: tree.Let, step: tree.Selector) -> bool:
-    """Goes into the definition of a LET that has the name of the step, if there is one."""
+    """Move the path into the LET definition that the step names. Return False if there is none."""
     for unit in let.units:
         if isinstance(unit, tree.OperatorDefinition) and unit.name.name == step.name:
             path.bind(tuple(tree.Ident(p.span, p.name) for p in unit.params), step)
@@ -116,7 +116,7 @@ def _local_definition(path: _Path, let: tree.Let, step: tree.Selector) -> bool:
 
 
 def _enter(path: _Path, step: tree.Selector) -> None:
-    """`!(x, y)`: the body of a quantifier and the like, its bound variables given."""
+    """Apply the selector `!(x, y)`: move into the body of a quantifier or other binder, and bind its variables."""
     match path.node:
         case (
             tree.Quantifier(bounds=bounds, body=body)
@@ -132,7 +132,7 @@ def _enter(path: _Path, step: tree.Selector) -> None:
 
 
 def _part(node: Any, step: tree.Selector) -> Any:
-    """The part of a node that a number, `<<` or `>>` selects."""
+    """Return the part of a node that a number, `<<` (first) or `>>` (last) selects."""
     parts = _parts(node)
     if not parts:
         raise UnsupportedError(f"a selector of an expression without parts, `{step.name}`", step.span)
@@ -152,7 +152,7 @@ def _part(node: Any, step: tree.Selector) -> Any:
 
 
 def _parts(node: Any) -> list[Any]:
-    """What `!1`, `!2` … select of a node; None for what is not supported, such as what an EXCEPT puts in."""
+    """List the parts that `!1`, `!2` … select. An unsupported part, such as an EXCEPT's new value, is None."""
     match node:
         case tree.Apply(args=parts) | tree.Junction(items=parts) | tree.Tuple(elements=parts):
             return list(parts)
@@ -187,7 +187,7 @@ def _parts(node: Any) -> list[Any]:
 
 
 def _labelled(value: Any, name: str, lets: tuple[tree.Let, ...]) -> tuple[tree.Label, tuple[tree.Let, ...]] | None:
-    """The label of this name that is not within another label, and the LETs around it."""
+    """Find the label `name`, without entering other labels. Return it with the LETs that enclose it."""
     if isinstance(value, tree.Label):
         return (value, lets) if value.name == name else None
     if isinstance(value, tree.Let):

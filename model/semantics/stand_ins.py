@@ -1,9 +1,9 @@
-"""Definitions that stand in for what a configuration replaces, where that is no definition of a module.
+"""Placeholder definitions (stand-ins) that let a configuration replace operators that are not module definitions.
 
-A configuration may replace an operator of a standard module (`Nat <- Small`). Its uses are then resolved as calls of a
-definition. So a `Builtin` node always has its standard meaning, and analyses need not ask.
+If a configuration replaces a built-in operator (`Nat <- Small`), its uses are resolved as calls of a stand-in. A
+`Builtin` node therefore always has its standard meaning, and analyses need not check for replacements.
 
-An INSTANCE in a LET gives the LET its own copies of definitions. The copy of a replaced one calls a stand-in too.
+An INSTANCE in a LET makes private copies of definitions. The copy of a replaced definition calls a stand-in too.
 """
 
 from __future__ import annotations
@@ -16,9 +16,9 @@ from . import ir
 from .operators import BUILT_IN_MODULES, Operator
 
 Key = tuple[str, str]
-"""The module of an operator, or the one module in which it is replaced, and its name."""
+"""Identifies a stand-in by module and name. The module is the operator's own, or the only one where it is replaced."""
 BROUGHT = "!"
-"""Precedes the name in the key of a definition that an INSTANCE in a LET brings, as opposed to uses within itself."""
+"""Prefixes the name in a key that refers to the copy imported by an INSTANCE in a LET, not to the module's original."""
 
 
 def as_definition(row: Operator, span: Span) -> ir.Definition:
@@ -29,12 +29,12 @@ def as_definition(row: Operator, span: Span) -> ir.Definition:
 
 
 def as_arguments(params: Sequence[ir.Local], span: Span) -> tuple[ir.Argument, ...]:
-    """Pass parameters on as arguments."""
+    """Return a reference to each parameter, for forwarding them to a call."""
     return tuple(ir.OperatorRef(span, p) if p.arity else ir.LocalRef(span, p) for p in params)
 
 
 def make_stand_in(key: Key, declared: Sequence[tree.Parameter] | None, span: Span) -> ir.Definition:
-    """Make the stand-in for a definition with the `declared` parameters, or else for a built-in operator."""
+    """Make the stand-in for a definition with the `declared` parameters, or for a built-in operator if that is None."""
     if declared is None:
         return as_definition(_row_of(key), span)
     params = tuple(ir.Local(p.name, p.arity, p.span) for p in declared)
@@ -44,13 +44,13 @@ def make_stand_in(key: Key, declared: Sequence[tree.Parameter] | None, span: Spa
 
 
 def _row_of(key: Key) -> Operator:
-    """Return the operator behind a key."""
+    """Return the built-in operator that a key names."""
     homes = [key[0]] if key[0] in BUILT_IN_MODULES else list(BUILT_IN_MODULES)
     return next(row for home in homes for row in BUILT_IN_MODULES[home] if row.name == key[1])
 
 
 def stand_in(stand_ins: Mapping[Key, ir.Definition], row: Operator, span: Span) -> ir.Definition | None:
-    """Return the definition to call for the use of an operator at `span`; None if it is not replaced there."""
+    """Return the stand-in for the use of a built-in operator at `span`, or None if it is not replaced there."""
     if not stand_ins or row.module is None:
         return None
     path = span.source.path

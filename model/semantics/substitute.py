@@ -1,6 +1,6 @@
-"""Substitution: a copy of an expression with arguments in place of its parameters.
+"""Capture-avoiding substitution of arguments for parameters.
 
-Every binder in a copy is new. An argument therefore cannot be captured, even by another copy of the same body.
+The result is a copy with fresh binders, so no argument can be captured, even by another copy of the same body.
 """
 
 from __future__ import annotations
@@ -15,9 +15,9 @@ from .operators import Operator
 
 
 def unfold(call: ir.Call, definition: ir.Definition | None = None) -> ir.Expr:
-    """Return the body of the called definition (or of `definition`, which replaces it) with the arguments put in.
+    """Inline a call: return the callee's body with the arguments substituted. `definition` overrides the callee.
 
-    Without parameters it is the body itself; otherwise a copy, which keeps the places of what it copies.
+    A body without parameters is returned as it is. Any other is copied, and keeps its source locations.
     """
     target = call.target if definition is None else definition
     assert isinstance(target, ir.Definition)
@@ -34,7 +34,7 @@ def substitute(
 
 
 def _standing_for(value: ir.Argument, parameter: ir.LocalRef) -> ir.Argument:
-    """The value given for a parameter, which stands for the same variables of instanced modules (see `enabled`)."""
+    """Return the argument for a parameter, tagged with the parameter's `stands_for` variables (see `enabled`)."""
     if not parameter.stands_for or isinstance(value, ir.Lambda | ir.OperatorRef):
         return value
     if isinstance(value, ir.VariableRef | ir.LocalRef | ir.Call):
@@ -44,7 +44,7 @@ def _standing_for(value: ir.Argument, parameter: ir.LocalRef) -> ir.Argument:
 
 
 class _Copy:
-    """One copy. `renamed` maps each binder of the original, a local or a LET definition, to that of the copy."""
+    """Copies one expression. `renamed` maps each original binder (a local or a LET definition) to its copy."""
 
     def __init__(self, values: Mapping[ir.Local, ir.Argument], renamed: Mapping[Any, Any]) -> None:
         self.values = values
@@ -76,7 +76,7 @@ class _Copy:
 
 
 def _applied(operator: ir.Argument, call: ir.Call, args: tuple[ir.Argument, ...]) -> ir.Expr:
-    """Apply the operator that was given for the parameter that `call` calls."""
+    """Build the replacement for a call of an operator parameter, given the operator that was passed for it."""
     match operator:
         case ir.OperatorRef(target=Operator() as row):
             return ir.Builtin(call.span, row, args)

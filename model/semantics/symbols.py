@@ -1,9 +1,10 @@
-"""What a name can stand for while a module is being resolved, and the scopes in which names are looked up.
+"""The symbols that names resolve to, and the scopes in which names are looked up.
 
-A module that is instanced is resolved anew for each INSTANCE, with its declared constants and variables standing for
-what is substituted. `Universe` is one such resolution, together with the modules it extends. `I(p) == INSTANCE M` makes
-the universe's definitions take `p` before their own parameters; those leading arguments are called the frame. Frames
-nest: the frame of an instance within an instance begins with that of the outer one.
+An instanced module is resolved again for each INSTANCE, with its constants and variables bound to the substitutions. A
+`Universe` is one such resolution, and includes the modules that the module extends.
+
+With `I(p) == INSTANCE M`, every definition of the universe takes `p` before its own parameters. These leading arguments
+are called the frame. The frame of a nested instance starts with the frame of the outer one.
 """
 
 from __future__ import annotations
@@ -21,32 +22,32 @@ OperatorParams = tuple[tuple[int, int], ...]
 
 
 class Universe(Struct, frozen=False):
-    """One resolution of a module: the root, a module checked on its own, or the target of one INSTANCE."""
+    """One resolution of a module and its EXTENDS: as the root, on its own for checking, or for one INSTANCE."""
 
     prefix: str
-    """What a user writes before a name of this universe: `""`, `"I!"`, `"I!J!"`."""
+    """The prefix that qualifies this universe's names: `""`, `"I!"` or `"I!J!"`."""
     captured: tuple[ir.Local, ...] = ()
-    """The part of the frame that is fixed: that of the definition around a LET which holds the INSTANCE."""
+    """For an INSTANCE in a LET, the frame of the enclosing definition. It is captured, not passed as arguments."""
     params: tuple[tree.Parameter, ...] = ()
-    """The part of the frame that each definition takes as parameters."""
+    """The rest of the frame: the instance parameters, which every definition takes before its own."""
     is_checked: bool = False
-    """Whether every definition is resolved at once and clashes are reported; if not, definitions wait until needed."""
+    """If True, definitions are resolved immediately and name clashes are reported. Otherwise resolution is lazy."""
     let_definitions: list[ir.Definition] | None = None
-    """Where the definitions go that an INSTANCE in a LET gives rise to."""
+    """For an INSTANCE in a LET, the list of that LET's definitions, to which the instance's definitions are added."""
     param_limits: dict[tree.Parameter, ir.Level] = field(default_factory=dict)
-    """The greatest level of what may be given for each of `params`, because of what it is substituted for."""
+    """The highest level allowed for each of `params`, as required by the substitutions that use it."""
     substitutions: dict[str, Substituted] | None = None
-    """What the declarations of the module stand for; None where they stand for themselves."""
+    """The substitution for each declared name. None if the module is not instanced."""
     variables: Set[ir.Variable] = frozenset()
-    """The variables of the module, where something is substituted for them, and those of the modules around it."""
+    """The substituted variables of this instance and of the instances that enclose it."""
     declared: dict[str, ir.Variable | ir.Constant] = field(default_factory=dict)
-    """What its modules declare, by name: two that declare the same mean the same, as in TLC."""
+    """The declared constants and variables. As in TLC, declarations of one name in two modules are the same symbol."""
     modules: dict[str, ModuleNames] = field(default_factory=dict)
     """The modules of this universe that have been resolved, by name."""
 
     @property
     def depth(self) -> int:
-        """The length of the frame."""
+        """The number of arguments in the frame."""
         return len(self.captured) + len(self.params)
 
 
@@ -54,7 +55,7 @@ Frame = tuple["ir.Local | ir.Argument", ...]
 
 
 class ModuleNames(Struct, frozen=False):
-    """A module within a universe: its scope, and what those who extend or instance it may see."""
+    """The names of one resolved module: its own scope, and what it exports to EXTENDS and INSTANCE."""
 
     name: str
     scope: Scope
@@ -64,12 +65,12 @@ class ModuleNames(Struct, frozen=False):
     theorems: list[ir.Assumption] = field(default_factory=list)
 
     def definitions(self) -> dict[str, Symbol]:
-        """What an INSTANCE brings: all that is exported except declarations."""
+        """Return the symbols that an INSTANCE imports: all exports except constants and variables."""
         return {name: symbol for name, symbol in self.exported.items() if not is_declaration(symbol)}
 
 
 class Defined(Struct, frozen=False):
-    """An operator, function, assumption or theorem of a module or LET; `definition` is made when first needed."""
+    """The symbol for an operator, function, assumption or theorem. Its IR `definition` is created on first use."""
 
     name: str
     params: tuple[tree.Parameter, ...]
@@ -84,15 +85,15 @@ class Defined(Struct, frozen=False):
     definition: ir.Definition | None = None
     is_resolved: bool = False
     local_frame: Frame | None = None
-    """The frame of the enclosing definition, where this one belongs to a LET."""
+    """For a LET definition, the frame of the enclosing definition. Otherwise None."""
     original: Defined | None = None
-    """What its own module refers to, where this is what an INSTANCE brings to its place."""
+    """For a copy that an INSTANCE imports, the symbol that the instanced module itself uses."""
     is_brought: bool = False
-    """Whether it is what an INSTANCE in a LET brings to its place."""
+    """True for a copy that an INSTANCE in a LET imports."""
 
 
 class Substituted(Struct, frozen=False):
-    """A constant or variable of an instanced module: `value`, read in `scope`, the place of the INSTANCE."""
+    """A constant or variable of an instanced module. It means `value`, resolved in the `scope` of the INSTANCE."""
 
     name: str
     params: tuple[tree.Parameter, ...]
@@ -104,7 +105,7 @@ class Substituted(Struct, frozen=False):
     span: Span
     module: str
     variable: ir.Variable | None
-    """What it is to an ENABLED of its own module, where it is a variable."""
+    """For a variable, its identity for ENABLED within the instanced module (see `enabled`). None for a constant."""
     definition: ir.Definition | None = None
 
     @property
@@ -113,19 +114,19 @@ class Substituted(Struct, frozen=False):
 
 
 class InstanceName(Struct, frozen=False):
-    """`I` of `I(params) == INSTANCE M`."""
+    """The symbol for `I` in `I(params) == INSTANCE M`."""
 
     name: str
     params: tuple[tree.Parameter, ...]
     span: Span
     universe: Universe
     exported: dict[str, Symbol]
-    """What may stand after `I!`."""
+    """The symbols that may follow `I!`."""
     is_local: bool = False
 
 
 class InnerModule(Struct, frozen=False):
-    """A module within a module: its text, the scope around it and the inner modules it may refer to."""
+    """A nested module: its syntax tree, the enclosing scope, and the other inner modules that it can refer to."""
 
     module: tree.Module
     scope: Scope
@@ -134,7 +135,7 @@ class InnerModule(Struct, frozen=False):
 
 
 class NodeOperator(Struct):
-    """An operator of the language that is a node of the IR of its own, not a row of the operator table."""
+    """A language operator that becomes a dedicated IR node instead of a `Builtin`."""
 
     name: str
     arity: int
@@ -144,7 +145,7 @@ Symbol = ir.Variable | ir.Constant | ir.Local | Operator | NodeOperator | Define
 
 
 class ScopeKind(Enum):
-    """What opens a scope, as far as labels have to know."""
+    """The construct that opened a scope. Only the checking of labels needs it."""
 
     OTHER = auto()
     DEFINITION = auto()
@@ -154,7 +155,7 @@ class ScopeKind(Enum):
 
 
 class Scope:
-    """Names, and the scope around them."""
+    """A table of symbols by name, linked to the enclosing scope."""
 
     __slots__ = ("kind", "lent", "names", "parent")
 
@@ -165,16 +166,16 @@ class Scope:
         self.parent = parent
         self.kind = kind
         self.lent: frozenset[str] = frozenset()
-        """The names in this scope that may be given another meaning: a module that comes along has them of others."""
+        """Names that may be defined again: re-exports of bundled modules, and instance names imported by INSTANCE."""
 
     def define(self, name: str, symbol: Symbol, *, is_lent: bool = False) -> None:
-        """Give `name` its meaning in this scope."""
+        """Bind `name` in this scope, replacing any earlier binding."""
         self.names[name] = symbol
         if is_lent != (name in self.lent):
             self.lent ^= {name}
 
     def lookup(self, name: str) -> Symbol | None:
-        """What `name` stands for here, or None."""
+        """Return the symbol for `name` in this or an enclosing scope, or None."""
         scope: Scope | None = self
         while scope is not None:
             found = scope.names.get(name)
@@ -184,7 +185,7 @@ class Scope:
         return None
 
     def taken(self, name: str) -> Symbol | None:
-        """What `name` stands for here, if that rules out another meaning."""
+        """Return the symbol that a new definition of `name` would clash with, or None."""
         scope: Scope | None = self
         while scope is not None:
             if name in scope.names:
@@ -193,7 +194,7 @@ class Scope:
         return None
 
     def known(self) -> list[str]:
-        """Every name that has a meaning here."""
+        """List all names that are visible in this scope."""
         out: list[str] = []
         scope: Scope | None = self
         while scope is not None:
@@ -213,11 +214,11 @@ NODE_OPERATORS: dict[str, NodeOperator] = {
 }
 
 LANGUAGE_SCOPE = Scope(None, {**LANGUAGE_OPERATORS, **NODE_OPERATORS})
-"""The operators of the language: the scope around every module."""
+"""The outermost scope of every module, which holds the operators of the language."""
 
 
 def describe(symbol: Symbol) -> str:
-    """What kind of thing a symbol is, for a message."""
+    """Name the kind of a symbol, for an error message."""
     match symbol:
         case ir.Variable():
             return "variable"
@@ -238,23 +239,23 @@ def describe(symbol: Symbol) -> str:
 
 
 def describe_one(symbol: Symbol) -> str:
-    """The same with its article."""
+    """Name the kind of a symbol with its indefinite article, as in "an instance"."""
     kind = describe(symbol)
     return f"{'an' if kind[0] in 'aeiou' else 'a'} {kind}"
 
 
 def is_declaration(symbol: Symbol) -> bool:
-    """Whether a symbol is a declared constant or variable, rather than something defined."""
+    """Return True for a declared constant or variable, and False for a definition or any other symbol."""
     return isinstance(symbol, ir.Variable | ir.Constant | Substituted)
 
 
 def module_of(symbol: Symbol) -> str | None:
-    """The module that defines a symbol; None for what is declared."""
+    """Return the name of the module that defines a symbol, or None if it is not a definition or module operator."""
     return symbol.module if isinstance(symbol, Defined | Operator) else None
 
 
 def arity_of(symbol: Symbol) -> int:
-    """The number of arguments a symbol takes."""
+    """Return the number of arguments that a symbol takes."""
     match symbol:
         case ir.Variable():
             return 0
@@ -265,7 +266,7 @@ def arity_of(symbol: Symbol) -> int:
 
 
 def operator_params_of(symbol: Symbol) -> OperatorParams:
-    """Which arguments of a symbol are operators, and their arities."""
+    """Return the index and arity of each of a symbol's parameters that is an operator."""
     match symbol:
         case Operator():
             return symbol.operator_params
@@ -276,5 +277,5 @@ def operator_params_of(symbol: Symbol) -> OperatorParams:
 
 
 def span_of(symbol: Symbol) -> Span | None:
-    """Where a symbol was declared."""
+    """Return the location where a symbol is declared or defined, or None if it is built in."""
     return None if isinstance(symbol, Operator | NodeOperator) else symbol.span

@@ -1,4 +1,4 @@
-"""The units of a module or a LET, one after the other: declarations, definitions, EXTENDS, INSTANCE, inner modules."""
+"""Processes the units of a module or LET in order: declarations, definitions, EXTENDS, INSTANCE and inner modules."""
 
 from __future__ import annotations
 
@@ -34,7 +34,7 @@ if TYPE_CHECKING:
 
 
 class Site(Struct, frozen=False):
-    """Where units are being processed: a module, or a LET (then with the resolver of the definition around it)."""
+    """The module or LET whose units are being processed. A LET has the enclosing definition's `resolver`."""
 
     elaborator: Elaborator
     universe: Universe
@@ -44,15 +44,15 @@ class Site(Struct, frozen=False):
     names: ModuleNames | None = None
     resolver: Resolver | None = None
     undefined: dict[str, Defined] = field(default_factory=dict)
-    """What has been declared RECURSIVE and is not defined yet."""
+    """The operators that are declared RECURSIVE but not yet defined."""
 
     @property
     def is_checked(self) -> bool:
-        """Whether clashes are reported and definitions resolved at once."""
+        """True if name clashes are reported and definitions are resolved immediately."""
         return self.universe.is_checked if self.resolver is None else self.resolver.is_checked
 
     def add(self, name: str, symbol: Symbol, span: Span, is_local: bool) -> None:
-        """Binds a name; the same name may stand twice for things of one kind and arity, and the first one counts."""
+        """Bind a name. If it is already bound to a symbol of the same kind and arity, keep the first binding."""
         previous = self.scope.taken(name)
         if previous is not None and previous is not symbol:
             if self.is_checked:
@@ -64,7 +64,10 @@ class Site(Struct, frozen=False):
             self.names.exported[name] = symbol
 
     def _repeated(self, name: str, previous: Symbol, symbol: Symbol, span: Span) -> None:
-        """SANY's rule (tla2sany/semantic/SymbolTable.java, addSymbol): an error, or a warning if the two may agree."""
+        """Report a second binding of a name as SANY does (tla2sany/semantic/SymbolTable.java, addSymbol).
+
+        A different kind or arity is an error. Otherwise it is a warning, unless both come from the same definition.
+        """
         if _kind(previous) != _kind(symbol) or arity_of(previous) != arity_of(symbol) or isinstance(symbol, ir.Local):
             raise clash(name, previous, span)
         if isinstance(previous, Defined) and isinstance(symbol, Defined) and previous.unit is symbol.unit:
@@ -86,7 +89,7 @@ def _kind(symbol: Symbol) -> str:
 def elaborate_module(
     e: Elaborator, node: tree.Module, universe: Universe, around: Scope, modules: dict[str, InnerModule]
 ) -> ModuleNames:
-    """Goes through a module. `around` and `modules` are what an inner module sees of the one that holds it."""
+    """Process all units of a module. An inner module sees the scope `around` and the inner `modules` before it."""
     names = ModuleNames(node.name.name, Scope(around))
     site = Site(e, universe, names.scope, node.name.name, dict(modules), names)
     for extended in node.extends:
@@ -106,7 +109,7 @@ def elaborate_module(
 
 
 def outermost() -> tuple[Scope, dict[str, InnerModule]]:
-    """What a module of a file sees around it."""
+    """Return the enclosing scope and visible inner modules for a top-level module."""
     return LANGUAGE_SCOPE, {}
 
 
@@ -128,23 +131,26 @@ def _extend(site: Site, extended: tree.Ident) -> None:
     for name, symbol in other.exported.items():
         is_lent = name in other.scope.lent or _lends(site, extended.name, symbol)
         _merge(site, name, symbol, extended.span, is_lent=is_lent)
-    for name, inherited in other.modules.items():  # of two with one name, the first counts
+    for name, inherited in other.modules.items():  # if two have the same name, the first is used
         site.names.modules.setdefault(name, site.modules.setdefault(name, inherited))
     site.names.assumptions.extend(a for a in other.assumptions if a not in site.names.assumptions)
     site.names.theorems.extend(t for t in other.theorems if t not in site.names.theorems)
 
 
 def _lends(site: Site, module: str, symbol: Symbol) -> bool:
-    """Whether a module that comes along has something of another module, such as SequencesExt the Min of FiniteSetsExt.
+    """Return True if a bundled module re-exports the symbol, as SequencesExt does with Min of FiniteSetsExt.
 
-    Versions of these modules differ in that: some keep it to themselves. So it is there, and a specification may define
-    a Min of its own.
+    Some versions of these modules export such names and others do not. To accept specifications written for either, the
+    name is available but may be redefined.
     """
     return module in site.elaborator.companions and module_of(symbol) not in (None, module)
 
 
 def _merge(site: Site, name: str, symbol: Symbol, span: Span, *, is_lent: bool = False) -> None:
-    """SANY's rule (Context.java, mergeExtendContext): of two declarations or two definitions the first one counts."""
+    """Import a name through EXTENDS, following SANY (Context.java, mergeExtendContext).
+
+    Of two symbols of the same kind the first is used. Different kinds are an error.
+    """
     previous = site.scope.names.get(name)
     was_lent = name in site.scope.lent
     if isinstance(previous, InstanceName) and isinstance(symbol, InstanceName):
@@ -307,7 +313,7 @@ def _resolve(site: Site, symbol: Defined) -> None:
 
 
 def _statement(site: Site, unit: tree.Assumption | tree.Theorem) -> None:
-    """ASSUME and THEOREM; the name of either may be used as an expression."""
+    """Process an ASSUME or THEOREM. If it has a name, define that for use in expressions."""
     assert site.names is not None
     if isinstance(unit.body, tree.AssumeProve) and unit.name is None:
         return
@@ -325,7 +331,7 @@ def _statement(site: Site, unit: tree.Assumption | tree.Theorem) -> None:
                 expected="a formula of constant level",
                 got=f"one of {level.name.lower()} level",
             )
-        # As in TLC, an AXIOM is left to the provers.
+        # Like TLC, check an ASSUME but not an AXIOM.
         is_checked = isinstance(unit, tree.Assumption) and not unit.is_axiom
         (site.names.assumptions if is_checked else site.names.theorems).append(
             ir.Assumption(unit.name, expr, unit.span)
@@ -355,7 +361,7 @@ def _instance(site: Site, unit: tree.Instance) -> None:
 
 
 def process_let(e: Elaborator, r: Resolver, units: tuple[tree.Unit, ...], scope: Scope) -> None:
-    """The units of a LET, into `scope`."""
+    """Process the units of a LET, and add their names to `scope`."""
     site = Site(e, r.universe, scope, r.module, r.inner_modules, resolver=r)
     for unit in units:
         _UNITS[type(unit)](site, unit)

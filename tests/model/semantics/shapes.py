@@ -1,4 +1,4 @@
-"""Resolves modules given as text, and writes the IR of a definition as a short expression."""
+"""Test helpers that resolve modules from text and print IR in a compact form, called its shape."""
 
 from __future__ import annotations
 
@@ -14,28 +14,28 @@ from comitia.model.syntax.parser import parse_module
 
 
 def parsed(name: str, body: str) -> tree.Module:
-    """The tree of a module with this body; the first line of the body is line 2."""
+    """Parse a module with this body. The body starts on line 2."""
     return parse_module(Source(f"{name}.tla", f"---- MODULE {name} ----\n{body}\n===="))
 
 
 def resolved(body: str, **others: str) -> ir.ResolvedModule:
-    """Module Root with this body, among `others` by name."""
+    """Resolve a module named Root with this body. `others` gives the bodies of further modules by name."""
     modules = {name: parsed(name, text) for name, text in {"Root": body, **others}.items()}
     return resolve(modules["Root"], modules)
 
 
 def definition(name: str, body: str, **others: str) -> str:
-    """The shape of one definition of module Root."""
+    """Resolve module Root, and return the shape of one of its definitions."""
     return shape(resolved(body, **others).definitions[name])
 
 
 def expression(text: str, context: str = "EXTENDS Integers, Sequences\nCONSTANT C, S, T\nVARIABLES x, y") -> str:
-    """The shape of an expression."""
+    """Resolve an expression after the units in `context`, and return its shape."""
     return shape(resolved(f"{context}\nTest == {text}").definitions["Test"].body)
 
 
 def shape(node: Any) -> str:
-    """`+(a, 1)` for `a + 1`, `x'` for a prime; a definition with its parameters and its body."""
+    """Print IR compactly, such as `+(a, 1)` for `a + 1`. A definition is printed with its parameters and body."""
     match node:
         case ir.Definition():
             params = f"({listed(node.params)})" if node.params else ""

@@ -1,4 +1,4 @@
-"""Each form of expression has its node of the IR."""
+"""Each kind of expression resolves to the expected IR node."""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""INSTANCE in all its forms: what is substituted, what the definitions are called, what they take."""
+"""Tests every form of INSTANCE: the substitutions, and the names and parameters of the imported definitions."""
 
 from __future__ import annotations
 
@@ -104,7 +104,7 @@ def test_an_operator_of_an_instance_as_argument() -> None:
 def test_in_a_let() -> None:
     text = "x(a) == LET I == INSTANCE Inner WITH c <- {a} IN <<I!one, I!two(a)>>"
     inner = "CONSTANT c\none == c\ntwo(b) == <<one, b>>\nunused == c"
-    # A configuration may replace the `one` that `two` uses and leave `I!one` alone, so there are two.
+    # There are two copies of `one`, so that a configuration can replace the one that `two` calls but not `I!one`.
     assert definition("x", text, Inner=inner) == (
         "x(a) == LET I!c == SetEnumeration[<a>]; I!one == I!c; I!one == I!c; I!two(b) == Tuple[<I!one, b>] "
         "IN Tuple[<I!one, I!two(a)>]"

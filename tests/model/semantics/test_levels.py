@@ -1,4 +1,4 @@
-"""Levels (Specifying Systems, section 17.2): of what level an expression is, and where a level is too high."""
+"""Tests the levels of expressions and the errors for levels that are too high (Specifying Systems, section 17.2)."""
 
 from __future__ import annotations
 

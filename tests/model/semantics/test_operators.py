@@ -1,4 +1,4 @@
-"""The operator table is consistent with itself."""
+"""The tables of built-in operators are consistent with each other."""
 
 from __future__ import annotations
 

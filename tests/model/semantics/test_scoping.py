@@ -1,4 +1,4 @@
-"""Names: unknown, given two meanings, wrongly applied; what is said of each."""
+"""Tests scoping rules, and the errors for names that are unknown, defined twice or given the wrong arguments."""
 
 from __future__ import annotations
 

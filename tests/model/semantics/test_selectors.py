@@ -1,4 +1,4 @@
-"""Names of subexpressions: a part of a definition, its bound variables given as arguments."""
+"""Tests subexpression names such as `Op!1` and `Op!label(x)`, which select a part of a definition."""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""Unfolding puts arguments in place of parameters, in a copy."""
+"""Tests `unfold`, which inlines a call by substituting the arguments into a copy of the body."""
 
 from __future__ import annotations
 
