@@ -20,7 +20,7 @@ from .semantics.levels import LEVEL_NAMES, LEVELS_UP_TO, Levels
 from .semantics.names import referent
 from .semantics.operators import BUILT_IN_MODULES, LANGUAGE_OPERATORS
 from .semantics.references import count
-from .semantics.stand_ins import BROUGHT, as_arguments, as_definition
+from .semantics.stand_ins import IMPORTED, as_arguments, as_definition
 from .source import Span
 from .structs import replace
 from .tables import tabulated
@@ -91,7 +91,7 @@ def _let_keys(module: ir.ResolvedModule, name: str, home: str | None) -> list[tu
     """
     keys: list[tuple[str, str]] = []
     if home is not None:
-        keys = [(home, name), (home, BROUGHT + name)]
+        keys = [(home, name), (home, IMPORTED + name)]
     elif module.instanced_in_let and name in module.definitions and not module.definitions[name].is_instanced:
         keys = [(module.definitions[name].module, name)]
     return [key for key in keys if key in module.instanced_in_let]

@@ -352,7 +352,7 @@ class Program:
         places = self._files[file]
         line = error.lineno if isinstance(error, SyntaxError) and error.lineno else len(places)
         span = next((place.span for place in reversed(places[:line]) if place.span is not None), None)
-        return UnsupportedError("this is nested too deeply", span, hint="give parts of it definitions of their own")
+        return UnsupportedError("this is nested too deeply", span, hint="move parts of it into separate definitions")
 
     def evaluate(self, node: ir.Expr, values: Values = NO_VALUES) -> Value:
         """The value of a constant expression, in which `values` gives those of bound variables."""

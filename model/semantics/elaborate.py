@@ -21,7 +21,7 @@ from . import ir
 from .declarations import Declarations
 from .expressions import Resolver, function_definition
 from .levels import Levels
-from .stand_ins import BROUGHT, as_arguments
+from .stand_ins import IMPORTED, as_arguments
 from .symbols import Defined, Frame, InnerModule, ModuleNames, Scope, ScopeKind, Substituted, Symbol, Universe
 from .units import elaborate_module, outermost, process_let
 
@@ -130,11 +130,11 @@ class Elaborator:
         try:
             self._body(r, symbol, definition)
         except RecursionError:
-            hint = "give parts of it definitions of their own"
+            hint = "move parts of it into separate definitions"
             raise UnsupportedError("this definition is nested too deeply", symbol.span, hint=hint) from None
         if universe.let_definitions is not None:
             universe.let_definitions.append(definition)
-            key = symbol.module, (BROUGHT if symbol.is_brought else "") + symbol.name
+            key = symbol.module, (IMPORTED if symbol.is_imported else "") + symbol.name
             self.instanced_in_let[key] = symbol.params
             if (stand_in := self.stand_ins.get(key)) is not None:
                 span = definition.body.span
@@ -209,7 +209,7 @@ class Elaborator:
                 if unit.span.line <= span.line <= unit.span.end_line:
                     underscores = ", ".join("_" for _ in getattr(unit, "params", ()))
                     declaration = f"RECURSIVE {name}({underscores})" if underscores else f"RECURSIVE {name}"
-                    return f"what refers to itself is declared before: `{declaration}`"
+                    return f"declare a recursive operator before its definition: `{declaration}`"
                 return f"`{name}` is defined later, in line {unit.span.line}: move it up, or declare it RECURSIVE"
         return None
 
@@ -233,7 +233,7 @@ class Elaborator:
             raise SemanticError(
                 f"the inner module `{ident.name}` is not defined before this",
                 ident.span,
-                expected="a module that is complete here",
+                expected="a module that ends before this point",
             )
 
     def module(self, name: str, universe: Universe) -> ModuleNames:

@@ -30,10 +30,10 @@ def with_own_variables(
     """
     references = _References(own, resolve)
     references.add(action)
-    apart = references.to_be_told_apart()
-    if not apart:
+    separated = references.needing_auxiliaries()
+    if not separated:
         return action
-    return _Rewriting(references, apart, variable).rewrite(action, primed=False)
+    return _Rewriting(references, separated, variable).rewrite(action, primed=False)
 
 
 class _References:
@@ -72,7 +72,7 @@ class _References:
         target = self.resolve(node.target) if isinstance(node, ir.Call | ir.OperatorRef) else None
         return target if isinstance(target, ir.Definition) else None
 
-    def to_be_told_apart(self) -> Set[ir.Variable]:
+    def needing_auxiliaries(self) -> Set[ir.Variable]:
         """Return the `own` variables that need an auxiliary variable, because no state variable can represent them."""
         shared = (one for known in self.variables.values() if len(known) > 1 for one in known if one is not None)
         return self.substituted.union(shared)
@@ -107,30 +107,30 @@ class _Search:
         return False
 
 
-def _is_about_step(node: ir.Node) -> bool:
+def _uses_next_state(node: ir.Node) -> bool:
     return isinstance(node, ir.Prime | ir.Unchanged | ir.ActionSubscript)
 
 
 class _Rewriting:
-    """Replaces the next values of the variables in `apart` with auxiliary variables."""
+    """Replaces the next values of the variables in `separated` with auxiliary variables."""
 
     def __init__(
-        self, references: _References, apart: Set[ir.Variable], variable: Callable[[ir.Variable], ir.Variable]
+        self, references: _References, separated: Set[ir.Variable], variable: Callable[[ir.Variable], ir.Variable]
     ) -> None:
         self.references = references
-        self.apart = apart
+        self.separated = separated
         self.variable = variable
         self._mentions = _Search(references, lambda node: self.own_variable(node) is not None)
-        self._primes = _Search(references, _is_about_step, skipped=(ir.Enabled,))
+        self._primes = _Search(references, _uses_next_state, skipped=(ir.Enabled,))
         self._copies: dict[tuple[ir.Definition, bool], ir.Definition] = {}
         """The rewritten copies of recursive definitions, keyed by the definition and whether the call is primed."""
 
     def own_variable(self, node: ir.Node) -> ir.Variable | None:
         one = self.references.own_variable(node)
-        return one if one in self.apart else None
+        return one if one in self.separated else None
 
     def is_affected(self, node: ir.Node, *, primed: bool) -> bool:
-        """Return True if the node may refer to the next value of a variable in `apart`."""
+        """Return True if the node may refer to the next value of a variable in `separated`."""
         return (primed or self._primes.is_in(node)) and self._mentions.is_in(node)
 
     def rewrite(self, value: Any, *, primed: bool) -> Any:

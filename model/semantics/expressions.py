@@ -39,7 +39,7 @@ MAX_DEPTH = 1_000
 
 def too_deep(span: Span) -> UnsupportedError:
     """Build the error for an expression that is nested more than MAX_DEPTH deep."""
-    hint = "give parts of it definitions of their own"
+    hint = "move parts of it into separate definitions"
     return UnsupportedError(f"expressions are nested more than {MAX_DEPTH:,} deep", span, hint=hint)
 
 
@@ -120,7 +120,7 @@ def clash(name: str, previous: Symbol, span: Span) -> SemanticError:
     return SemanticError(
         f"`{name}` is already defined",
         span,
-        expected="a name that has no meaning here yet",
+        expected="a name that is not yet defined",
         got=f"the name of {describe_one(previous)}",
         notes=[(f"the {kind} `{name}` is here", where)] if where else (),
     )
@@ -325,12 +325,12 @@ def _check_label(r: Resolver, node: tree.Label, scope: Scope) -> None:
     home: Scope | None = scope
     while home is not None and home.kind not in (ScopeKind.LABEL, ScopeKind.DEFINITION):
         if home.kind is ScopeKind.EXCEPT:
-            raise SemanticError(f"the label `{node.name}` stands within an EXCEPT", node.span)
+            raise SemanticError(f"the label `{node.name}` is inside an EXCEPT", node.span)
         if home.kind is ScopeKind.BOUND:
             bound.update(name for name, symbol in home.names.items() if isinstance(symbol, ir.Local))
         home = home.parent
     if home is None:
-        raise SemanticError(f"the label `{node.name}` stands outside of a definition", node.span)
+        raise SemanticError(f"the label `{node.name}` is outside of a definition", node.span)
     given = [param.name for param in node.params]
     if set(given) != bound or len(given) != len(bound):
         raise SemanticError(

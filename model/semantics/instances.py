@@ -57,20 +57,20 @@ def instance(e: Elaborator, site: Site, unit: tree.Instance) -> InstanceName:
         names = e.named_module(unit.module.name, universe)
     if universe.let_definitions is not None:
         e.substituted_in_let.update(one.span for one in universe.substitutions.values() if not _is_identity(one))
-        return _named(unit, universe, {name: _brought_into_let(one) for name, one in names.definitions().items()})
+        return _named(unit, universe, {name: _imported_into_let(one) for name, one in names.definitions().items()})
     e.instances.append(universe)
-    brought = {
+    imported = {
         name: replace(symbol, original=symbol, definition=None) if isinstance(symbol, Defined) else symbol
         for name, symbol in names.definitions().items()
     }
-    return _named(unit, universe, brought)
+    return _named(unit, universe, imported)
 
 
-def _brought_into_let(symbol: Symbol) -> Symbol:
+def _imported_into_let(symbol: Symbol) -> Symbol:
     """Copy a definition that an INSTANCE in a LET imports, so that replacing the original does not affect the copy."""
     if not isinstance(symbol, Defined) or symbol.universe.let_definitions is None:
         return symbol
-    return replace(symbol, definition=None, is_resolved=False, is_brought=True)
+    return replace(symbol, definition=None, is_resolved=False, is_imported=True)
 
 
 def _is_identity(one: Substituted) -> bool:
@@ -188,7 +188,7 @@ def _check(
         raise SemanticError(
             f"the operator for `{name}` in INSTANCE {unit.module.name} is not Leibniz",
             value.span,
-            expected="an operator none of whose arguments stands under a prime, ENABLED, UNCHANGED or fairness",
+            expected="an operator none of whose arguments occurs under a prime, ENABLED, UNCHANGED or fairness",
         )
     if is_constant:
         return

@@ -18,7 +18,7 @@ from .operators import Operator
 
 CONSTANT, STATE, ACTION, TEMPORAL = Level
 
-TOO_DEEP = "too many definitions refer to each other in turn"
+TOO_DEEP = "the chain of definitions that use each other is too long"
 
 LEVEL_NAMES = {
     CONSTANT: "a constant",
@@ -514,7 +514,7 @@ def _let(levels: Levels, node: ir.Let) -> Info:
     return levels.info(node.body)
 
 
-def _mixed(levels: Levels, parts: list[Part], name: str) -> None:
+def _check_not_mixed(levels: Levels, parts: list[Part], name: str) -> None:
     """Reject a Boolean operator that has both an action and a temporal formula as operands."""
     actions = [p for p in parts if p.info.level == ACTION]
     if levels.is_checked and actions and any(p.info.level == TEMPORAL for p in parts):
@@ -529,7 +529,7 @@ def _mixed(levels: Levels, parts: list[Part], name: str) -> None:
 def _junction(levels: Levels, node: ir.Junction) -> Info:
     parts = _all(levels, node.items, TEMPORAL)
     name = "/\\" if node.is_and else "\\/"
-    _mixed(levels, parts, name)
+    _check_not_mixed(levels, parts, name)
     return combine(levels, CONSTANT, parts, name)
 
 
@@ -542,7 +542,7 @@ def _builtin(levels: Levels, node: ir.Builtin) -> Info:
         else:
             parts.append(Part(levels.info(arg), arg, limit))
     if node.operator.module is None and node.operator.name in ("=>", r"\equiv"):
-        _mixed(levels, parts, node.operator.name)
+        _check_not_mixed(levels, parts, node.operator.name)
     return combine(levels, own, parts, node.operator.name)
 
 

@@ -201,7 +201,7 @@ def _selected(
 
 
 def _no_lambda(node: tree.Lambda) -> ir.Expr:
-    raise SemanticError("an expression is wanted here", node.span, expected="an expression", got="LAMBDA")
+    raise SemanticError("an expression is expected here", node.span, expected="an expression", got="LAMBDA")
 
 
 def unknown(r: Resolver, name: str, known: list[str], span: Span) -> SemanticError:
@@ -217,7 +217,7 @@ def unknown(r: Resolver, name: str, known: list[str], span: Span) -> SemanticErr
     if hint is None and name[:2] in ("0x", "0X"):
         hint = f"hexadecimal numbers are written `\\h{name[2:]}`"
     elif hint is None and name[0].isdigit():
-        hint = "this is read as one name; between a number and a name there is an operator, such as `*`"
+        hint = "this is read as one name; put an operator such as `*` between a number and a name"
     kind = "name" if name[0].isalnum() or name[0] == "_" else "operator"
     return SemanticError(f"unknown {kind} `{name}`", span, hint=hint or did_you_mean(name, known))
 
@@ -269,7 +269,7 @@ def argument(r: Resolver, node: tree.Argument, arity: int, scope: Scope, what: s
     if isinstance(node, tree.Lambda):
         if len(node.params) != arity:
             got = f"a LAMBDA of {count(len(node.params), 'parameter')}"
-            raise SemanticError(f"{what} is to be an operator", node.span, expected=expected, got=got)
+            raise SemanticError(f"{what} must be an operator", node.span, expected=expected, got=got)
         inner = Scope(scope)
         params = r.parameters(node.params, inner)
         return ir.Lambda(node.span, params, r.expr(node.body, inner))
@@ -282,7 +282,7 @@ def argument(r: Resolver, node: tree.Argument, arity: int, scope: Scope, what: s
                 return operator_argument(r, target, arity, node.span)
             if takes:
                 got = f"{describe_one(symbol)} of {count(takes, 'argument')}"
-    raise SemanticError(f"{what} is to be an operator", node.span, expected=expected, got=got)
+    raise SemanticError(f"{what} must be an operator", node.span, expected=expected, got=got)
 
 
 def count(number: int, noun: str) -> str:

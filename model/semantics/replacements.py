@@ -33,7 +33,11 @@ def copies(elaborator: Elaborator, root: tree.Module, names: ModuleNames) -> Cal
             module = universe.modules.get(definition.module)
             symbol = None if module is None else module.scope.names.get(name)
             if isinstance(symbol, Defined) and symbol.span == definition.span:
-                other = None if replacement is None else _read(elaborator, root, names, universe, replacement)
+                other = (
+                    None
+                    if replacement is None
+                    else _resolved_in_instance(elaborator, root, names, universe, replacement)
+                )
                 yield elaborator.definition(symbol), other
 
     def checked(definition: ir.Definition, replacement: str | None = None) -> list[Copy]:
@@ -57,7 +61,7 @@ def in_module(elaborator: Elaborator) -> Callable[[str, str], list[ir.Definition
     return found
 
 
-def _read(
+def _resolved_in_instance(
     elaborator: Elaborator, root: tree.Module, names: ModuleNames, universe: Universe, name: str
 ) -> ir.Definition | None:
     """Resolve the root module's definition `name` with the substitutions of an instance of a module that it extends."""
@@ -74,7 +78,7 @@ def _read(
     within.substitutions = {
         other: replace(substitutions[other], universe=within, definition=None)
         if other in substitutions
-        else _itself(one, names, elaborator.root, within)
+        else _identity_substitution(one, names, elaborator.root, within)
         for other, one in declared.items()
     }
     within.variables = {one.variable for one in within.substitutions.values() if one.variable is not None}
@@ -88,7 +92,9 @@ def _is_same(one: Substituted, declared: ir.Variable | ir.Constant) -> bool:
     return isinstance(value, tree.Name) and not value.path and one.scope.lookup(value.name) is declared
 
 
-def _itself(declared: ir.Variable | ir.Constant, names: ModuleNames, root: Universe, within: Universe) -> Substituted:
+def _identity_substitution(
+    declared: ir.Variable | ir.Constant, names: ModuleNames, root: Universe, within: Universe
+) -> Substituted:
     """Build the identity substitution for a declaration of the root module."""
     span = declared.span
     assert span is not None

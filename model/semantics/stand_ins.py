@@ -17,7 +17,7 @@ from .operators import BUILT_IN_MODULES, Operator
 
 Key = tuple[str, str]
 """Identifies a stand-in by module and name. The module is the operator's own, or the only one where it is replaced."""
-BROUGHT = "!"
+IMPORTED = "!"
 """Prefixes the name in a key that refers to the copy imported by an INSTANCE in a LET, not to the module's original."""
 
 
@@ -39,7 +39,7 @@ def make_stand_in(key: Key, declared: Sequence[tree.Parameter] | None, span: Spa
         return as_definition(_row_of(key), span)
     params = tuple(ir.Local(p.name, p.arity, p.span) for p in declared)
     return ir.Definition(
-        key[1].removeprefix(BROUGHT), params, span, key[0], ir.Literal(span, True)
+        key[1].removeprefix(IMPORTED), params, span, key[0], ir.Literal(span, True)
     )  # the body is always replaced
 
 

@@ -88,7 +88,7 @@ class Defined(Struct, frozen=False):
     """For a LET definition, the frame of the enclosing definition. Otherwise None."""
     original: Defined | None = None
     """For a copy that an INSTANCE imports, the symbol that the instanced module itself uses."""
-    is_brought: bool = False
+    is_imported: bool = False
     """True for a copy that an INSTANCE in a LET imports."""
 
 
@@ -157,7 +157,7 @@ class ScopeKind(Enum):
 class Scope:
     """A table of symbols by name, linked to the enclosing scope."""
 
-    __slots__ = ("kind", "lent", "names", "parent")
+    __slots__ = ("kind", "names", "parent", "redefinable")
 
     def __init__(
         self, parent: Scope | None, names: dict[str, Symbol] | None = None, kind: ScopeKind = ScopeKind.OTHER
@@ -165,14 +165,14 @@ class Scope:
         self.names: dict[str, Symbol] = {} if names is None else names
         self.parent = parent
         self.kind = kind
-        self.lent: frozenset[str] = frozenset()
+        self.redefinable: frozenset[str] = frozenset()
         """Names that may be defined again: re-exports of bundled modules, and instance names imported by INSTANCE."""
 
-    def define(self, name: str, symbol: Symbol, *, is_lent: bool = False) -> None:
+    def define(self, name: str, symbol: Symbol, *, is_redefinable: bool = False) -> None:
         """Bind `name` in this scope, replacing any earlier binding."""
         self.names[name] = symbol
-        if is_lent != (name in self.lent):
-            self.lent ^= {name}
+        if is_redefinable != (name in self.redefinable):
+            self.redefinable ^= {name}
 
     def lookup(self, name: str) -> Symbol | None:
         """Return the symbol for `name` in this or an enclosing scope, or None."""
@@ -189,7 +189,7 @@ class Scope:
         scope: Scope | None = self
         while scope is not None:
             if name in scope.names:
-                return None if name in scope.lent else scope.names[name]
+                return None if name in scope.redefinable else scope.names[name]
             scope = scope.parent
         return None
 

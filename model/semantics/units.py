@@ -72,7 +72,7 @@ class Site(Struct, frozen=False):
             raise clash(name, previous, span)
         if isinstance(previous, Defined) and isinstance(symbol, Defined) and previous.unit is symbol.unit:
             return
-        self.elaborator.warnings.append(f"{span}: `{name}` is declared or defined more than once; the first counts")
+        self.elaborator.warnings.append(f"{span}: `{name}` is declared or defined more than once; the first is used")
 
 
 def _kind(symbol: Symbol) -> str:
@@ -129,15 +129,15 @@ def _extend(site: Site, extended: tree.Ident) -> None:
         e.require_module(extended)
         other = e.module(extended.name, site.universe)
     for name, symbol in other.exported.items():
-        is_lent = name in other.scope.lent or _lends(site, extended.name, symbol)
-        _merge(site, name, symbol, extended.span, is_lent=is_lent)
+        is_redefinable = name in other.scope.redefinable or _is_reexport(site, extended.name, symbol)
+        _merge(site, name, symbol, extended.span, is_redefinable=is_redefinable)
     for name, inherited in other.modules.items():  # if two have the same name, the first is used
         site.names.modules.setdefault(name, site.modules.setdefault(name, inherited))
     site.names.assumptions.extend(a for a in other.assumptions if a not in site.names.assumptions)
     site.names.theorems.extend(t for t in other.theorems if t not in site.names.theorems)
 
 
-def _lends(site: Site, module: str, symbol: Symbol) -> bool:
+def _is_reexport(site: Site, module: str, symbol: Symbol) -> bool:
     """Return True if a bundled module re-exports the symbol, as SequencesExt does with Min of FiniteSetsExt.
 
     Some versions of these modules export such names and others do not. To accept specifications written for either, the
@@ -146,27 +146,27 @@ def _lends(site: Site, module: str, symbol: Symbol) -> bool:
     return module in site.elaborator.companions and module_of(symbol) not in (None, module)
 
 
-def _merge(site: Site, name: str, symbol: Symbol, span: Span, *, is_lent: bool = False) -> None:
+def _merge(site: Site, name: str, symbol: Symbol, span: Span, *, is_redefinable: bool = False) -> None:
     """Import a name through EXTENDS, following SANY (Context.java, mergeExtendContext).
 
     Of two symbols of the same kind the first is used. Different kinds are an error.
     """
     previous = site.scope.names.get(name)
-    was_lent = name in site.scope.lent
+    was_redefinable = name in site.scope.redefinable
     if isinstance(previous, InstanceName) and isinstance(symbol, InstanceName):
-        was_lent = is_lent = False
-    if previous is None or (was_lent and not is_lent):
+        was_redefinable = is_redefinable = False
+    if previous is None or (was_redefinable and not is_redefinable):
         assert site.names is not None
-        site.scope.define(name, symbol, is_lent=is_lent)
+        site.scope.define(name, symbol, is_redefinable=is_redefinable)
         site.names.exported[name] = symbol
-    elif is_lent and not was_lent:
+    elif is_redefinable and not was_redefinable:
         return
     elif previous is not symbol and site.universe.is_checked:
         if is_declaration(previous) != is_declaration(symbol) or _is_statement(previous) != _is_statement(symbol):
             raise clash(name, previous, span)
         if not (isinstance(previous, Defined) and isinstance(symbol, Defined) and previous.unit is symbol.unit):
             site.elaborator.warnings.append(
-                f"{span}: `{name}` comes from two of the modules extended; the first counts"
+                f"{span}: `{name}` comes from two of the modules extended; the first is used"
             )
 
 
@@ -284,7 +284,7 @@ def _define_recursive(
     name = unit.name.name
     if len(params) != len(symbol.params):
         raise SemanticError(
-            f"the definition of `{name}` does not fit its RECURSIVE declaration",
+            f"the definition of `{name}` does not match its RECURSIVE declaration",
             unit.name.span,
             expected=count(len(symbol.params), "parameter"),
             got=str(len(params)),
@@ -326,7 +326,7 @@ def _statement(site: Site, unit: tree.Assumption | tree.Theorem) -> None:
         level = site.elaborator.levels.level_of(expr)
         if is_assumption and level > ir.Level.CONSTANT:
             raise SemanticError(
-                "an assumption is about constants",
+                "an assumption must be a constant formula",
                 unit.body.span,
                 expected="a formula of constant level",
                 got=f"one of {level.name.lower()} level",
@@ -348,11 +348,11 @@ def _instance(site: Site, unit: tree.Instance) -> None:
     if unit.name is None:
         for name, symbol in found.exported.items():
             # SANY imports the definitions `I!Op` of a named instance, but does not reserve the name `I`.
-            if not isinstance(symbol, InstanceName) and not _lends(site, unit.module.name, symbol):
+            if not isinstance(symbol, InstanceName) and not _is_reexport(site, unit.module.name, symbol):
                 site.add(name, symbol, unit.span, unit.is_local)
             elif site.scope.lookup(name) is None:
                 site.add(name, symbol, unit.span, unit.is_local)
-                site.scope.define(name, symbol, is_lent=True)
+                site.scope.define(name, symbol, is_redefinable=True)
         return
     earlier = site.scope.names.get(unit.name.name)
     if isinstance(earlier, InstanceName):  # its definitions `I!Op` came first, even if its name is not reserved

@@ -121,7 +121,7 @@ def test_definitions_in_terms_of_each_other(tmp_path: Path) -> None:
         return check(tmp_path, "interpreted", f"D{length - 1} = x + {length - 1}", before=f"D0 == x\n{chain}")
 
     assert chained(500).verdict is Verdict.PASS
-    with pytest.raises(UnsupportedError, match="too many definitions refer to each other in turn") as refusal:
+    with pytest.raises(UnsupportedError, match="the chain of definitions that use each other is too long") as refusal:
         chained(5000)
     assert refusal.value.span is not None
 

@@ -17,7 +17,7 @@ Add(k) == k + Step
 """
 
 
-def test_names_carry_the_instance() -> None:
+def test_names_have_the_instance_prefix() -> None:
     text = "CONSTANT Step\nVARIABLE n\nI == INSTANCE Counter\nx == I!Twice"
     module = resolved(text, Counter=COUNTER)
     assert list(module.definitions) == ["I!Next", "I!Twice", "I!Add", "x"]
@@ -31,7 +31,7 @@ def test_explicit_substitution() -> None:
     assert definition("I!Next", text, Counter=COUNTER) == "I!Next == =(m', +(m, 2))"
 
 
-def test_an_expression_becomes_a_definition_of_its_own() -> None:
+def test_a_substituted_expression_becomes_a_definition() -> None:
     text = "EXTENDS Naturals\nVARIABLES a, b\nI == INSTANCE Counter WITH n <- a + b, Step <- 2"
     module = resolved(text, Counter=COUNTER)
     next_ = module.definitions["I!Next"]
@@ -50,7 +50,7 @@ def test_unnamed() -> None:
     assert definition("Next", text, Counter=COUNTER) == "Next == =(m', +(m, 2))"
 
 
-def test_a_name_means_what_it_means_at_the_instance() -> None:
+def test_substitutions_are_resolved_in_the_scope_of_the_instance() -> None:
     text = "EXTENDS Naturals\nn == 7\nI == INSTANCE Counter WITH n <- 1, Step <- n"
     assert definition("I!Next", text, Counter=COUNTER) == "I!Next == =(I!n', +(I!n, n))"
 
@@ -82,7 +82,7 @@ def test_nested() -> None:
     assert shape(module.definitions["I!J!f"]) == "I!J!f(p, q) == Tuple[<p, q>]"
 
 
-def test_operators_for_operators() -> None:
+def test_substituting_operators() -> None:
     inner = "CONSTANT Op(_)\nUse == Op(1)\nPass(F(_)) == F(2)\nGive == Pass(Op)"
     text = "g(a) == a\nI == INSTANCE Inner WITH Op <- g\nJ == INSTANCE Inner WITH Op <- LAMBDA a : {a}"
     module = resolved(text, Inner=inner)
@@ -206,7 +206,7 @@ def test_a_constant_module_takes_any_level() -> None:
     assert resolved(text, Const="CONSTANT c\nf == {c}").definitions["I!f"].level == ir.Level.ACTION
 
 
-def test_errors_in_an_instanced_module_are_found_though_nothing_uses_it() -> None:
+def test_errors_in_an_unused_instance_are_reported() -> None:
     with pytest.raises(SemanticError, match="unknown name `nothing`") as caught:
         resolved("I == INSTANCE Bad WITH c <- 1", Bad="CONSTANT c\nx == nothing")
     assert caught.value.span is not None

@@ -90,7 +90,7 @@ def test_accepted(text: str) -> None:
     resolved(CONTEXT + text)
 
 
-def test_the_level_of_recursive_operators_is_found_through_each_other() -> None:
+def test_mutually_recursive_operators_share_their_level() -> None:
     text = "RECURSIVE P(_), Q(_)\nP(a) == Q(a)\nQ(a) == IF a = 0 THEN v ELSE P(a - 1)"
     definitions = resolved(CONTEXT + text).definitions
     assert (definitions["P"].level, definitions["Q"].level) == (Level.STATE, Level.STATE)

@@ -42,6 +42,6 @@ def test_operator_params_are_arguments() -> None:
         assert all(0 <= index < row.arity and arity > 0 for index, arity in row.operator_params)
 
 
-def test_a_canonical_symbol_stands_for_itself() -> None:
+def test_a_canonical_symbol_is_not_an_alias() -> None:
     assert not set(CANONICAL_SYMBOLS.values()) & set(CANONICAL_SYMBOLS)
     assert not set(LANGUAGE_OPERATORS) & set(CANONICAL_SYMBOLS)

@@ -30,20 +30,20 @@ REFUSED = {
     "too few arguments": ("f(a, b) == a\nx == f(1)", "`f` takes 2 arguments"),
     "arguments of a value": ("f == 1\nx == f(1)", "`f` takes no arguments"),
     "operator as value": ("f(a) == a\nx == {f}", "`f` takes 1 argument"),
-    "expression as operator": ("F(G(_)) == G(1)\nx == F(1)", "argument 1 of `F` is to be an operator"),
-    "operator of other arity": ("F(G(_)) == G(1)\ng(a, b) == a\nx == F(g)", "argument 1 of `F` is to be an operator"),
-    "operator of operators": ("F(G(_)) == G(1)\nx == F(F)", "argument 1 of `F` is to be an operator"),
-    "LAMBDA of other arity": ("F(G(_)) == G(1)\nx == F(LAMBDA a, b : a)", "argument 1 of `F` is to be an operator"),
-    "LAMBDA as value": ("f(a) == a\nx == f(LAMBDA a : a)", "an expression is wanted"),
+    "expression as operator": ("F(G(_)) == G(1)\nx == F(1)", "argument 1 of `F` must be an operator"),
+    "operator of other arity": ("F(G(_)) == G(1)\ng(a, b) == a\nx == F(g)", "argument 1 of `F` must be an operator"),
+    "operator of operators": ("F(G(_)) == G(1)\nx == F(F)", "argument 1 of `F` must be an operator"),
+    "LAMBDA of other arity": ("F(G(_)) == G(1)\nx == F(LAMBDA a, b : a)", "argument 1 of `F` must be an operator"),
+    "LAMBDA as value": ("f(a) == a\nx == f(LAMBDA a : a)", "an expression is expected"),
     "instance as value": ("I == INSTANCE Naturals\nx == I", "`I` is an instance"),
     "function arguments": ("f[a \\in {}] == a\nx == f[1, 2]", "`f[…]` takes 1 argument"),
     "never defined": ("RECURSIVE f(_)\nx == 1", "`f` is declared RECURSIVE and never defined"),
-    "RECURSIVE of other arity": ("RECURSIVE f(_)\nf(a, b) == a", "does not fit its RECURSIVE declaration"),
+    "RECURSIVE of other arity": ("RECURSIVE f(_)\nf(a, b) == a", "does not match its RECURSIVE declaration"),
     "constant in a recursive section": ("RECURSIVE f(_)\nCONSTANT c\nf(a) == f(a)", "not defined before this"),
     "label parameters": ("f == \\A a \\in {} : lab :: TRUE", "does not have the bound variables"),
     "label twice": ("f == {lab :: 1, lab :: 2}", "two labels `lab`"),
     "label in ASSUME": ("ASSUME lab :: TRUE", "outside of a definition"),
-    "label in EXCEPT": ("f == [g \\in {} |-> 1]\nx == [f EXCEPT ![0] = lab :: 0]", "within an EXCEPT"),
+    "label in EXCEPT": ("f == [g \\in {} |-> 1]\nx == [f EXCEPT ![0] = lab :: 0]", "inside an EXCEPT"),
 }
 
 
@@ -77,11 +77,11 @@ def test_arity_error_says_what_was_expected() -> None:
     assert error.notes[0][1].line == 2
 
 
-def test_a_name_may_be_used_again_where_it_has_no_meaning() -> None:
+def test_a_name_may_be_reused_outside_its_scope() -> None:
     resolved("f(a) == a\ng(a) == \\A b \\in {} : TRUE\nh == \\A b \\in {} : LET c == b IN c = b\nc == 1\nb == 2")
 
 
-def test_sets_of_bounds_are_read_outside_of_them() -> None:
+def test_the_set_of_a_bound_cannot_use_its_variables() -> None:
     with pytest.raises(SemanticError, match="unknown name `a`"):
         resolved("f == \\A a \\in {}, b \\in a : TRUE")
 
@@ -100,7 +100,7 @@ def test_a_set_of_numbers_may_be_defined() -> None:
         resolved("x == ℕ")
 
 
-def test_an_axiom_is_no_assumption() -> None:
+def test_an_axiom_is_not_checked() -> None:
     module = resolved("AXIOM \\A P : P\nASSUME TRUE\nAXIOM Named == TRUE\nx == Named")
     assert (len(module.assumptions), len(module.theorems)) == (1, 2)
 

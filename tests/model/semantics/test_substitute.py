@@ -63,7 +63,7 @@ def test_without_parameters_it_is_the_body_itself() -> None:
     assert unfold(body) is module.definitions["Plain"].body
 
 
-def test_places_are_kept() -> None:
+def test_source_locations_are_kept() -> None:
     module = resolved(f"{CONTEXT}Test == Add(1, 2)")
     add = module.definitions["Add"]
     copy = substitute(add.body, {})
