@@ -78,7 +78,7 @@ class Campaign:
     def _checked(self, seed: int, bench: Bench) -> Record:
         spec = generate(seed, self.options.focus)
         bench.seconds.clear()
-        # Values come back from a compiled program only if it runs, so coverage compiles the specs that pass some.
+        # Decoding of values from C++ is reached only by running a program, so compile the specs that use TLCSet.
         is_compiled = self.options.coverage and "TLCSet" in "".join(spec.files.values())
         outcomes = bench.run(spec, [*self.options.runs, *["compiled"] * is_compiled])
         seconds = dict(bench.seconds)

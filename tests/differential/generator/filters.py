@@ -1,7 +1,7 @@
-"""Random uses of `{x \\in S : p}` where p has no value for some elements: for evaluating them in more than one way.
+r"""Random uses of `{x \in S : p}` where evaluating p fails for some elements, to compare the engines and TLC.
 
-Where S is known by its rule, TLC tests elements when they are asked for (SetPredValue.java), so whether there is an
-error depends on which are, and in which order. In a loop all are, at once; TLC 2.15 stops early, later ones do not.
+If S is a lazy set, TLC tests elements on demand (SetPredValue.java), so an error depends on which elements are tested
+and in which order. A loop over the filter tests all of them first, except in TLC 2.15, which stops early.
 """
 
 from __future__ import annotations
@@ -38,8 +38,7 @@ SOURCES = {
     "{1, 2, 3}": (("1", "3", "4", "{}"), ("x > 1", "x # 2"), ("x = {}", "x[1] = 1")),
     "1..4": (("1", "4", "9"), ("x > 1", "x % 2 = 0"), ('x = "a"', "Head(<<>>) = x")),
 }
-"""By the set that is filtered: values that may be elements and one of another kind, predicates, and predicates without
-value."""
+"""For each set to filter: test values (the last has another type), valid predicates, and predicates that fail."""
 USES = (
     "{e} \\in {F}",
     "{e} \\notin {F}",
@@ -89,9 +88,9 @@ SHARED_AND_QUANTIFIED = (
 
 
 def filter_use(random: Random, *, quantified: bool = True) -> str:
-    """An expression without free names but for the operators of the standard modules.
+    """Draw an expression that uses a filter. Its only free names are operators of the standard modules.
 
-    `quantified`: it may be a quantifier over what is filtered.
+    If `quantified`, it may be a quantifier over the filter.
     """
     source = random.choice(list(SOURCES))
     values, predicates, wrong = SOURCES[source]
@@ -100,7 +99,7 @@ def filter_use(random: Random, *, quantified: bool = True) -> str:
         return f"({random.choice(predicates)})"
 
     def predicate() -> str:
-        """TRUE or FALSE for some elements, an error for others."""
+        """Draw a predicate that may be TRUE or FALSE for some elements and fail for others."""
         return random.choice(
             (
                 one(),

@@ -158,7 +158,7 @@ def _simple_action(g: Generator, index: int) -> str:
 
 
 def _probe(g: Generator) -> str:
-    """Write stuttering steps whose number depends on a deep expression. The count of generated states sums it up."""
+    """Write stuttering steps that depend on a deep expression, so that the generated-state count tests it."""
     state, action = Scope(g.root, g.state), ("act", g.indices)
     inner = g.pick(g.favourite, g.favourite, g.value_type(9))
     type_ = g.pick("bool", "bool", "idx", inner, ("set", inner), ("set", inner), ("fun", "idx", ("set", inner)))

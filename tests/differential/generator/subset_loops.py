@@ -1,7 +1,6 @@
-"""Random loops over the subsets of a set whose bodies begin by saying which: for evaluating them in more than one way.
+"""Random loops over `SUBSET S` whose leading conjuncts restrict the subset, to test the engines' pruning.
 
-Some parts are no sets, or do not compare with the others, so that whether there is an error depends on the order in
-which subsets are met and conjuncts evaluated.
+Some operands are ill-typed, so an error depends on the order in which subsets and conjuncts are evaluated.
 """
 
 from __future__ import annotations
@@ -26,7 +25,7 @@ RESTS = (
 
 
 def loop(random: Random) -> str:
-    """An expression without free names but for the operators of the standard modules."""
+    """Draw a loop over subsets. Its only free names are operators of the standard modules."""
     base = random.choice(BASES if random.random() < 0.8 else ODD_BASES)
     conditions = [_condition(random) for _ in range(random.choice((1, 1, 2, 2, 3)))]
     body = " /\\ ".join(conditions)

@@ -1,7 +1,7 @@
-"""Random transition systems with fairness, random temporal formulas, and what a formula means on a lasso.
+"""Random transition systems with fairness, random temporal formulas, and a reference evaluator for the formulas.
 
-A formula is a nested tuple whose head names its form. `text` writes it in TLA+; `holds` evaluates it on a lasso,
-straight from the definition of each operator and without automata.
+A formula is a nested tuple whose first item names its operator. `text` prints it as TLA+. `holds` evaluates it on a
+lasso directly from the definitions of the operators, without automata.
 """
 
 from __future__ import annotations
@@ -23,7 +23,7 @@ SUBSCRIPTS = {"x": (0,), "y": (1,), "vars": (0, 1)}
 
 @dataclass(slots=True)
 class System:
-    """Initial states, the steps of each action, the states of each predicate, and fairness of actions."""
+    """An explicit transition system: initial states, each action's steps, each predicate's states, and fairness."""
 
     initial: frozenset[State]
     actions: dict[str, frozenset[tuple[State, State]]]
@@ -54,18 +54,21 @@ def random_system(random: Random) -> System:
 
 UNARY, BINARY = ("not", "always", "eventually"), ("and", "or", "implies", "leadsto")
 NEGATING = ("not", "implies", "leadsto")
-"""What negates its first part. Under [] and <> TLC loses one of two negations (LNNeg.java, pushNeg): none follows."""
+"""Operators that negate their first operand, which the generator therefore never negates again.
+
+Under [] and <>, TLC loses one of two consecutive negations (LNNeg.java, pushNeg).
+"""
 
 
 def random_formula(random: Random, depth: int, *, free: bool = False) -> Formula:
-    """A temporal formula. Unless `free`, one that TLC handles: actions under []<> and <>[] alone, outside the rest."""
+    """Draw a temporal formula. Unless `free`, keep to TLC's subset: actions only in top-level []<> and <>[] terms."""
     if free:
         return _mixed(random, depth, bound=False)
     return _boolean(random, depth)
 
 
 def _boolean(random: Random, depth: int) -> Formula:
-    """Connectives of conditions on actions, and of formulas without actions."""
+    """Draw a Boolean combination of fairness-like conditions and of formulas without actions."""
     if depth > 0 and random.random() < 0.5:
         head = random.choice(("not", "and", "or", "implies"))
         return (head, *(_boolean(random, depth - 1) for _ in range(1 if head == "not" else 2)))
@@ -87,7 +90,7 @@ def _of_actions(random: Random) -> Formula:
 
 
 def _plain(random: Random, depth: int, *, bound: bool) -> Formula:
-    """A formula without actions; `bound`: within a quantifier, and so free to speak of its variable."""
+    """Draw a formula without actions. If `bound`, it is inside a quantifier and may use the bound variable."""
     if depth <= 0 or random.random() < 0.15:
         return _predicate(random, bound=bound)
     if not bound and random.random() < 0.1:
@@ -100,7 +103,7 @@ def _plain(random: Random, depth: int, *, bound: bool) -> Formula:
 
 
 def _mixed(random: Random, depth: int, *, bound: bool) -> Formula:
-    """A formula with actions anywhere under [] and <>."""
+    """Draw a formula that may have actions under any [] or <>."""
     if depth <= 0 or random.random() < 0.15:
         choice = random.random()
         action, subscript = random.choice(ACTIONS), random.choice(tuple(SUBSCRIPTS))
@@ -154,7 +157,7 @@ def text(formula: Formula) -> str:
 
 
 def module(name: str, system: System, formulas: Sequence[Formula]) -> str:
-    """A module with Spec, and the formulas as F0, F1, …."""
+    """Write a TLA+ module that defines the system as Spec and the formulas as F0, F1, …."""
     lines = [f"---- MODULE {name} ----", "EXTENDS Naturals", "VARIABLES x, y", "vars == <<x, y>>"]
     lines.append(f"Init == \\E s \\in {_set(system.initial)} : x = s[1] /\\ y = s[2]")
     for action, steps in system.actions.items():
@@ -177,7 +180,7 @@ def _set(tuples: Any) -> str:
 
 @dataclass(frozen=True, slots=True)
 class Lasso:
-    """States, after the last of which comes the one of index `loop`."""
+    """An infinite behaviour: after its last state it returns to the state at index `loop`."""
 
     states: tuple[State, ...]
     loop: int
@@ -186,12 +189,12 @@ class Lasso:
         return position + 1 if position + 1 < len(self.states) else self.loop
 
     def from_here(self, position: int) -> range:
-        """The positions of what follows, this one included."""
+        """Return the positions that the behaviour visits from this position on, including it."""
         return range(min(position, self.loop), len(self.states))
 
 
 def random_lasso(random: Random, system: System) -> Lasso:
-    """A walk of the system that is closed at a random place where it comes back; else it ends in stuttering."""
+    """Take a random walk, and close it with a step back to a random earlier state, or else by stuttering."""
     states = [random.choice(sorted(system.initial))]
     for _ in range(random.randint(0, 14)):
         following = sorted(
@@ -205,7 +208,7 @@ def random_lasso(random: Random, system: System) -> Lasso:
 
 
 def all_lassos(system: System, length: int) -> Iterator[Lasso]:
-    """Every lasso of the system of at most so many states, save those that stutter before their last state."""
+    """Yield every lasso of at most `length` states, except those that stutter before their last state."""
     pending: list[tuple[State, ...]] = [(state,) for state in sorted(system.initial)]
     while pending:
         states = pending.pop()
@@ -216,7 +219,7 @@ def all_lassos(system: System, length: int) -> Iterator[Lasso]:
 
 
 def is_behaviour(lasso: Lasso, system: System) -> bool:
-    """Whether the lasso is one of the system's, fairness apart."""
+    """Return True if the lasso is a behaviour of the system, ignoring fairness."""
     steps = all(system.is_step(state, lasso.states[lasso.after(index)]) for index, state in enumerate(lasso.states))
     return steps and lasso.states[0] in system.initial
 
@@ -226,20 +229,20 @@ def is_fair(lasso: Lasso, system: System) -> bool:
 
 
 def holds(formula: Formula, lasso: Lasso, system: System) -> bool:
-    """Whether the formula holds of the behaviour."""
+    """Return True if the lasso satisfies the formula."""
     return _Meaning(lasso, system).holds(formula, 0, None)
 
 
 @dataclass(slots=True)
 class _Meaning:
-    """What formulas mean on one lasso."""
+    """Evaluates formulas on one lasso, with memoisation."""
 
     lasso: Lasso
     system: System
     known: dict[object, bool] = field(default_factory=dict)
 
     def holds(self, formula: Formula, position: int, bound: int | None) -> bool:
-        """Whether the formula holds from that position on, `bound` being the value of its bound variable."""
+        """Evaluate the formula at a position of the lasso. `bound` is the value of the quantified variable."""
         key = (formula, position, bound)
         if key not in self.known:
             self.known[key] = self._holds(formula, position, bound)

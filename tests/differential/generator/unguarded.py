@@ -1,7 +1,7 @@
-"""Expressions that may have no value or be ill-typed: rare parts of specs, and batches of constant expressions.
+"""Random expressions that may be ill-typed or fail to evaluate. Specs use a few; other tests check whole batches.
 
 A type is `"int"`, `"bool"`, `"str"`, `("set", t)`, `("seq", t)`, `("fun", key, value)`, `("rec", ((field, t), …))` or
-`("tup", (t, …))`. Everything is small: TLC has 32-bit integers and must enumerate what it prints.
+`("tup", (t, …))`. Values are small, because TLC has 32-bit integers and must enumerate a set to print it.
 """
 
 from __future__ import annotations
@@ -11,25 +11,25 @@ from typing import Any
 
 Type = Any
 Scope = tuple[tuple[str, Type], ...]
-"""The bound variables in sight and their types."""
+"""The bound variables in scope, with their types."""
 
 BASE_TYPES: tuple[Type, ...] = ("int", "bool", "str")
 STRINGS = ('"a"', '"b"', '"c"', '""', '"x y"')
 MISTAKE_ONE_IN = 40
-"""How seldom a subexpression has another type than the one wanted."""
+"""One subexpression in this many deliberately gets the wrong type."""
 
 
 class Generator:
-    """Draws expressions; one method for each type that is wanted.
+    """Draws random expressions, with one method for each type.
 
-    Not a Hypothesis strategy: its examples are for the most part variations of one another (120 of 250 distinct), and
-    each batch costs a run of TLC, so that there is no shrinking anyway.
+    This is not a Hypothesis strategy. Hypothesis mostly produced duplicates (120 distinct examples of 250), and its
+    shrinking is impractical when each batch costs a run of TLC.
     """
 
     def __init__(self, random: Random, mistake_one_in: int = MISTAKE_ONE_IN, *, all_of_tlc: bool = False) -> None:
         self._random = random
         self._all_of_tlc = all_of_tlc
-        """Whether to draw all operators of TLC and Bags; if not, the same seed gives what it gave without them."""
+        """True to draw all operators of the modules TLC and Bags. If False, they do not affect what a seed yields."""
         self._mistake_one_in = mistake_one_in
         self._names = 0
 
@@ -44,7 +44,7 @@ class Generator:
         return f"x{self._names}"
 
     def type(self, depth: int = 2) -> Type:
-        """A type whose values are printable."""
+        """Draw a type whose values TLC can print."""
         if depth == 0:
             return self._one_of(*BASE_TYPES)
         inner = [self.type(depth - 1) for _ in range(2)]
@@ -59,7 +59,7 @@ class Generator:
         )
 
     def expr(self, want: Type, scope: Scope, depth: int) -> str:
-        """An expression of type `want`, or now and then of another."""
+        """Draw an expression of type `want`, or occasionally of a wrong type."""
         if depth > 0 and self._int(1, self._mistake_one_in) == 1:
             want = self.type(1)
         known = [name for name, kind in scope if kind == want]
@@ -71,13 +71,13 @@ class Generator:
         return getattr(self, f"_{kind}_expr")(want, scope, depth - 1)
 
     def _bound(self, scope: Scope, depth: int, kind: Type = None) -> tuple[str, str, Scope]:
-        """`x \\in S`: the variable, the set, and the scope with the variable in it."""
+        r"""Draw a bound `x \in S`. Return the variable, the set, and the scope extended with the variable."""
         kind = kind or self._one_of("int", "int", "str", "bool", ("set", "int"), ("tup", ("int", "str")))
         name = self._fresh()
         return name, self.expr(("set", kind), scope, min(depth, 1)), (*scope, (name, kind))
 
     def _of_any_type(self, want: Type, scope: Scope, depth: int) -> str:
-        """IF, CASE, LET, CHOOSE, application: forms whose type is that of a part."""
+        """Draw a form that exists for every type, such as IF, CASE, LET, CHOOSE or function application."""
         form = self._one_of(0, 0, 0, 1, 2, 2, 2, 3, 4, 5, 6, 6, 7, 8, 8, *((9,) if self._all_of_tlc else ()))
         if form == 0:
             condition, then, other = (self.expr(kind, scope, depth) for kind in ("bool", want, want))
@@ -104,7 +104,7 @@ class Generator:
             return f"Head({self.expr(('seq', want), scope, depth)})"
         if form == 9:
             value = self.expr(want, scope, depth)
-            # TLC 2.15 makes a function of the sequence, and EXCEPT then changes the wrong place.
+            # In TLC 2.15, TLCEval turns a sequence into a function on which EXCEPT changes the wrong element.
             return value if want[0] in ("seq", "tup") else f"TLCEval({value})"
         name, kind, parameter = self._fresh(), self.type(1), self._fresh()
         body = self.expr(want, (*scope, (parameter, kind)), depth)
@@ -170,7 +170,7 @@ class Generator:
         return self._membership(scope, depth)
 
     def _bag_test(self, scope: Scope, depth: int) -> str:
-        """What Bags and TLC have that is a boolean."""
+        """Draw a Boolean expression that uses an operator of the modules Bags or TLC."""
         key = self._one_of("int", "str")
         bags = [self.expr(("fun", key, "int"), scope, depth) for _ in range(2)]
         return self._one_of(
@@ -182,7 +182,7 @@ class Generator:
         )
 
     def _membership(self, scope: Scope, depth: int) -> str:
-        """`e \\in S`, where S may be a set that is never enumerated."""
+        r"""Draw `e \in S` or `e \notin S`, where S may be infinite or lazy."""
         kind = self.type(1)
         element = self.expr(kind, scope, depth)
 
@@ -208,7 +208,8 @@ class Generator:
         return f"({element} {operator} {domain})"
 
     def _str_expr(self, want: Type, scope: Scope, depth: int) -> str:
-        # No ToString: TLC orders strings by when it first meets them, and those are met while it evaluates.
+        # ToString is left out: TLC orders strings by first appearance, so a computed string's order depends on
+        # evaluation.
         return self._one_of(*STRINGS)
 
     # --- sets --------------------------------------------------------------------------------------------------------
@@ -240,7 +241,7 @@ class Generator:
         return self._particular_set(inner, scope, depth)
 
     def _particular_set(self, inner: Type, scope: Scope, depth: int) -> str:
-        """The sets that only some types of element have: intervals, SUBSET, [S -> T], [a : S], S \\X T."""
+        r"""Draw a set constructor specific to the element type: an interval, SUBSET, [S -> T], [a : S] or S \X T."""
 
         def small(kind: Type) -> str:
             return self.expr(("set", kind), scope, min(depth, 1))
@@ -318,7 +319,7 @@ class Generator:
             if not self._all_of_tlc:
                 return self._one_of(f"SetToBag({sub(('set', key))})", bags)
             name = self._fresh()
-            images = {  # not without the parameter: TLC 2.15 fails then
+            images = {  # each body uses the parameter, since TLC 2.15 fails otherwise
                 "int": (name, f"{name} % 2", f"{name} - {name}"),
                 "str": (name, f'IF {name} = "a" THEN "b" ELSE {name}'),
                 "bool": (name, f"{name} \\/ ~{name}"),
@@ -340,6 +341,6 @@ class Generator:
 
 
 def expressions(seed: int, count: int, depth: int = 4, *, all_of_tlc: bool = False) -> list[str]:
-    """Constant expressions without free variables, the same for the same seed."""
+    """Draw `count` constant expressions without free variables. The result depends only on the arguments."""
     generator = Generator(Random(seed), all_of_tlc=all_of_tlc)
     return [generator.expr(generator.type(), (), depth) for _ in range(count)]

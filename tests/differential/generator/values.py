@@ -103,7 +103,7 @@ def choice(g: Generator, want: Type, scope: Scope, depth: int) -> str:
 
 @rule("idx", weight=3)
 def least_image(g: Generator, want: Type, scope: Scope, depth: int) -> str:
-    """Find the argument with the least image, which turns the order of any type into a number."""
+    """CHOOSE the argument with the least image, so that the result reveals how values of some type are ordered."""
     bound = g.local("idx", scope)
     image = using(g, [bound], g.pick("str", g.value_type()), scope.binding(bound), g.pick(0, depth))
     i, j, least, table = bound.name, g.names.declared(), g.names.declared(), g.names.declared()
@@ -278,7 +278,7 @@ def set_image(g: Generator, want: Type, scope: Scope, depth: int) -> str:
 
 @rule("set", weight=3)
 def set_former(g: Generator, want: Type, scope: Scope, depth: int) -> str | None:
-    """Write one of the sets that TLC represents by a rule."""
+    """Write a set that TLC keeps lazy instead of enumerating it."""
 
     def sets(inner: Type) -> str:
         return domain(g, inner, scope, depth)

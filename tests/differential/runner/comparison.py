@@ -17,7 +17,7 @@ ASSUMPTION = 10
 SAFETY_VIOLATIONS = ("invariant", "action", "deadlock")
 PRIME_LEVEL_ERROR = re.compile(
     r"line (?P<line>\d+), col (?P<start>\d+) to line (?P=line), col (?P<end>\d+) of module (?P<module>\w+)\s+"
-    r"Level error in applying operator ':"
+    r"Level error in applying operator ('|UNCHANGED):"
 )
 UNNAMED_CALL = "events cannot name the call"
 """Starts the message for an action that a trace may not name, and names the tolerance for it."""
@@ -85,7 +85,7 @@ def _primes_let_in_recursion(spec: Spec, ours: Outcome, theirs: Outcome) -> bool
     if place is None or f"{place['module']}.tla" not in spec.files:
         return False
     line = spec.files[f"{place['module']}.tla"].splitlines()[int(place["line"]) - 1]
-    primed = re.fullmatch(r"\(?(\w+)\)?'", line[int(place["start"]) - 1 : int(place["end"])])
+    primed = re.fullmatch(r"(?:UNCHANGED )?[(<]*(\w+)[)>]*'?", line[int(place["start"]) - 1 : int(place["end"])])
     return primed is not None and re.search(rf"RECURSIVE .*LET {primed[1]} == [^']*? IN ", line) is not None
 
 

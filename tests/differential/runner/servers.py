@@ -36,7 +36,7 @@ JAVA_OPTIONS = (
 )
 IN_MEMORY = ("-Dtlc2.tool.fp.FPSet.impl=tlc2.tool.fp.MemFPSet", "-Dtlc2.tool.queue.IStateQueue=MemStateQueue")
 RUNS_PER_PROCESS = 1000
-"""Bounds what a server leaks, as TLC does with files and threads where a run ends in an error."""
+"""Restart a server after this many runs. TLC leaks files and threads whenever a run ends in an error."""
 
 
 class Server:

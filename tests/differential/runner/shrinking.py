@@ -11,7 +11,7 @@ from ..generator.specs import Spec
 CONFIG = "Main.cfg"
 DEFINED = re.compile(r"(?:LOCAL |THEOREM |LEMMA |RECURSIVE )?(\w+)(?:\(.*?\)|\[.*?\])? ==(?! INSTANCE)")
 MOST_PARTS = 4
-"""How many of its own parts are tried in the place of a subexpression."""
+"""The most descendants of a subexpression that are tried as replacements for it."""
 
 
 def shrink(spec: Spec, still_fails: Callable[[Spec], bool], most_trials: int) -> Spec:
