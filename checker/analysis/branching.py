@@ -1,34 +1,22 @@
-r"""Whether a formula in action position has several ways to hold, each of which leads to a state of its own.
+r"""Finds the formulas in action position that can hold in several ways, each of which yields its own successor.
 
-A walk does more with such a formula than test it. Of a definition this is found out once, whatever its size.
+Such a formula must be walked and not merely tested. The answer for a definition is computed once.
 """
 
 from __future__ import annotations
 
-from typing import TYPE_CHECKING, Any, Protocol
+from collections.abc import Callable
 
 from ...model.semantics import ir
 from ...model.structs import Struct
-from ..codegen.bindings import Context, Deferred, LocalFunction, Named
 from ..operators import native_of
-
-if TYPE_CHECKING:
-    from ..codegen.bindings import Binder
-    from ..interpreted.program import Program
-
-
-class Walking(Protocol):
-    """A walk of either engine, at some point of it."""
-
-    @property
-    def emitter(self) -> Binder[Any]: ...
-
-    def assigns(self, node: ir.Expr, context: Context) -> bool: ...
 
 
 class Ways(Struct, eq=True):
-    """`several`: a walk meets a disjunction, or what may hold one. `names`: the parameters that it walks as formulas or
-    operators: they may stand for one."""
+    """`several` is true if the formula may contain a disjunction in action position.
+
+    `names` are the parameters in action position. The formula also branches if one of their arguments does.
+    """
 
     several: bool = False
     names: frozenset[object] = frozenset()
@@ -41,10 +29,10 @@ _TEST, _SEVERAL = Ways(), Ways(True)
 
 
 class Branching:
-    """Computes and keeps the Ways of formulas and definitions."""
+    """Computes the `Ways` of formulas, and caches those of definitions."""
 
-    def __init__(self, program: Program) -> None:
-        self._program = program
+    def __init__(self, resolve: Callable[[object], object]) -> None:
+        self._resolve = resolve
         self._definitions: dict[ir.Definition, Ways] = {}
         self._reused: set[ir.Definition] = set()
         """Definitions whose ways were looked up. One that is still being computed lies on a cycle of calls."""
@@ -85,7 +73,7 @@ class Branching:
     def _referring(self, target: object, args: tuple[ir.Argument, ...]) -> Ways:
         if isinstance(target, ir.Local):
             return Ways(names=frozenset({target})) | self._all(args)  # type: ignore[arg-type]
-        resolved = self._program.resolve(target) if isinstance(target, (ir.Definition, ir.Constant)) else None
+        resolved = self._resolve(target) if isinstance(target, (ir.Definition, ir.Constant)) else None
         if not isinstance(resolved, ir.Definition) or native_of(resolved) is not None:
             return _TEST
         body = self._definition(resolved)
@@ -108,45 +96,5 @@ class Branching:
                 self._definitions[definition] = body
                 return body
             for other in self._definitions.keys() - known:
-                del self._definitions[other]  # they may call this one, of which too little was known
+                del self._definitions[other]  # they may have used an incomplete result for this definition
             found = self._definitions[definition] = body
-
-
-def branches(walk: Walking, node: ir.Expr, context: Context) -> bool:
-    """Whether walking `node` may do more than test it: it gives variables values, or has several ways to hold."""
-    if walk.assigns(node, context):
-        return True
-    emitter = walk.emitter
-    pending: list[tuple[ir.Expr, Context]] = [(node, context)]
-    seen: set[object] = set()
-    while pending:
-        formula, within = pending.pop()
-        ways = emitter.program.branching.ways(formula)
-        if ways.several:
-            return True
-        for name in ways.names:
-            binding = within.env.get(name)
-            if binding is None or binding in seen:
-                continue
-            seen.add(binding)
-            if isinstance(binding, Deferred):
-                pending.append((binding.expr, binding.context))
-            else:
-                operator = emitter.operator(binding)
-                if operator is not None:
-                    pending.append((operator[1], operator[2]))
-    return False
-
-
-def recursive_operator(program: Program, node: ir.Call, context: Context) -> tuple[ir.Definition, Context] | None:
-    """The recursive definition that is called, and what its body sees beside its parameters; None if there is none."""
-    binding = context.env.get(node.target)
-    if isinstance(binding, LocalFunction):
-        return binding.definition, binding.context.joined(context.primed)
-    target: object = binding.target if isinstance(binding, Named) else node.target
-    if (binding is not None and not isinstance(binding, Named)) or not isinstance(target, (ir.Definition, ir.Constant)):
-        return None
-    resolved = program.resolve(target)
-    if not isinstance(resolved, ir.Definition) or not resolved.is_recursive or native_of(resolved) is not None:
-        return None
-    return resolved, Context({}, context.primed)

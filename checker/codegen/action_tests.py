@@ -1,4 +1,4 @@
-"""Walks that only ask whether an action allows some step: ENABLED, and `\\cdot` of a step that is known."""
+"""Walks that only decide if an action allows some step: ENABLED, and `\\cdot` on a given step."""
 
 from __future__ import annotations
 
@@ -11,38 +11,39 @@ from ...model.semantics.names import Name, free_names
 from ...model.semantics.substitute import substitute
 from ...model.structs import replace
 from .bindings import Binding, Context, Deferred, InlineOperator, LocalFunction, Named
+from .tree import Expr, Role, call
 from .walk import Walk
 
 Env = dict[object, Binding]
 
 
-def composition_test(walks: type[Walk], emitter: Any, node: ir.TemporalOperator, context: Context) -> str:
-    """`A \\cdot B` of a step that is known: whether A leads to some state from which B is the rest of it."""
-    name = emitter.fresh("f")
-    current, following = emitter.current, emitter.following
+def composition_test(walks: type[Walk], emitter: Any, node: ir.TemporalOperator, context: Context) -> Expr:
+    """Return `A \\cdot B` on a given step: true if A leads to some state from which B reaches the next state."""
+    name = emitter.name("f", emitter.FUNCTION_TYPE, Role.FUNCTION)
+    current, following = emitter.current_state, emitter.next_state
 
     def finish(walk: Walk) -> None:
         reached = walk.assigned
-        emitter.current, emitter.following = dict(reached), following
+        emitter.current_state, emitter.next_state = dict(reached), following
         with emitter.another_step(), walk.when(emitter.test(node.args[1], context.at_step())):
             walk.succeed()
-        emitter.current, emitter.following = current, reached
+        emitter.current_state, emitter.next_state = current, reached
 
-    emitter.following = {}
+    emitter.next_state = {}
     walk = walks(emitter, finish, is_test=True)
     with emitter.another_step(), walk.function(name):
         walk.run(node.args[0], context.at_step())
-    emitter.following = following
-    return f"{name}()"
+    emitter.next_state = following
+    return call(name)
 
 
-def enabled_test(walks: type[Walk], emitter: Any, node: ir.Enabled, context: Context) -> str:
-    """`ENABLED A`: whether the walk of A finds any next state."""
-    name, program = emitter.fresh("enabled"), emitter.program
-    outside = emitter.current, emitter.following, emitter.is_init, emitter.own_variables
+def enabled_test(walks: type[Walk], emitter: Any, node: ir.Enabled, context: Context) -> Expr:
+    """Return `ENABLED A`: true if the walk of A finds any next state."""
+    name, program = emitter.name("enabled", emitter.FUNCTION_TYPE, Role.FUNCTION), emitter.program
+    outside = emitter.current_state, emitter.next_state, emitter.is_init, emitter.own_variables
     is_in_next_state = context.primed or emitter.is_init
     if is_in_next_state:
-        emitter.current, emitter.is_init = emitter.whole_next_state(), False
+        emitter.current_state, emitter.is_init = emitter.whole_next_state(), False
     action, within = node.action, context.at_step()
     if node.own or context.primed:
         closed, values = _closed(action, context)
@@ -50,19 +51,19 @@ def enabled_test(walks: type[Walk], emitter: Any, node: ir.Enabled, context: Con
         program.verify(rewritten, values.env, own=node.own)
         if context.primed or rewritten is not closed:
             action, within = rewritten, values
-    emitter.following, emitter.own_variables = {}, len(program.own_variables)
+    emitter.next_state, emitter.own_variables = {}, len(program.own_variables)
     walk = walks(emitter, lambda walk: walk.succeed(), is_test=True, own_variables=emitter.own_variables)
     with emitter.another_step(from_same_state=not is_in_next_state), walk.function(name):
         walk.run(action, within)
-    emitter.current, emitter.following, emitter.is_init, emitter.own_variables = outside
-    return f"{name}()"
+    emitter.current_state, emitter.next_state, emitter.is_init, emitter.own_variables = outside
+    return call(name)
 
 
 def _closed(action: ir.Expr, context: Context) -> tuple[ir.Expr, Context]:
-    """Put an action within a LET that defines the parameters and LET definitions that it uses.
+    """Wrap an action in a LET that defines the parameters and LET definitions that it uses.
 
-    The returned context binds values only. So a rewriting sees all of the action, and nothing in it lies under a prime
-    that stands outside the ENABLED.
+    The returned context binds only values. A rewriting of the result therefore sees the whole action, and a prime
+    outside the ENABLED does not reach into it.
     """
     definitions: dict[Binding, ir.Definition] = {}
     values: dict[object, Binding] = {}

@@ -1,42 +1,35 @@
-r"""`f[x]` in action position: TLC holds a function unexpanded, and walks its body as it walks a definition.
+r"""Walks `f[x]` in action position. TLC leaves the function unexpanded, and walks its body like that of a definition.
 
-A disjunction in the body then leads to one state for each arm that is TRUE, even where it determines nothing.
+A disjunction in the body then yields one state for each arm that is TRUE, even if the arm assigns nothing.
 """
 
 from __future__ import annotations
 
-from typing import TYPE_CHECKING, Any
+from typing import Any
 
 from ...model.semantics import ir
 from ..operators import native_of
-from .bindings import Atom, Context, Deferred, Py
+from .bindings import Binder, Context, Deferred, Evaluated
+from .paths import Continuation, PathWriter
 from .reentry import call_function, walk_body
 
-if TYPE_CHECKING:
-    from ..interpreted.program import Program
-    from .bindings import Binder
-    from .continuations import Continuation
-    from .walk import Walk
 
-
-def applied(walk: Walk, node: ir.FunctionApplication, context: Context, then: Continuation) -> None:
-    """Walk an application; where it is of no function that is written out, it is a test."""
-    function = node.function
-    function, where = _handed_function(walk, function, context)
-    entered = _entered_function(walk, function, where)
-    written, inner = entered or written_function(walk.emitter, function, where)
-    if written is None:
+def walk_application(walk: PathWriter, node: ir.FunctionApplication, context: Context, then: Continuation) -> None:
+    """Walk a function application. It is a plain guard unless the function is a function constructor."""
+    function, where = _resolve_parameters(node.function, context)
+    constructor, inner = _enclosing_function(walk, function, where) or _constructor_of(walk.emitter, function, where)
+    if constructor is None:
         walk.check(node, context, then)
         return
     argument = walk.emitter.keep(walk.emitter.value(node.arg, context))
-    if written.this is not None:
-        call_function(walk, written, inner, argument.boxed, then)
+    if constructor.this is not None:
+        call_function(walk, constructor, inner, argument.boxed, then)
     else:
-        walk_body(walk, written, inner, Py(*argument), argument.boxed, then)
+        walk_body(walk, constructor, inner, argument, then)
 
 
-def _handed_function(walk: Walk, function: ir.Expr, context: Context) -> tuple[ir.Expr, Context]:
-    """What a parameter stands for, if that is not evaluated yet."""
+def _resolve_parameters(function: ir.Expr, context: Context) -> tuple[ir.Expr, Context]:
+    """Follow unevaluated parameters to the argument that was passed for them."""
     while isinstance(function, ir.LocalRef):
         binding = context.env.get(function.local)
         if not isinstance(binding, Deferred):
@@ -45,13 +38,15 @@ def _handed_function(walk: Walk, function: ir.Expr, context: Context) -> tuple[i
     return function, context
 
 
-def _entered_function(walk: Walk, function: ir.Expr, context: Context) -> tuple[ir.FunctionConstructor, Context] | None:
-    """The recursive function in whose body the walk is, under its own name or that of a parameter it was handed to."""
+def _enclosing_function(
+    walk: PathWriter, function: ir.Expr, context: Context
+) -> tuple[ir.FunctionConstructor, Context] | None:
+    """Return the recursive function that `function` names, if the walk is inside its body."""
     binding = context.env.get(function.local) if isinstance(function, ir.LocalRef) else None
-    return walk.functions.get(binding.py.text) if isinstance(binding, Atom) else None
+    return walk.functions.get(binding.value.boxed) if isinstance(binding, Evaluated) else None
 
 
-def written_function(
+def _constructor_of(
     emitter: Binder[Any], function: ir.Expr, context: Context
 ) -> tuple[ir.FunctionConstructor | None, Context]:
     """Find the function constructor that an expression stands for, through definitions and LET."""
@@ -65,15 +60,15 @@ def written_function(
                 return None, context  # TLC has expanded it
             function, context = entered
         else:
-            return _defined(emitter.program, function, context), context.entering(function, {})
+            return _recursive_function(emitter, function, context), context.entering(function, {})
     return (function if isinstance(function, ir.FunctionConstructor) else None), context
 
 
-def _defined(program: Program, call: ir.Call, context: Context) -> ir.FunctionConstructor | None:
-    """A recursive function that is the body of a definition of the module."""
+def _recursive_function(emitter: Binder[Any], call: ir.Call, context: Context) -> ir.FunctionConstructor | None:
+    """Return the body of the called top-level definition, if it is a recursive function."""
     if call.target in context.env or isinstance(call.target, ir.Local):
         return None
-    target = program.resolve(call.target)
+    target = emitter.program.resolve(call.target)
     if not isinstance(target, ir.Definition) or target.params or native_of(target) is not None:
         return None
     body = target.body

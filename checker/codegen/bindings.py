@@ -1,7 +1,8 @@
-"""What names stand for while expressions are emitted, and when it is evaluated: common to the emitters of both engines.
+"""Binds TLA+ names during code generation, and decides when their values are evaluated. Both emitters build on it.
 
-Parameters and LET definitions are `Deferred`: evaluated where first needed, once on each path, as TLC's lazy values
-are. A loop that needs one gets a slot before the loop, filled in the first round that asks for it.
+Parameters and LET definitions are `Deferred`. Like TLC's lazy values, they are evaluated where they are first needed,
+and once on each path. If a loop needs one, it gets a slot before the loop, which the first iteration to need it fills.
+If a closure needs one, it gets a thunk.
 """
 
 from __future__ import annotations
@@ -9,126 +10,131 @@ from __future__ import annotations
 from abc import ABC, abstractmethod
 from collections.abc import Callable, Iterator, Sequence
 from contextlib import contextmanager
-from typing import TYPE_CHECKING, Any, Generic, NamedTuple, TypeVar
+from typing import TYPE_CHECKING, Any, Generic, NamedTuple, Protocol, TypeVar
 
 from ...model.diagnostics import UnsupportedError
 from ...model.semantics import ir
 from ...model.structs import Struct
 from ...model.values.core import Value
+from ..analysis.facts import Analysis
 from ..analysis.strings import Traits
 from ..operators import Trait, has_trait, native_of
+from .optimisations import Optimisations
+from .tree import Expr, Name, Role, StateWord, has_role, with_role
 
 if TYPE_CHECKING:
-    from ..analysis.facts import Analysis
     from ..interpreted.program import Program
 
-SLOT, THUNK = "?", "&"
-"""What stands before the name of a slot, which may still be empty, and of a thunk, among the names of values."""
 LOCAL_FUNCTION = "recursive"
-"""What the names of functions of recursive operators of a LET begin with."""
+"""The prefix of the names of the functions generated for recursive LET operators."""
 INLINE_SIZE = 60
-"""Nodes up to which a definition is put in place of its call."""
+"""A definition with at most this many IR nodes is inlined."""
+CURRENT = Name("s")
+"""The parameter that holds the current state."""
+
+State = Name | dict[int, Expr] | None
+"""A state in generated code: the name of a whole state, the components known so far by variable, or no state."""
 
 
-class Py(NamedTuple):
-    """Python text of a value. `kind`: int, bool, str, set, seq (sequence or string), or None where it is not known;
-    other emitters have further kinds.
+def is_current_word(value: Expr) -> bool:
+    """Test whether an expression reads a component of the current state."""
+    return isinstance(value, StateWord) and value.state == CURRENT
 
-    `simple`: the text may be repeated at no cost.
-    """
 
-    text: str
-    kind: Any = None
-    simple: bool = False
+def is_lazy(found: Expr | None) -> bool:
+    """Test whether a remembered expression is a slot or thunk, whose value may not be evaluated yet."""
+    return has_role(found, Role.SLOT, Role.THUNK)
+
+
+class Operand(Protocol):
+    """The generated expression of a TLA+ value, with whatever its generator knows about its representation."""
 
     @property
-    def boxed(self) -> str:
-        """The text of the value as values are held: here they are held in one way."""
-        return self.text
+    def boxed(self) -> Expr:
+        """The expression converted to the general representation of values."""
+        ...
 
 
-class Atom(Struct, frozen=False):
-    """A name bound to a value that exists: a loop variable, an evaluated parameter, a constant."""
+class Evaluated(Struct, frozen=False):
+    """The binding of a name to an operand: a loop variable, an evaluated parameter or a constant."""
 
-    py: Py
+    value: Any
 
 
 class Deferred(Struct, frozen=False):
-    """An argument or LET definition, not evaluated yet."""
+    """An argument or LET definition that has not been evaluated yet."""
 
     expr: ir.Expr
     context: Context
 
 
 class ThunkParameter(Struct, frozen=False):
-    """A parameter of a Python function that may hold a Thunk."""
+    """A parameter of a generated function that may hold a thunk."""
 
-    name: str
+    name: Name
 
 
 class InlineOperator(Struct, frozen=False):
-    """An operator put in place at each call: a LAMBDA, an operator of a LET, an operator passed as argument."""
+    """An operator that is inlined at each call: a LAMBDA, a LET operator, or an operator argument."""
 
     params: tuple[ir.Local, ...]
     body: ir.Expr
     context: Context
 
 
-class PyOperator(Struct, frozen=False):
-    """An operator parameter of a Python function: a callable of values."""
+class OperatorParameter(Struct, frozen=False):
+    """A parameter of a generated function that holds an operator, as a function of values."""
 
-    name: str
+    name: Name
 
 
 class LocalFunction(Struct, frozen=False):
-    """A recursive operator of a LET, with what its body sees: a Python function within the one being emitted."""
+    """A recursive LET operator and the context of its body. It becomes a nested function."""
 
     definition: ir.Definition
     context: Context
 
 
 class Named(Struct, frozen=False):
-    """A definition, constant operator or table row passed as an operator."""
+    """A definition, constant operator or built-in operator that is passed as an argument."""
 
     target: object
 
 
-Binding = Atom | Deferred | ThunkParameter | InlineOperator | PyOperator | LocalFunction | Named
+Binding = Evaluated | Deferred | ThunkParameter | InlineOperator | OperatorParameter | LocalFunction | Named
 
 
 class Context(NamedTuple):
-    """What names stand for at a point, whether it lies under a prime, and the calls in whose bodies it stands, from the
-    outside inwards."""
+    """The bindings of the names in scope, whether a prime applies, and the enclosing inlined calls, outermost first."""
 
     env: dict[object, Binding]
     primed: bool = False
     calls: tuple[ir.Call, ...] = ()
 
-    def seeing(self, env: dict[object, Binding]) -> Context:
-        """The same point with other names."""
+    def with_env(self, env: dict[object, Binding]) -> Context:
         return Context(env, self.primed, self.calls)
 
     def bind(self, new: dict[object, Binding]) -> Context:
-        return self.seeing({**self.env, **new})
+        return self.with_env({**self.env, **new})
 
-    def joined(self, primed: bool) -> Context:
-        """The same point, referred to from one that may lie under a prime."""
+    def primed_if(self, primed: bool) -> Context:
+        """Return the context as seen from a reference to it, which may be under a prime."""
         return Context(self.env, self.primed or primed, self.calls)
 
     def under_prime(self) -> Context:
-        return self.joined(True)
+        return self.primed_if(True)
 
     def at_step(self) -> Context:
-        """The same names, to speak of a step that starts in what is the current state here."""
+        """Return the context without its prime, for a new step that starts here."""
         return Context(self.env, False, self.calls)
 
     def entering(self, call: ir.Call, env: dict[object, Binding]) -> Context:
-        """Within the body that a call stands for, which sees these names."""
+        """Return the context of the inlined body of a call."""
         return Context(env, self.primed, (*self.calls, call))
 
 
 class Needed(NamedTuple):
-    """A value that is evaluated once, under `key`: that of `expr`, which `name` stands for where it is deferred."""
+    """An expression that is evaluated once and remembered under `key`. If it is `deferred`, `name` is bound to it."""
 
     key: object
     expr: ir.Expr
@@ -138,104 +144,117 @@ class Needed(NamedTuple):
 
 
 Part = tuple[ir.Node, Context]
-"""An expression, and what it sees."""
-T = TypeVar("T")
-"""The text of a value: Py, or its like in C++."""
+T = TypeVar("T", bound=Operand)
+Result = TypeVar("Result")
 
 
 class Binder(ABC, Generic[T]):
-    """What an emitter knows of names."""
+    """The part of an emitter that resolves names. `T` is the emitter's operand class."""
+
+    # Types in the target language. Python leaves them empty.
+    VALUE_TYPE = ""
+    INDEX_TYPE = ""
+    FUNCTION_TYPE = ""
+    OPERATOR_TYPE = ""
 
     program: Program
     analysis: Analysis
+    optimisations: Optimisations
     writer: Any
-    current: Any
-    following: Any
+    current_state: State
+    """None in constant expressions and in Init. In the second part of `A \\cdot B`, the components that A assigned."""
+    next_state: State
+    """The name of the next state in a test of a step. In an action or Init, the components assigned so far."""
     is_init: bool
     own_variables = 0
-    """How many variables the next state has behind those of the problem: within an ENABLED of an instanced module."""
+    """The number of extra variables in the next state, inside an ENABLED of an instanced module."""
 
     @abstractmethod
-    def fresh(self, hint: str = "w") -> str: ...
+    def serial(self) -> int:
+        """Return a number that no generated name uses yet."""
+
+    @abstractmethod
+    def name(self, hint: str = "w", type: str = "", role: Role = Role.VALUE) -> Name:
+        """Return an unused name that starts with `hint`."""
+
+    @abstractmethod
+    def operand(self, boxed: Expr) -> T:
+        """Return the operand for a boxed value of unknown kind that is cheap to repeat."""
 
     @abstractmethod
     def value(self, node: Any, context: Context) -> T: ...
 
     @abstractmethod
     def constant(self, node: ir.Expr) -> T | None:
-        """Text for the value of a closed expression; None where it is not closed or has no value."""
+        """Return the operand of a closed expression, or None if it is not closed or cannot be evaluated."""
 
     def constant_value(self, node: ir.Expr) -> Value | None:
-        """The value of a closed expression, if it is known while code is written."""
+        """Return the value of a closed expression, if it is known at translation time."""
         return self.program.constant_value(node)
 
     @abstractmethod
     def shared(self, key: object, emit: Callable[[], T]) -> T:
-        """A value evaluated once on each path, under `key`."""
+        """Return the value remembered under `key`. Evaluate it with `emit` if this path has not done so yet."""
 
     @abstractmethod
-    def callable(self, binding: Binding, arity: int, *, primed: bool = False) -> str:
-        """The text of a callable of values for an operator; `primed` where it is applied under a prime."""
+    def callable(self, binding: Binding, arity: int, *, primed: bool = False) -> Name:
+        """Write an operator as a function of values and return its name. `primed`: it is applied under a prime."""
 
     @abstractmethod
-    def declare_slot(self, name: str, key: object) -> None:
-        """Write a name that holds nothing yet, for the value that is evaluated under `key`."""
+    def declare_slot(self, name: Name, key: object) -> None:
+        """Declare an empty slot for the value remembered under `key`."""
 
     @abstractmethod
-    def declare_thunk(self, deferred: Deferred, primed: bool, slot: str | None) -> str:
-        """Write a name for a value that is evaluated once, here or in a closure; `slot` may hold it already."""
+    def declare_thunk(self, deferred: Deferred, primed: bool, slot: Name | None) -> Name:
+        """Declare a thunk that this code and its closures share. `slot` may hold the value already."""
 
     def is_held_as_word(self, key: object) -> bool:
-        """Whether a thunk can hold the value that is evaluated under `key`."""
+        """Test whether a thunk can hold the value remembered under `key`."""
         return True
 
     @abstractmethod
-    def known(self, py: Py) -> T:
-        """The text of a value that exists, as it was bound."""
+    def forced(self, name: Name) -> T:
+        """Return the value of a parameter that may be a thunk."""
 
-    @abstractmethod
-    def forced(self, name: str) -> T:
-        """The value of a parameter that may be a thunk."""
-
-    def apart(self, emit: Callable[[], str]) -> tuple[str, list[Any], dict[object, str]]:
-        """Emit something that is evaluated only under a condition: its text, its statements, what they evaluated."""
-        scope: dict[object, str] = {}
+    def captured(self, emit: Callable[[], Result]) -> tuple[Result, list[Any], dict[object, Expr]]:
+        """Run `emit` for conditional code. Return its result, its statements and the values it remembered."""
+        scope: dict[object, Expr] = {}
         self.writer.scopes.append(scope)
-        with self.writer.capture() as lines:
-            text = emit()
+        with self.writer.capture() as statements:
+            result = emit()
         self.writer.scopes.pop()
-        return text, lines, scope
+        return result, statements, scope
 
     @contextmanager
     def another_step(self, *, from_same_state: bool = False) -> Iterator[None]:
-        """Text that speaks of another step: what has been evaluated on the way here has other values in it.
+        """Hide the remembered values while writing code about another step, in which they would differ.
 
-        If the step starts in the same state, recursive operators that read only that state keep their functions. So
-        one may call itself under ENABLED.
+        If that step starts in the same state, the functions of recursive operators that read only that state stay
+        visible. Such an operator can therefore call itself under ENABLED.
         """
-        kept: dict[object, str] = {}
+        visible: dict[object, Expr] = {}
         for scope in self.writer.scopes if from_same_state else ():
             for key, name in scope.items():
                 match key:
                     case (LocalFunction(definition=definition, context=context), False):
-                        if not self.is_unfinished([definition.body], context):
-                            kept[key] = name
-        scopes, self.writer.scopes = self.writer.scopes, [kept]
+                        if not self.reads_unassigned([definition.body], context):
+                            visible[key] = name
+        scopes, self.writer.scopes = self.writer.scopes, [visible]
         yield
         self.writer.scopes = scopes
 
     def local(self, local: ir.Local, context: Context) -> T:
         binding = context.env.get(local)
-        if isinstance(binding, Atom):
-            return self.known(binding.py)
+        if isinstance(binding, Evaluated):
+            return binding.value
         if isinstance(binding, Deferred):
             return self.deferred(binding, primed=context.primed)
         assert isinstance(binding, ThunkParameter), f"{local.name} is not bound to a value"
         return self.shared(binding, lambda: self.forced(binding.name))
 
     def deferred(self, binding: Deferred, *, primed: bool) -> T:
-        """The value of an argument or LET definition, evaluated here unless it has been on the way here."""
-        context = binding.context.joined(primed)
+        """Return the value of an argument or LET definition. Evaluate it here if this path has not done so yet."""
+        context = binding.context.primed_if(primed)
         if isinstance(binding.expr, (ir.Literal, ir.VariableRef, ir.LocalRef)):
             return self.value(binding.expr, context)
         constant = self.constant(binding.expr)
@@ -244,20 +263,20 @@ class Binder(ABC, Generic[T]):
         return self.shared((binding, primed), lambda: self.value(binding.expr, context))
 
     def prepare_loop(self, nodes: Sequence[ir.Node], context: Context) -> None:
-        """Give every deferred value that a loop may need a slot outside it, so that it is evaluated at most once.
+        """Declare a slot before a loop for each deferred value that it may need, so that each is evaluated only once.
 
-        A value of next values that the loop may yet give differs from round to round, and gets none.
+        A value gets no slot if it reads a variable that the loop may still assign: it differs between iterations.
         """
         for needed in self._needed(nodes, context):
-            if self.writer.find(needed.key) is None and not self.is_unfinished([needed.expr], needed.context):
-                name = self.fresh("v")
+            if self.writer.find(needed.key) is None and not self.reads_unassigned([needed.expr], needed.context):
+                name = self.name("v", self.VALUE_TYPE, Role.SLOT)
                 self.declare_slot(name, needed.key)
-                self.writer.remember(needed.key, f"{SLOT}{name}")
+                self.writer.remember(needed.key, name)
 
     def prepare_closure(self, nodes: Sequence[ir.Node], context: Context, *, is_thunk: bool = False) -> None:
-        """Give every deferred value that a closure may need a thunk outside it, so that it is evaluated at most once.
+        """Declare a thunk before a closure for each deferred value that it may need, so that each is evaluated once.
 
-        `is_thunk`: the closure runs at most once, so what nothing else refers to can stay in it.
+        `is_thunk`: the closure runs at most once, so it can evaluate the values that nothing else uses.
         """
         for needed in self._needed(nodes, context):
             if not is_thunk or self.analysis.uses(needed.name) >= 2:
@@ -265,27 +284,27 @@ class Binder(ABC, Generic[T]):
 
     def _prepare_thunk(self, needed: Needed) -> None:
         found = self.writer.find(needed.key)
-        if needed.deferred is None or (found is not None and not found.startswith(SLOT)):
+        if needed.deferred is None or (found is not None and not has_role(found, Role.SLOT)):
             return
-        if self.is_held_as_word(needed.key) and not self.is_unfinished([needed.expr], needed.context):
-            name = self.declare_thunk(needed.deferred, needed.context.primed, found and found.removeprefix(SLOT))
-            self.writer.remember(needed.key, f"{THUNK}{name}")
+        if self.is_held_as_word(needed.key) and not self.reads_unassigned([needed.expr], needed.context):
+            name = self.declare_thunk(needed.deferred, needed.context.primed, found)
+            self.writer.remember(needed.key, with_role(name, Role.THUNK))
 
-    def is_unfinished(self, nodes: Sequence[ir.Node], context: Context) -> bool:
-        """Whether what `nodes` say depends on a value that the state being made does not have yet."""
-        if not isinstance(self.following, dict) and not isinstance(self.current, dict):
+    def reads_unassigned(self, nodes: Sequence[ir.Node], context: Context) -> bool:
+        """Test whether `nodes` read a variable that has no value yet in the state being built."""
+        if not isinstance(self.next_state, dict) and not isinstance(self.current_state, dict):
             return False
         return any(self._reads_missing(node, within) for node, within in self._parts(nodes, context))
 
     def _reads_missing(self, node: ir.Node, within: Context) -> bool:
         facts = self.analysis.facts(node)
-        following = facts.reads if within.primed or self.is_init else facts.following
-        if isinstance(self.following, dict) and not following <= self.following.keys():
+        primed_reads = facts.reads if within.primed or self.is_init else facts.following
+        if isinstance(self.next_state, dict) and not primed_reads <= self.next_state.keys():
             return True
-        return isinstance(self.current, dict) and not facts.reads <= self.current.keys()
+        return isinstance(self.current_state, dict) and not facts.reads <= self.current_state.keys()
 
     def _needed(self, nodes: Sequence[ir.Node], context: Context) -> Iterator[Needed]:
-        """What evaluating `nodes` may need that is evaluated once."""
+        """Yield the deferred values and parameterless definitions that `nodes` may need and that are evaluated once."""
         seen: set[tuple[object, bool]] = set()
         for node, within in self._parts(nodes, context):
             for name, primed in self._names(node, within):
@@ -296,7 +315,7 @@ class Binder(ABC, Generic[T]):
                 if isinstance(binding, Deferred):
                     is_trivial = isinstance(binding.expr, (ir.Literal, ir.VariableRef, ir.LocalRef))
                     if not is_trivial and self.constant(binding.expr) is None:
-                        inner = binding.context.joined(primed)
+                        inner = binding.context.primed_if(primed)
                         yield Needed((binding, primed), binding.expr, inner, name, binding)
                 elif isinstance(binding, ThunkParameter):
                     yield Needed(binding, ir.Literal(node.span, True), within)
@@ -307,7 +326,7 @@ class Binder(ABC, Generic[T]):
                     yield Needed((definition, within.primed), definition.body, Context({}, within.primed))
 
     def _names(self, node: ir.Node, within: Context) -> Iterator[tuple[object, bool]]:
-        """The names that an expression refers to, with whether it does so under a prime; maybe in both ways."""
+        """Yield the free names of an expression, each with whether it is primed. A name may occur in both ways."""
         facts = self.analysis.facts(node)
         for name in sorted(facts.free, key=stable_key):
             yield name, within.primed
@@ -315,7 +334,7 @@ class Binder(ABC, Generic[T]):
                 yield name, True
 
     def _parts(self, nodes: Sequence[ir.Node], context: Context) -> Iterator[Part]:
-        """What evaluating `nodes` may evaluate: these nodes and what names in them stand for, and so on."""
+        """Yield `nodes` and, transitively, the expressions to which their free names are bound."""
         seen: set[tuple[object, bool]] = set()
         stack: list[Part] = [(node, context) for node in nodes]
         while stack:
@@ -327,17 +346,17 @@ class Binder(ABC, Generic[T]):
                     continue
                 seen.add((binding, primed))
                 if isinstance(binding, Deferred):
-                    stack.append((binding.expr, binding.context.joined(primed)))
+                    stack.append((binding.expr, binding.context.primed_if(primed)))
                     continue
                 operator = self.operator(binding)
                 if operator is not None:
                     params, body, outer = operator
-                    stack.append((body, outer.joined(primed)))
+                    stack.append((body, outer.primed_if(primed)))
                     if not primed and any(self.analysis.facts(body).primes(param) for param in params):
-                        stack.append((node, within.under_prime()))  # with what the operator is given
+                        stack.append((node, within.under_prime()))  # the operator may prime its arguments
 
     def operator(self, binding: Binding) -> tuple[Sequence[ir.Local], ir.Expr, Context] | None:
-        """The parameters and the body of an operator that is written out, and what the body sees."""
+        """Return the parameters, body and context of an operator that is defined in TLA+."""
         match binding:
             case InlineOperator():
                 return binding.params, binding.body, binding.context
@@ -351,8 +370,38 @@ class Binder(ABC, Generic[T]):
                 pass
         return None
 
-    def passed_operator(self, param: ir.Local, arg: ir.Argument, context: Context) -> str:
-        """An operator as an argument of a function: a callable of values."""
+    def recursive_operator(self, node: ir.Call, context: Context) -> tuple[ir.Definition, Context] | None:
+        """Return the recursive definition that is called, if any, and the context of its body without parameters."""
+        binding = context.env.get(node.target)
+        if isinstance(binding, LocalFunction):
+            return binding.definition, binding.context.primed_if(context.primed)
+        applied = self._applied(node, context)
+        if not isinstance(applied, ir.Definition) or not applied.is_recursive or native_of(applied) is not None:
+            return None
+        return applied, Context({}, context.primed)
+
+    def has_several_ways(self, node: ir.Expr, context: Context) -> bool:
+        """Test whether a formula, with the arguments bound to its parameters, can hold in several ways."""
+        pending: list[tuple[ir.Expr, Context]] = [(node, context)]
+        seen: set[object] = set()
+        while pending:
+            formula, within = pending.pop()
+            ways = self.program.branching.ways(formula)
+            if ways.several:
+                return True
+            for name in ways.names:
+                binding = within.env.get(name)
+                if binding is None or binding in seen:
+                    continue
+                seen.add(binding)
+                if isinstance(binding, Deferred):
+                    pending.append((binding.expr, binding.context))
+                elif (operator := self.operator(binding)) is not None:
+                    pending.append(operator[1:])
+        return False
+
+    def passed_operator(self, param: ir.Local, arg: ir.Argument, context: Context) -> Name:
+        """Return an operator argument of a generated function, as a function of values."""
         binding = self.argument(arg, context)
         operator = self.operator(binding)
         if operator is not None and any(self.analysis.facts(operator[1]).primes(given) for given in operator[0]):
@@ -363,32 +412,31 @@ class Binder(ABC, Generic[T]):
             )
         return self.callable(binding, param.arity, primed=context.primed)
 
-    def local_function(self, binding: LocalFunction, context: Context) -> str:
-        """The name of the function of a recursive operator of a LET, which is written where it is first called.
+    def local_function(self, binding: LocalFunction, context: Context) -> Name:
+        """Return the name of the function for a recursive LET operator. Write the function at its first call.
 
-        One that reads next values is good for as long as they are known: where some are not, the next call needs
-        another.
+        If it reads variables that are still unassigned, it is not reused: a later call may see them assigned.
         """
-        body, within = binding.definition.body, binding.context.joined(context.primed)
+        body, within = binding.definition.body, binding.context.primed_if(context.primed)
         key = (binding, within.primed)
         name = self.writer.find(key)
         if name is None:
-            name, scope = self.fresh(LOCAL_FUNCTION), self.writer.scopes[-1]
+            name, scope = self.name(LOCAL_FUNCTION, self.OPERATOR_TYPE, Role.FUNCTION), self.writer.scopes[-1]
             self.prepare_closure([body], within)
             self.writer.remember(key, name)
             self.write_local_function(name, binding.definition, within, key)
-            if self.is_unfinished([body], within):
+            if self.reads_unassigned([body], within):
                 del scope[key]
         return name
 
     @abstractmethod
-    def write_local_function(self, name: str, definition: ir.Definition, context: Context, key: object) -> None:
-        """Write a function of the parameters of a recursive operator; calls within it find it under `key`."""
+    def write_local_function(self, name: Name, definition: ir.Definition, context: Context, key: object) -> None:
+        """Write the function for a recursive LET operator. Recursive calls find it under `key`."""
 
     def bind_let(self, node: ir.Let, context: Context) -> Context:
-        self.analysis.facts(node)  # from here on its definitions are known to be its own, and may be free in something
+        self.analysis.facts(node)  # registers the definitions as LET-bound, so that they count as free names
         env = dict(context.env)
-        inner = context.seeing(env)
+        inner = context.with_env(env)
         for definition in node.definitions:
             if definition.is_recursive:
                 env[definition] = LocalFunction(definition, inner)
@@ -401,7 +449,7 @@ class Binder(ABC, Generic[T]):
     def arguments(
         self, params: Sequence[ir.Local], args: Sequence[ir.Argument], context: Context
     ) -> dict[object, Binding]:
-        """Bindings of parameters for a body that is put in place."""
+        """Bind the parameters of an inlined body to their arguments."""
         env: dict[object, Binding] = {}
         for param, arg in zip(params, args, strict=True):
             env[param] = self.argument(arg, context)
@@ -420,12 +468,12 @@ class Binder(ABC, Generic[T]):
 
     @abstractmethod
     def is_safe(self, arg: ir.Expr, context: Context) -> bool:
-        """Whether evaluating `arg` costs nothing and cannot fail."""
+        """Test whether evaluating `arg` is free and cannot fail."""
 
     def inlined(self, node: ir.Call, context: Context) -> tuple[ir.Expr, Context] | None:
-        """The body to put in place of a call where that is quicker than to call a function of it, or the only way.
+        """Return the body and context of a call if inlining it is faster than a function call, or is the only option.
 
-        What a call means cannot depend on this: what does asks for `entered`.
+        The meaning of a call must not depend on this choice. Code that needs the body for its meaning uses `entered`.
         """
         definition = self._applied(node, context)
         if isinstance(definition, ir.Definition) and not self._is_inlined(definition, node.args, context):
@@ -435,7 +483,7 @@ class Binder(ABC, Generic[T]):
         return self.entered(node, context)
 
     def is_enabled_action(self, definition: ir.Definition, param: ir.Local, arg: ir.Argument, context: Context) -> bool:
-        """Test whether an argument is an action that the definition puts under ENABLED: it has no value of its own."""
+        """Test whether an argument is an action that the definition puts under ENABLED, and so has no value."""
         if param not in self.analysis.body(definition).enabled:
             return False
         return any(self.analysis.facts(part).primed for part, _ in self._parts([arg], context))
@@ -451,17 +499,17 @@ class Binder(ABC, Generic[T]):
             )
 
     def entered(self, node: ir.Call, context: Context) -> tuple[ir.Expr, Context] | None:
-        """The body that a call stands for, and what it sees; None where it is recursive, or not written in TLA+."""
+        """Return the body of a call and its context, or None if the operator is recursive or not defined in TLA+."""
         applied = self._applied(node, context)
         if isinstance(applied, InlineOperator):
             env = {**applied.context.env, **self.arguments(applied.params, node.args, context)}
-            return applied.body, context.joined(applied.context.primed).entering(node, env)
+            return applied.body, context.primed_if(applied.context.primed).entering(node, env)
         if applied is None or applied.is_recursive or native_of(applied) is not None:
             return None
         return applied.body, context.entering(node, self.arguments(applied.params, node.args, context))
 
     def _applied(self, node: ir.Call, context: Context) -> ir.Definition | InlineOperator | None:
-        """The operator that is called; None where it is none that is written out."""
+        """Return the definition or inline operator that is called, or None for any other operator."""
         target: object = node.target
         binding = context.env.get(target)
         if isinstance(binding, Named):
@@ -474,7 +522,7 @@ class Binder(ABC, Generic[T]):
         return resolved if isinstance(resolved, ir.Definition) else None
 
     def is_evaluated_at_startup(self, node: ir.Call, context: Context) -> bool:
-        """Test whether a call is of a constant that TLC evaluates before the search: an action sees only its value."""
+        """Test whether a call is of a constant that TLC evaluates before the search. Actions see only its value."""
         definition, module = self._applied(node, context), self.program.problem.module
         if not isinstance(definition, ir.Definition) or definition.name not in module.startup_values:
             return False
@@ -488,30 +536,30 @@ class Binder(ABC, Generic[T]):
         # A function gets its arguments evaluated in advance, and TLC creates their strings at their first use.
         return any(Traits.CREATION in self.program.strings.traits(part) for part, _ in self._parts(args, context))
 
-    def is_by_rule(self, node: ir.Expr, context: Context) -> bool:
-        """Whether a set is one that TLC filters when elements are asked for, and not before (SetPredValue.java)."""
+    def is_lazy_set(self, node: ir.Expr, context: Context) -> bool:
+        """Test whether TLC represents a set lazily, and so also filters it lazily (SetPredValue.java)."""
         constant = self.constant_value(node)
         if constant is not None:
-            return self.program.is_set_by_rule(constant)
+            return self.program.is_lazy_value(constant)
         match node:
             case ir.LocalRef():
                 binding = context.env.get(node.local)
-                return isinstance(binding, Deferred) and self.is_by_rule(binding.expr, binding.context)
+                return isinstance(binding, Deferred) and self.is_lazy_set(binding.expr, binding.context)
             case ir.Call():
                 binding = context.env.get(node.target)
                 if isinstance(binding, Deferred):
-                    return self.is_by_rule(binding.expr, binding.context)
+                    return self.is_lazy_set(binding.expr, binding.context)
                 entered = self.entered(node, context)
-                return entered is not None and self.is_by_rule(*entered)
+                return entered is not None and self.is_lazy_set(*entered)
             case ir.Builtin():
                 return has_trait(node, Trait.LAZY)
             case ir.SetFilter():
-                return self.is_by_rule(node.bound.set, context)
+                return self.is_lazy_set(node.bound.set, context)
             case _:
                 return isinstance(node, (ir.RecordSet, ir.Times))
 
     def is_certain_set(self, node: ir.Expr, context: Context) -> bool:
-        """Whether evaluating a set costs little and cannot fail: a constant, or a rule over names and constants."""
+        """Test whether evaluating a set is cheap and cannot fail: a constant, or a lazy set of names and constants."""
         constant = self.constant_value(node)
         if constant is not None:
             return self.program.is_set(constant)
@@ -523,12 +571,12 @@ class Binder(ABC, Generic[T]):
             case ir.Times():
                 parts = node.factors
             case ir.SetFilter():
-                return self.is_by_rule(node.bound.set, context) and self.is_certain_set(node.bound.set, context)
+                return self.is_lazy_set(node.bound.set, context) and self.is_certain_set(node.bound.set, context)
             case _:
                 return False
         return all(not isinstance(part, (ir.Lambda, ir.OperatorRef)) and self.is_safe(part, context) for part in parts)
 
 
 def stable_key(name: object) -> tuple[str, str]:
-    """Sets of names are run through in this order, so that equal problems give equal texts."""
+    """Return a sort key for names, so that the generated code does not depend on the iteration order of a set."""
     return getattr(name, "name", ""), str(getattr(name, "span", ""))

@@ -11,7 +11,7 @@ from __future__ import annotations
 
 from collections.abc import Iterable, Iterator, Sequence
 from enum import Enum
-from typing import Any
+from typing import Any, TypeGuard
 
 
 class Role(Enum):
@@ -70,6 +70,26 @@ class Name(Expr):
         self.type = type
         self.role = role
         self.is_mutable = is_mutable
+
+
+class NextValue(Name):
+    """The name of the next value of the variable with the index `variable`. `number` tells several such names apart."""
+
+    __slots__ = ("variable",)
+
+    def __init__(self, variable: int, number: int | None = None, type: str = "") -> None:
+        super().__init__(f"N{variable}" if number is None else f"N{variable}_{number}", type, Role.NEXT)
+        self.variable = variable
+
+
+def has_role(expression: Expr | None, *roles: Role) -> TypeGuard[Name]:
+    """Test whether an expression is a name with one of these roles."""
+    return isinstance(expression, Name) and expression.role in roles
+
+
+def with_role(name: Name, role: Role) -> Name:
+    """Return the same identifier in another role, such as a slot that has been filled."""
+    return Name(name._printed, name.type, role, is_mutable=name.is_mutable)
 
 
 class Const(Expr):

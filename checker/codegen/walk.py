@@ -1,46 +1,36 @@
-"""The walk of Init and Next that both engines write out: TLC's left-to-right evaluation as nested loops.
+"""Translates Init and Next for both engines: TLC's left-to-right evaluation becomes nested loops.
 
-A formula is walked with a continuation, what is to be done once it holds. The first `x' = e` or `x' \\in S` on a path
-gives x its next value; later ones test. A disjunction runs the continuation once for each arm, an `\\E` once for each
-witness. Once every variable has a value the rest is a plain boolean (tlc2/tool/impl/Tool.java, getNextStates), so that
-a trailing disjunction adds one state and not one for each arm.
+A formula is walked with a continuation, which writes the code that runs once the formula holds. The first `x' = e` or
+`x' \\in S` on a path assigns x its next value; later ones are tests. A disjunction runs the continuation once for each
+arm, an `\\E` once for each witness. Once every variable has a value, the rest is a plain Boolean (getNextStates in
+tlc2/tool/impl/Tool.java), so a trailing disjunction adds one state and not one for each arm.
 
-Which variables have a value is known at each point of the text, because every path is written out; where the rest is
-long and several arms lead to it, it becomes a function that they call. What the text is, Python or C++, is left to the
-walks of `interpreted.actions` and `compiled.emit_actions`.
+Every path is written out, so the set of assigned variables is known at each point of the code. Where several arms lead
+to a long continuation, it becomes a function that they call. The subclass in each generator's `actions.py` supplies the
+statements of its language.
 """
 
 from __future__ import annotations
 
-from abc import ABC, abstractmethod
-from collections.abc import Callable, Iterator, Sequence
-from contextlib import AbstractContextManager, contextmanager
-from typing import TYPE_CHECKING, Any, NamedTuple
+from collections.abc import Callable, Sequence
+from contextlib import AbstractContextManager
+from typing import Any
 
 from ...model.semantics import ir
-from ..analysis.branching import branches, recursive_operator
-from .applications import applied
-from .bindings import SLOT, THUNK, Binding, Context, Deferred
-from .continuations import ASSIGNED, CURRENT_COMPONENT, Continuation, share
-from .reentry import Entry, call_operator
-
-if TYPE_CHECKING:
-    from .coverage import Coverage, Point
-
-
-class Instances(NamedTuple):
-    """The instances of an `\\A`: the text of their number, and a function that binds the variables of one, by index."""
-
-    size: str
-    bind: Callable[[str], dict[object, Binding]]
+from .applications import walk_application
+from .bindings import Context, Deferred, is_current_word, is_lazy
+from .continuations import share
+from .coverage import Point
+from .paths import Continuation, Instances, PathWriter
+from .reentry import call_operator
+from .tree import Const, Expr, NextValue, call, prim
 
 
-class Walk(ABC):
-    """Writes the enumeration of the states that a formula allows into an emitter.
+class Walk(PathWriter):
+    """Writes code that enumerates the states that a formula allows.
 
-    `finish` writes what happens with a state found (the names of its values are in `emitter.following`).
-    `is_test`: it is only asked whether there is one, and functions return that. `is_step`: the formula is Next, whose
-    conjuncts coverage looks at. `own_variables`: how many it speaks of beside the problem's.
+    `finish` writes the code that handles a state, whose values are in `assigned`. `own_variables` is the number of
+    variables that the formula has in addition to those of the problem.
     """
 
     def __init__(
@@ -52,175 +42,32 @@ class Walk(ABC):
         is_step: bool = False,
         own_variables: int = 0,
     ) -> None:
-        self.emitter = emitter
+        super().__init__(emitter, is_test=is_test, is_step=is_step)
         self.finish = finish
-        self.is_test = is_test
-        self.is_step = is_step
         self.variable_count = emitter.program.variable_count + own_variables
         self.composing = False
-        """Whether the walk is within `A \\cdot B`."""
-        self.entries: dict[object, Entry] = {}
-        """Bodies being walked that refer to themselves (`reentry`)."""
-        self.functions: dict[str, tuple[ir.FunctionConstructor, Context]] = {}
-        """The functions among them, with what they see, by the text of their values."""
-        self.walking: frozenset[object] = frozenset()
-        """The operators among them."""
-        self.suffix = ""
-        """What the names of next values end in: those within the first part of `A \\cdot B` have names of their own."""
-        self.action: ir.Definition | None = None
-        self.action_call: tuple[ir.Call, Context] | None = None
-        """The call by which the walk has come into the action, and where that stands."""
-        self.disjunct: ir.Expr | None = None
-        """The innermost disjunct that is being walked, within the definition of the action."""
-        self.is_once = emitter.is_init and not is_test
-        """Whether what is being written runs once for a search."""
-        self.splitting = True
-        """Whether the walk is still among the disjuncts that TLC calls actions, and names by their definition."""
-
-    # --- what the text is ---------------------------------------------------------------------------------------------
-
-    @property
-    @abstractmethod
-    def coverage(self) -> Coverage | None: ...
-
-    @abstractmethod
-    def statement(self, text: str) -> None:
-        """Write a call that stands alone."""
-
-    @abstractmethod
-    def call(self, text: str) -> None:
-        """Write a call of a function of the walk; where it found a state that was only to be found, the walk ends."""
-
-    @abstractmethod
-    def succeed(self) -> None:
-        """Write that a state is found that was only to be found."""
-
-    @abstractmethod
-    def leave(self) -> None:
-        """Write that the function being written ends with no state found."""
-
-    @abstractmethod
-    def fail(self) -> Any:
-        """The text, as `emitter.guard` takes it, that leaves the path being written."""
-
-    @abstractmethod
-    def failing(self, node: ir.Expr, context: Context) -> None:
-        """Write that the path ends because `node` is FALSE."""
-
-    @abstractmethod
-    def branch(self, emit: Callable[[], None]) -> None:
-        """Write a path that more text follows: leaving it must not skip that text."""
-
-    @abstractmethod
-    def last(self, emit: Callable[[], None]) -> None:
-        """Write a path that no text follows."""
-
-    @abstractmethod
-    def function(self, name: str, values: Sequence[str] = ()) -> AbstractContextManager[None]:
-        """A function, of the values of these names, within the one being written: a path of its own."""
-
-    @abstractmethod
-    def is_deep(self, more: int) -> bool:
-        """Whether that many more loops are better written in a function of their own."""
-
-    @abstractmethod
-    def when(self, condition: str) -> AbstractContextManager[None]: ...
-
-    @abstractmethod
-    def otherwise(self) -> AbstractContextManager[None]: ...
-
-    @abstractmethod
-    def give(self, name: str, text: str) -> None:
-        """Write that a name stands for a value from here on."""
-
-    @abstractmethod
-    def differ(self, left: Any, right: Any) -> str:
-        """The text of the truth that two values differ."""
-
-    @abstractmethod
-    def elements(
-        self, index: int, node: ir.Expr, context: Context, *, of_powerset: bool
-    ) -> AbstractContextManager[Any]:
-        """A loop over the elements, or the subsets, of the set that `node` is; gives the text of one."""
-
-    @abstractmethod
-    def round_begins(self) -> None:
-        """Write what begins each round of a loop over elements or witnesses."""
-
-    @abstractmethod
-    def instances(self, node: ir.Quantifier, context: Context) -> Instances:
-        """Write a list of the values of the bound variables, with a row for each instance of an `\\A`."""
-
-    @abstractmethod
-    def instance_function(self, name: str, index: str) -> AbstractContextManager[str]:
-        """Write a function of the index of an instance; yield the text of its recursive call for the next index."""
-
-    @abstractmethod
-    def call_instance(self, name: str, index: str) -> None:
-        """Write the first call of such a function."""
-
-    @abstractmethod
-    def require_member(self, argument: str, domain: Any) -> None:
-        """Write that an argument must be in the domain of a function."""
-
-    @abstractmethod
-    def reentrant(self, entry: Entry) -> AbstractContextManager[None]:
-        """The function of a body that may call itself (`reentry`)."""
-
-    @abstractmethod
-    def reenter(self, entry: Entry, arguments: Sequence[str], continuations: Sequence[str]) -> None:
-        """Write a call of one, handing on values and continuations."""
-
-    @abstractmethod
-    def continuation(self, name: str, values: Sequence[str]) -> AbstractContextManager[None]:
-        """A function, of the values of these names, that is handed on."""
-
-    @abstractmethod
-    def resume(self, then: str, index: int, values: Sequence[str]) -> None:
-        """Write a call of one of the continuations that were handed on under the name `then`."""
-
-    @abstractmethod
-    def count_composed(self) -> None:
-        """Write that a state between the parts of a composition counts as generated."""
+        """True inside `A \\cdot B`."""
 
     def record(self, point: Point | None, *, holds: bool) -> None:
-        """Write that a point of coverage was TRUE, or FALSE; nothing where there is none."""
+        """Write code that records the outcome of a coverage point, if there is one."""
         self.emitter.record(point, holds=holds)
 
     def change_point(self) -> Point | None:
-        """The point to mark if this step changes anything. A step that computes no value is meant to stutter."""
-        computes = any(name.startswith(ASSIGNED) for name in self.assigned.values())
+        """Return the point to mark if this step changes the state. A step that computes nothing is meant to stutter."""
+        computes = any(isinstance(value, NextValue) for value in self.assigned.values())
         if self.coverage is None or not self.is_step or self.action is None or not computes:
             return None
         return self.coverage.change(self.action)
 
-    # --- paths --------------------------------------------------------------------------------------------------------
-
-    @property
-    def assigned(self) -> dict[int, str]:
-        following = self.emitter.following
-        assert isinstance(following, dict)
-        return following
-
     @property
     def action_name(self) -> str | None:
-        """The action of Next that is being walked, where it is Next; the disjunct of an unnamed one has no name."""
+        """The name of the enclosing action of Next: empty for an unnamed disjunct, and None outside Next."""
         if not self.is_step:
             return None
         return self.action.name if self.action is not None else ""
 
     def run(self, node: ir.Expr, context: Context) -> None:
         self.walk(node, context, Continuation(lambda: self.finish(self), 1))
-
-    @contextmanager
-    def path(self) -> Iterator[None]:
-        """A path of its own: what it assigns is forgotten after it."""
-        emitter = self.emitter
-        kept = (dict(self.assigned), self.action, self.action_call, self.disjunct, self.splitting)
-        emitter.writer.scopes.append({})
-        yield
-        emitter.writer.scopes.pop()
-        emitter.following, self.action, self.action_call, self.disjunct, self.splitting = kept
 
     # --- the walk -----------------------------------------------------------------------------------------------------
 
@@ -258,7 +105,7 @@ class Walk(ABC):
             case ir.Builtin():
                 self.relation(node, context, then)
             case ir.FunctionApplication():
-                applied(self, node, context, then)
+                walk_application(self, node, context, then)
             case ir.Unchanged():
                 self.passed(node)
                 self.unchanged(node, node.expr, context, then)
@@ -270,17 +117,16 @@ class Walk(ABC):
                 self.check(node, context, then)
 
     def check(self, node: ir.Expr, context: Context, then: Continuation) -> None:
-        """A formula that gives no variable a value."""
         self.emitter.guard(node, context, self.fail(), self.action_name)
         then.emit()
 
     def tested(self, node: ir.Node, *, holds: bool) -> None:
-        """Write, where coverage looks at it, that a test of the walk held or failed."""
+        """Record the outcome of a guard, if coverage tracks it."""
         if self.coverage is not None:
             self.record(self.coverage.conjunct(node, self.action_name), holds=holds)
 
     def passed(self, node: ir.Node) -> None:
-        """Write, where coverage counts it, that the walk came by what is no test."""
+        """Record that the walk reached a conjunct that is not a guard, if coverage counts it."""
         if self.coverage is not None:
             self.record(self.coverage.step(node, self.action_name), holds=True)
 
@@ -305,10 +151,10 @@ class Walk(ABC):
 
     def witnesses(self, node: ir.Quantifier, context: Context, then: Continuation) -> None:
         if self.is_deep(len(node.bounds)):
-            name = self.emitter.fresh("f")
+            name = self.function_name("f")
             with self.function(name):
                 self.witnesses(node, context, then)
-            self.call(f"{name}()")
+            self.call(call(name))
             return
         self.is_once = False
         bounds, body = node.bounds, node.body
@@ -316,40 +162,41 @@ class Walk(ABC):
             bound, body = self.narrowed(bounds[0], body, context)
             bounds = (bound,)
         with self.path(), self.emitter.loops(bounds, context, [node.body]) as inner:
-            self.round_begins()
+            self.begin_iteration()
             self.passed(node)
             self.witnessed(node, body, inner, then)
 
     def witnessed(self, node: ir.Quantifier, body: ir.Expr, context: Context, then: Continuation) -> None:
-        """What is left of the body of an `\\E`, within its loops."""
+        """Walk the body of an `\\E` inside its loops. `body` lacks the conjuncts that `narrowed` removed."""
         self.walk(body, context, then)
 
     def every(self, node: ir.Quantifier, context: Context, then: Continuation) -> None:
-        """`\\A` is the conjunction of its instances: one that branches does so in each of them."""
+        """Walk an `\\A` as the conjunction of its instances. If the body branches, it does so in each instance."""
         if not self.branches(node, context):
             self.check(node, context, then)
         else:
             self.is_once = False
-            self._every_from(node, context, self.instances(node, context), "0", then)
+            self._every_from(node, context, self.instances(node, context), Const(0), then)
 
     def _every_from(
-        self, node: ir.Quantifier, context: Context, instances: Instances, first: str, then: Continuation
+        self, node: ir.Quantifier, context: Context, instances: Instances, first: Expr, then: Continuation
     ) -> None:
         """Walk the instances from index `first` on, in a function that calls itself for the next one.
 
-        Code is written for a known set of assigned variables. An instance that assigns more of them continues in a
-        function of its own.
+        Code is specific to a set of assigned variables, so an instance that assigns more of them continues in a new
+        function.
         """
-        name, index, known = self.emitter.fresh("f"), self.emitter.fresh("i"), len(self.assigned)
+        name, index = self.function_name("f"), self.emitter.name("i", self.emitter.INDEX_TYPE)
+        known = len(self.assigned)
         with self.instance_function(name, index) as again:
 
             def rest() -> None:
                 if len(self.assigned) == known:
                     self.call(again)
                 else:
-                    self._every_from(node, context, instances, f"{index} + 1", then)
+                    self._every_from(node, context, instances, prim("{} + 1", index), then)
 
-            with self.when(f"{index} == {instances.size}"), self.path():
+            with self.when(prim("{} == {}", index, instances.size)), self.path():
                 then.emit()
                 self.leave()
             may_assign = self.assigns(node.body, context)
@@ -358,12 +205,7 @@ class Walk(ABC):
         self.call_instance(name, first)
 
     def assigns(self, node: ir.Expr, context: Context) -> bool:
-        """Whether `node` speaks of next values (for Init: of values) that are not known yet."""
-        return len(self.assigned) < self.variable_count and self.emitter.is_unfinished([node], context)
-
-    def branches(self, node: ir.Expr, context: Context) -> bool:
-        """Whether walking `node` may do more than test it."""
-        return branches(self, node, context)
+        return len(self.assigned) < self.variable_count and self.emitter.reads_unassigned([node], context)
 
     def arms(
         self,
@@ -372,12 +214,12 @@ class Walk(ABC):
         context: Context,
         then: Continuation,
     ) -> None:
-        """IF and CASE: the first arm whose condition is true, alone."""
+        """Walk IF or CASE: only the first arm whose condition is true."""
 
         def emit(shared: Continuation, index: int = 0) -> None:
             if index == len(arms):
                 if other is None:
-                    self.statement("no_case()")
+                    self.statement(call("no_case"))
                 else:
                     self.walk(other, context, shared)
                 return
@@ -404,10 +246,10 @@ class Walk(ABC):
             if isinstance(target, ir.Definition) and target not in context.env:
                 if self.splitting:
                     self.action, self.action_call, self.disjunct = target, (node, context), None
-                then = self.noted(node, context, then)
+                then = self._with_call_coverage(node, context, then)
             self.walk(entered[0], entered[1], then)
             return
-        recursive = recursive_operator(self.emitter.program, node, context)
+        recursive = emitter.recursive_operator(node, context)
         # Where only the existence of a step matters, the number of ways in which a predicate holds does not.
         if recursive is not None and (self.assigns if self.is_test else self.branches)(node, context):
             definition, outer = recursive
@@ -415,13 +257,13 @@ class Walk(ABC):
             return
         self.check(node, context, then)
 
-    def noted(self, call: ir.Call, context: Context, then: Continuation) -> Continuation:
-        """A guard that is a call is known to coverage by itself: other calls of the definition may be TRUE."""
+    def _with_call_coverage(self, call: ir.Call, context: Context, then: Continuation) -> Continuation:
+        """Give a guard that is a call its own coverage point, because other calls of the definition may be TRUE."""
         is_guard = call.args and not (context.primed or self.emitter.analysis.facts(call).primed)
         point = self.coverage.call(call, self.action_name) if is_guard and self.coverage is not None else None
         if point is None:
             return then
-        self.record(point, holds=False)  # so far
+        self.record(point, holds=False)  # for a call, FALSE means that it was reached
 
         def held() -> None:
             self.record(point, holds=True)
@@ -430,13 +272,13 @@ class Walk(ABC):
         return Continuation(held, then.weight + 1)
 
     def deferred(self, node: ir.Expr, binding: Deferred, context: Context, then: Continuation) -> None:
-        """A parameter or LET definition as a formula: entered, unless it is a parameter whose value is known already.
+        """Walk the expression of a parameter or LET definition. A parameter that is already evaluated is only tested.
 
-        What has a slot or a thunk may have a value or not, and is entered where that makes a difference.
+        One that has a slot or a thunk may not be evaluated yet. It is walked if it branches, and tested otherwise.
         """
-        inner = binding.context.joined(context.primed)
+        inner = binding.context.primed_if(context.primed)
         found = self.emitter.writer.find((binding, context.primed))
-        is_known = found is not None and not found.startswith((SLOT, THUNK)) and isinstance(node, ir.LocalRef)
+        is_known = found is not None and not is_lazy(found) and isinstance(node, ir.LocalRef)
         if is_known or (found is not None and not self.branches(binding.expr, inner)):
             self.check(node, context, then)
         else:
@@ -445,7 +287,7 @@ class Walk(ABC):
     # --- assignments --------------------------------------------------------------------------------------------------
 
     def assignable(self, node: ir.Argument, context: Context) -> int | None:
-        """The variable to which `node` on a left-hand side may give its next value here."""
+        """Return the index of the unassigned variable that the left-hand side `node` denotes, if any."""
         if isinstance(node, ir.Prime):
             variable = self.variable(node.expr, context)
         elif self.emitter.is_init or context.primed:
@@ -456,7 +298,7 @@ class Walk(ABC):
         return None if variable is None or variable in self.assigned else variable
 
     def variable(self, node: ir.Argument, context: Context) -> int | None:
-        """The index of the variable that `node` is, directly or through parameters and definitions."""
+        """Return the index of the variable that `node` denotes, directly or through parameters and definitions."""
         if isinstance(node, ir.VariableRef):
             return node.variable.index
         named = self._named(node, context)
@@ -473,16 +315,16 @@ class Walk(ABC):
             return binding.expr, binding.context
         return self.emitter.entered(node, context) if isinstance(node, ir.Call) else None
 
-    def assign(self, index: int, text: str, then: Continuation) -> None:
-        if not CURRENT_COMPONENT.fullmatch(text):
-            name = f"{ASSIGNED}{index}{self.suffix}"
-            self.give(name, text)
-            text = name
-        self.assigned[index] = text
+    def assign(self, index: int, value: Expr, then: Continuation) -> None:
+        if not is_current_word(value):
+            name = NextValue(index, self.suffix, self.next_type(index))
+            self.declare(name, value)
+            value = name
+        self.assigned[index] = value
         then.emit()
 
     def relation(self, node: ir.Builtin, context: Context, then: Continuation) -> None:
-        """`x' = e`, `x' \\in S`, `x' \\subseteq S`; anything else tests."""
+        """Walk `x' = e`, `x' \\in S` and `x' \\subseteq S` as assignments. Other operators but `=>` are guards."""
         self.splitting = False
         name = node.operator.name if node.operator.module is None else None
         if name == "=>":
@@ -507,45 +349,41 @@ class Walk(ABC):
             return
         self.is_once = False
         with self.path(), self.elements(index, right, context, of_powerset=name != r"\in") as element:
-            self.round_begins()
+            self.begin_iteration()
             self.passed(node)
-            self.assign(index, self.held(index, element), then)
+            self.assign(index, self.stored(index, element), then)
 
     def chosen(self, node: ir.Builtin, index: int, right: ir.SetFilter, context: Context, then: Continuation) -> None:
-        """`x \\in {y \\in S : p}`: elements are tested as they come, as in TLC (SetPredValue.elements)."""
+        """Walk `x \\in {y \\in S : p}`, testing each element as it comes, like TLC (SetPredValue.elements)."""
         self.is_once = False
         bound, predicate = self.narrowed(right.bound, right.predicate, context)
         with self.path(), self.tested_elements(index, bound, right.predicate, context) as inner:
-            self.round_begins()
+            self.begin_iteration()
             self.emitter.guard(predicate, inner, self.fail())
             self.passed(node)
             element = self.emitter.value(ir.LocalRef(node.span, right.bound.locals[0]), inner)
-            self.assign(index, self.held(index, element), then)
+            self.assign(index, self.stored(index, element), then)
 
     def tested_elements(
         self, index: int, bound: ir.Bound, predicate: ir.Expr, context: Context
     ) -> AbstractContextManager[Context]:
-        """A loop over what is tested before it becomes the value of a variable."""
+        """Open a loop over candidate values of a variable, which `predicate` will test."""
         return self.emitter.loops([bound], context, [predicate])
 
     def narrowed(self, bound: ir.Bound, body: ir.Expr, context: Context) -> tuple[ir.Bound, ir.Expr]:
-        """What a loop runs over, and its body, the first conjuncts of which may have become part of the bound."""
+        """Return the bound and body of a loop. A generator may move leading conjuncts of the body into the bound."""
         return bound, body
 
-    def next_value(self, index: int, node: ir.Expr, context: Context) -> str:
-        """The text of what a variable gets, as states hold it."""
-        return self.held(index, self.emitter.value(node, context))
+    def next_value(self, index: int, node: ir.Expr, context: Context) -> Expr:
+        """Evaluate the next value of a variable, in the form in which states store it."""
+        return self.stored(index, self.emitter.value(node, context))
 
-    def argument(self, index: int) -> str:
-        """The text that passes the next value of a variable to a function of the walk."""
-        return self.assigned[index]
-
-    def held(self, index: int, value: Any) -> str:
-        """The text of a value of a variable, as states hold it."""
+    def stored(self, index: int, value: Any) -> Expr:
+        """Convert an operand to the form in which states store the variable."""
         return value.boxed
 
     def implication(self, node: ir.Builtin, context: Context, then: Continuation) -> None:
-        """The antecedent is a boolean; where it is TRUE the consequent is walked."""
+        """Test the antecedent as a Boolean, and walk the consequent if it is TRUE."""
         antecedent, consequent = node.args
         assert isinstance(consequent, ir.Node) and not isinstance(antecedent, (ir.Lambda, ir.OperatorRef))
         if not self.branches(consequent, context):  # type: ignore[arg-type]
@@ -555,7 +393,7 @@ class Walk(ABC):
         self.arms([(antecedent, consequent)], true, context, then)  # type: ignore[list-item]
 
     def unchanged(self, node: ir.Unchanged, expr: ir.Expr, context: Context, then: Continuation) -> None:
-        """UNCHANGED of a variable, or of tuples of them through definitions; of anything else it tests."""
+        """Walk UNCHANGED of variables, also in tuples and through definitions. For anything else it is a guard."""
         self.splitting = False
         if isinstance(expr, ir.Tuple):
             parts = expr.elements
@@ -620,14 +458,14 @@ class Walk(ABC):
     # --- composition --------------------------------------------------------------------------------------------------
 
     def composed(self, node: ir.TemporalOperator, context: Context, then: Continuation) -> None:
-        """`A \\cdot B`: from each state to which A leads, B goes on.
+        """Walk `A \\cdot B`: B continues from each state to which A leads.
 
-        As in TLC (Tool.java, OPCODE_cdot) A leaves alone what has a next value already, and the states it leads to
-        count as generated, but for a composition within a composition.
+        As in TLC (OPCODE_cdot in Tool.java), A leaves unchanged the variables that already have a next value. The
+        intermediate states count as generated, except in a nested composition.
         """
         emitter, writer = self.emitter, self.emitter.writer
         self.splitting = False
-        current, scopes, suffix, is_inner = emitter.current, writer.scopes, self.suffix, self.composing
+        current, scopes, suffix, is_inner = emitter.current_state, writer.scopes, self.suffix, self.composing
         held = dict(self.assigned)
 
         def between() -> None:
@@ -635,22 +473,22 @@ class Walk(ABC):
                 self.count_composed()
             within, self.suffix = self.suffix, suffix
             with self.path():
-                emitter.current, emitter.following = dict(self.assigned), dict(held)
-                around, writer.scopes = writer.scopes, [{}]  # what has been evaluated was of another state
+                emitter.current_state, emitter.next_state = dict(self.assigned), dict(held)
+                around, writer.scopes = writer.scopes, [{}]  # the values evaluated so far belong to another state
                 self.walk(node.args[1], context, Continuation(after, then.weight))
                 writer.scopes = around
-            emitter.current, self.suffix = current, within
+            emitter.current_state, self.suffix = current, within
 
         def after() -> None:
-            middle, inner = emitter.current, writer.scopes
-            emitter.current, writer.scopes, self.composing = current, [*scopes, {}], is_inner
+            middle, inner = emitter.current_state, writer.scopes
+            emitter.current_state, writer.scopes, self.composing = current, [*scopes, {}], is_inner
             then.emit()
-            emitter.current, writer.scopes, self.composing = middle, inner, True
+            emitter.current_state, writer.scopes, self.composing = middle, inner, True
 
         with self.path():
             self.composing = True
-            self.suffix = emitter.fresh("")[1:]
-            emitter.following = {index: emitter.component(index, primed=False) for index in held}
+            self.suffix = emitter.serial()
+            emitter.next_state = {index: emitter.component(index, primed=False) for index in held}
             weight = then.weight + emitter.analysis.facts(node.args[1]).size
             self.walk(node.args[0], context, Continuation(between, weight))
         self.suffix, self.composing = suffix, is_inner

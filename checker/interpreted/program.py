@@ -31,15 +31,16 @@ from ...model.verifier import Verifier, is_verifying
 from ..analysis.branching import Branching
 from ..analysis.facts import Analysis, Facts
 from ..analysis.strings import StringAnalysis
-from ..codegen.bindings import LOCAL_FUNCTION, Atom, Context, Py
+from ..codegen.bindings import LOCAL_FUNCTION, Context, Evaluated
 from ..codegen.coverage import HITS, Coverage
+from ..codegen.optimisations import Optimisations, configured
 from ..operators import row_of
 from . import library, runtime
 from .closures import detached
 from .generate import builtins, nodes
 from .generate.expressions import Emitter
 from .generate.nesting import compiled
-from .generate.writer import Place
+from .generate.writer import Place, Py
 from .interning import InternTable
 from .runtime import FAILURES
 
@@ -106,8 +107,10 @@ class Program:
         registers: library.Registers | None = None,
         probe: Probe | None = None,
         coverage: Coverage | None = None,
+        optimisations: Optimisations | None = None,
     ) -> None:
         self.problem = problem
+        self.optimisations = configured() if optimisations is None else optimisations
         self.checked = checked
         self.probe = probe
         self.coverage = coverage
@@ -117,7 +120,7 @@ class Program:
         # With an analysis of its own, verifying cannot change the generated code.
         self._verifier = (Verifier(problem), Analysis(self.resolve)) if is_verifying() else None
         self.strings = StringAnalysis(self.resolve)
-        self.branching = Branching(self)
+        self.branching = Branching(self.resolve)
         self.variable_count = len(problem.module.variables)
         self.own_variables: dict[ir.Variable, ir.Variable] = {}
         """Variables of instanced modules, to which an ENABLED of theirs gives next values: after the problem's."""
@@ -158,9 +161,13 @@ class Program:
 
     # --- names and constants ------------------------------------------------------------------------------------------
 
-    def fresh(self, hint: str) -> str:
+    def serial(self) -> int:
+        """Return a number that no generated name uses yet."""
         self._counter += 1
-        return f"{hint if hint.isascii() and hint.isidentifier() else 'x'}_{self._counter}"
+        return self._counter
+
+    def fresh(self, hint: str) -> str:
+        return f"{hint if hint.isascii() and hint.isidentifier() else 'x'}_{self.serial()}"
 
     def variable_name(self, index: int) -> str:
         return [*self.problem.module.variables, *self.own_variables.values()][index].name
@@ -221,7 +228,7 @@ class Program:
     def is_infinite(self, value: Value) -> bool:
         return isinstance(value, sets.LazySet) and not self._is_finite(value)
 
-    def is_set_by_rule(self, value: Value) -> bool:
+    def is_lazy_value(self, value: Value) -> bool:
         """Whether a value is a set that is not written out before its elements are asked for."""
         return isinstance(value, sets.LazySet) and not sets.is_reducible(value)
 
@@ -364,7 +371,7 @@ class Program:
         """The value of `node`, which reads no state, for each value of `parameter`; None where its evaluation fails."""
         emitter, name, given = self.emitter(None, None), self.fresh("V").replace("_", ""), self.fresh(parameter.name)
         emitter.writer.span = node.span
-        context = self.context(values).bind({parameter: Atom(Py(given, None, True))})
+        context = self.context(values).bind({parameter: Evaluated(Py(given, None, True))})
         try:
             with self._function(emitter, name, given):
                 emitter.writer.write(f"return {emitter.value(node, context).text}")
@@ -382,7 +389,7 @@ class Program:
 
     def context(self, values: Values) -> Context:
         """The context in which bound variables have these values."""
-        return Context({local: Atom(self.embed(value)) for local, value in values.items()})
+        return Context({local: Evaluated(self.embed(value)) for local, value in values.items()})
 
     def compile_value(
         self, node: ir.Expr, *, state: bool = True, action: bool = False, values: Values = NO_VALUES
@@ -447,7 +454,7 @@ class Program:
     def _given(self, parameters: Sequence[ir.Local], context: Context) -> tuple[list[str], Context]:
         """Names for the parameters of a function, and the context of its body."""
         names = [self.fresh(parameter.name) for parameter in parameters]
-        atoms = (Atom(Py(name, None, True)) for name in names)
+        atoms = (Evaluated(Py(name, None, True)) for name in names)
         return names, context.bind(dict(zip(parameters, atoms, strict=True)))
 
     def _compile_walk(

@@ -10,12 +10,11 @@ from collections.abc import Callable, Iterator, Sequence
 from contextlib import contextmanager
 
 from ....model.semantics import ir
-from ...codegen.bindings import Binding, Context
-from ...codegen.continuations import ASSIGNED
+from ...codegen.bindings import CURRENT, Binding, Context
 from ...codegen.coverage import Coverage
-from ...codegen.reentry import Entry
-from ...codegen.tree import Statement
-from ...codegen.walk import Instances, Walk
+from ...codegen.paths import Continuation, Entry, Instances
+from ...codegen.tree import Const, Expr, NextValue, Statement, StateWord
+from ...codegen.walk import Walk
 from ..optimise.layouts import Array, Layout, Values
 from ..optimise.subset_pruning import narrowed
 from .bit_sets import field_domains, field_loops
@@ -31,8 +30,6 @@ from .sets import Domain, loop_domain
 from .writer import Writer
 
 DECLARATION = re.compile(r"V (v_\d+) = (.*);")
-NEXT_VALUE = re.compile(rf"{ASSIGNED}(\d+)")
-"""The name of a next value: it begins with the index of its variable."""
 
 
 class CppWalk(Walk):
@@ -53,7 +50,7 @@ class CppWalk(Walk):
         self.emitter.writer.write(f"{text};")
 
     def call(self, text: str) -> None:
-        self.emitter.writer.declared.setdefault(text.partition("(")[0], "auto")  # it may be written further down
+        self.emitter.writer.declared.setdefault(str(text).partition("(")[0], "auto")  # it may be written further down
         self.emitter.writer.write(f"if ({text}) return true;" if self.is_test else f"{text};")
 
     def succeed(self) -> None:
@@ -122,8 +119,7 @@ class CppWalk(Walk):
 
     def _layout(self, name: str) -> Layout | None:
         """The layout of the next value of that name."""
-        found = NEXT_VALUE.match(name)
-        return None if found is None else self.emitter.unit.layout(int(found[1]))
+        return self.emitter.unit.layout(name.variable) if isinstance(name, NextValue) else None
 
     def _type(self, name: str) -> str:
         """What a next value is held as: the code of one that is some words, and the word of any other."""
@@ -151,8 +147,12 @@ class CppWalk(Walk):
         with self.emitter.writer.block("else"):
             yield
 
-    def give(self, name: str, text: str) -> None:
+    def declare(self, name: str, text: str) -> None:
         self.emitter.writer.write(f"{self._type(name)} {name} = {text};")
+
+    def assign(self, index: int, value: Expr | str, then: Continuation) -> None:
+        word = re.fullmatch(r"s\[(\d+)\]", str(value))
+        super().assign(index, StateWord(CURRENT, int(word[1])) if word else Const(str(value)), then)
 
     def differ(self, left: Cpp, right: Cpp) -> str:
         return f"!{equality(left, right)}"
@@ -177,7 +177,7 @@ class CppWalk(Walk):
     def narrowed(self, bound: ir.Bound, body: ir.Expr, context: Context) -> tuple[ir.Bound, ir.Expr]:
         return narrowed(self.emitter, bound, body, context, self.action_name)
 
-    def held(self, index: int, value: Cpp) -> str:
+    def stored(self, index: int, value: Cpp) -> str:
         layout = self.emitter.unit.layout(index)
         return value.boxed if layout is None else component(layout, fitted(layout, value))
 
@@ -210,7 +210,7 @@ class CppWalk(Walk):
         with field_loops(self.emitter, layout, fields) as element:
             yield context.bind({bound.locals[0]: atom(element)})
 
-    def round_begins(self) -> None:
+    def begin_iteration(self) -> None:
         if self.emitter.is_init and not self.is_test:
             loop = self.emitter.fresh("round")
             self.emitter.writer.write(f"InitialLoop {loop};")
@@ -221,20 +221,20 @@ class CppWalk(Walk):
 
     @contextmanager
     def reentrant(self, entry: Entry) -> Iterator[None]:
-        parameters = [f"{kind} {name}" for kind, name in entry.parameters]
-        parameters += [f"{self._type(value)} {value}" for value in entry.handed]
+        parameters = [f"{name.type} {name}" for name in entry.parameters]
+        parameters += [f"{self._type(value)} {value}" for value in entry.next_values]
         parameters.append(f"const Continuation<{self.returns}>* {entry.then}")
         with self._lambda(entry.name, [f"auto& {entry.name}", *parameters]):
             self.emitter.writer.write(f"DepthGuard {self.emitter.fresh('deeper')};")
-            for name in (*(name for _, name in entry.parameters), *entry.handed, entry.then, entry.name):
+            for name in (*entry.parameters, *entry.next_values, entry.then, entry.name):
                 self.emitter.writer.write(f"(void){name};")
             yield
 
     def reenter(self, entry: Entry, arguments: Sequence[str], continuations: Sequence[str]) -> None:
         handed = self.emitter.fresh("k")
-        made = ", ".join([*continuations, "nullptr"])
+        made = ", ".join(map(str, [*continuations, "nullptr"]))
         self.emitter.writer.write(f"const Continuation<{self.returns}> {handed}[] = {{{made}}};")
-        self.call(f"{entry.name}({', '.join([entry.name, *arguments, handed])})")
+        self.call(f"{entry.name}({', '.join(map(str, [entry.name, *arguments, handed]))})")
 
     @contextmanager
     def continuation(self, name: str, values: Sequence[str]) -> Iterator[None]:
@@ -256,7 +256,7 @@ class CppWalk(Walk):
 
     def _words(self, name: str) -> list[str]:
         words = words_of(self._layout(name))
-        return [name] if words == 1 else [f"word_of({name}, {word})" for word in range(words)]
+        return [str(name)] if words == 1 else [f"word_of({name}, {word})" for word in range(words)]
 
     def count_composed(self) -> None:
         self.statement("composed++")
@@ -311,9 +311,9 @@ def finish_state(walk: CppWalk, label: int) -> None:
     if emitter.is_init:
         writer.write(f"if (skips_initial_state()) {walk.fail()}")
         for index, name in sorted(walk.assigned.items()):
-            if name.startswith(ASSIGNED) and emitter.unit.layout(index) is None:
+            if isinstance(name, NextValue) and emitter.unit.layout(index) is None:
                 writer.write(f"{name} = intern({name});")  # once for all rounds of inner loops
-    words = [word for index in range(count) for word in emitter.words_of_state(index, walk.assigned[index])]
+    words = [word for index in range(count) for word in emitter.words_of_state(index, str(walk.assigned[index]))]
     changed = {at: word for at, word in enumerate(words) if word != f"s[{at}]"}
     step = emitter.unit.table("u32", map(str, [label, emitter.unit.hit(walk.change_point()), len(changed), *changed]))
     values = emitter.fresh("next") if changed else "nullptr"

@@ -8,8 +8,7 @@ from __future__ import annotations
 
 from typing import Final, NamedTuple
 
-from ...codegen.bindings import Atom
-from ...codegen.bindings import Py as Bound
+from ...codegen.bindings import Evaluated
 from ...codegen.tree import Const, Expr, Name, Role, call, prim
 from ..optimise.layouts import Layout, Mask, Values
 from .bits import mask_type
@@ -106,6 +105,6 @@ def equality(left: Cpp, right: Cpp) -> Expr:
     return call("equal", *(call("bool", one.expr) if one.kind == "bool" else one.expr for one in (left, right)))
 
 
-def atom(cpp: Cpp) -> Atom:
+def atom(cpp: Cpp) -> Evaluated:
     """Return the binding of a name to a value that is already evaluated."""
-    return Atom(Bound(*cpp))
+    return Evaluated(cpp)

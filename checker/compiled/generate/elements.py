@@ -171,7 +171,7 @@ def code_if_any(emitter: Emitter, node: ir.Argument, element: Layout, context: C
         return ""
 
     at_indent = emitter.writer.indent
-    _, lines, scope = emitter.apart(emit)
+    _, lines, scope = emitter.captured(emit)
     if found[0] is not None:
         emitter.writer.scopes[-1].update(scope)
         emitter.writer.replay(lines, emitter.writer.indent - at_indent)

@@ -3,7 +3,7 @@
 
 `value` gives C++ text for a TLA+ value, `test` for a C++ truth, `guard` writes a check that leaves the enclosing block
 where an expression is FALSE. What does not fit into an expression (loops, shared values) is written as statements
-first; so whatever is evaluated only under a condition is emitted apart (`Emitter.apart`), and written inside that
+first; so whatever is evaluated only under a condition is emitted apart (`Emitter.captured`), and written inside that
 condition where it needed statements.
 
 Parameters and LET definitions are `Deferred`, as in `interpreted.expressions`: evaluated where first needed, once on
@@ -23,21 +23,19 @@ from ....model.values.core import Value
 from ...analysis.facts import TOO_DEEP
 from ...codegen.bindings import (
     INLINE_SIZE,
-    SLOT,
-    THUNK,
-    Atom,
     Binder,
     Binding,
     Context,
     Deferred,
+    Evaluated,
     LocalFunction,
     Named,
-    PyOperator,
+    OperatorParameter,
+    State,
     ThunkParameter,
 )
-from ...codegen.bindings import Py as Bound
 from ...codegen.coverage import Point
-from ...codegen.tree import Name, Statement
+from ...codegen.tree import Const, Expr, Name, Role, Statement, StateWord, has_role
 from ...operators import native_of
 from ..optimise.layouts import Layout, Mask, Numbers, Truths
 from .bit_sets import code_loop
@@ -63,6 +61,9 @@ class Emitter(Binder[Cpp]):
     """Emits one C++ function's worth of expressions into `writer`."""
 
     VALUE_TYPE = "V"
+    INDEX_TYPE = "u64"
+    FUNCTION_TYPE = "auto"
+    OPERATOR_TYPE = "Op*"
     writer: Writer
 
     def __init__(
@@ -72,9 +73,10 @@ class Emitter(Binder[Cpp]):
         self.program = unit.program
         self.analysis = unit.program.analysis
         self.writer = Writer()
-        self.current = current
+        self.optimisations = unit.optimisations
+        self.current_state: State = Name(current) if isinstance(current, str) else current
         """The name of the array of current values; None where there is none (constants), or where it is being made."""
-        self.following = following
+        self.next_state: State = Name(following) if isinstance(following, str) else following
         """The name of the array of next values, or the names of those assigned so far by variable."""
         self.reader = "code_of"
         """What reads the code of a component: where a state may lack some, the function that looks for it first."""
@@ -98,9 +100,15 @@ class Emitter(Binder[Cpp]):
     def fresh(self, hint: str = "w") -> str:
         return self.unit.fresh(hint)
 
-    def name(self, hint: str = "w", type: str = "V", *, is_mutable: bool = False) -> Name:
+    def name(self, hint: str = "w", type: str = "V", role: Role = Role.VALUE, *, is_mutable: bool = False) -> Name:
         """Return a new local name of a C++ type."""
-        return Name(self.unit.fresh(hint), type, is_mutable=is_mutable)
+        return Name(self.unit.fresh(hint), type, role, is_mutable=is_mutable)
+
+    def serial(self) -> int:
+        return self.unit.serial()
+
+    def operand(self, boxed: Expr) -> Cpp:
+        return Cpp(str(boxed), None, True)
 
     def keep(self, cpp: Cpp, hint: str = "w") -> Cpp:
         """The value under a name of its own, by a statement."""
@@ -137,7 +145,7 @@ class Emitter(Binder[Cpp]):
                 parts.append(emit())
                 continue
             at_indent = self.writer.indent
-            text, lines, scope = self.apart(emit)
+            text, lines, scope = self.captured(emit)
             if not lines:
                 parts.append(text)
                 continue
@@ -170,7 +178,7 @@ class Emitter(Binder[Cpp]):
                 made.append(emit())
                 return made[0].text
 
-            _, lines, _ = self.apart(run)
+            _, lines, _ = self.captured(run)
             sides.append((made[0], lines))
         (then, then_lines), (otherwise, else_lines) = sides
         kind = then.kind if then.kind == otherwise.kind else None
@@ -279,7 +287,7 @@ class Emitter(Binder[Cpp]):
     def variable(self, index: int, *, primed: bool) -> Cpp:
         """A variable's current or next value."""
         layout = self.layout(index, primed=primed)
-        word, words = self.component(index, primed=primed), words_of(layout)
+        word, words = str(self.component(index, primed=primed)), words_of(layout)
         if layout is None:
             return Cpp(word if self.reader == "code_of" else f"given({word})", None, True)
         if words == 1:
@@ -288,27 +296,27 @@ class Emitter(Binder[Cpp]):
         reader = "bits_at" if self.reader == "code_of" else "bits_given"
         return Cpp(f"{reader}<{words}>(&{word})" if is_word else word, layout, True)
 
-    def component(self, index: int, *, primed: bool) -> str:
+    def component(self, index: int, *, primed: bool) -> Expr:
         """A variable in the current or next state, as states hold it: of one that is some words, the first of them, or
         the name of what is one (`words_of_state`)."""
-        state = self.following if primed or self.is_init else self.current
-        if isinstance(state, str):
-            return f"{state}[{self.unit.start_of(index)}]"
+        state = self.next_state if primed or self.is_init else self.current_state
+        if isinstance(state, Name):
+            return StateWord(state, self.unit.start_of(index))
         if state is not None and index in state:
             return state[index]
-        return "(unassigned(), UNSET)"
+        return Const("(unassigned(), UNSET)")
 
     def layout(self, index: int, *, primed: bool) -> Layout | None:
         """The layout of a variable, where it has a value."""
-        state = self.following if primed or self.is_init else self.current
-        has_value = isinstance(state, str) or (state is not None and index in state)
+        state = self.next_state if primed or self.is_init else self.current_state
+        has_value = isinstance(state, Name) or (state is not None and index in state)
         return self.unit.layout(index) if has_value else None
 
     def has_both_values(self, index: int) -> bool:
         """Whether reading the current and the next value of a variable cannot fail here."""
-        if self.reader != "code_of" or self.is_init or self.current != "s" or self.following is None:
+        if self.reader != "code_of" or self.is_init or self.current_state != Name("s") or self.next_state is None:
             return False
-        return isinstance(self.following, str) or index in self.following
+        return isinstance(self.next_state, Name) or index in self.next_state
 
     def words_of_state(self, index: int, component: str) -> list[str]:
         """The words of a component of a state."""
@@ -321,30 +329,27 @@ class Emitter(Binder[Cpp]):
 
     def state_array(self, *, primed: bool, on_stack: bool = False) -> str:
         """The whole current or next state, for a call."""
-        state = self.following if primed or self.is_init else self.current
-        if isinstance(state, str):
-            return state
+        state = self.next_state if primed or self.is_init else self.current_state
+        if isinstance(state, Name):
+            return str(state)
         if state is None and not primed and not self.is_init:
             return "nullptr"
         assigned = state or {}
         indices = range(self.program.variable_count + self.own_variables)
-        names = ", ".join(word for i in indices for word in self.words_of_state(i, assigned.get(i, "UNSET")))
+        names = ", ".join(word for i in indices for word in self.words_of_state(i, str(assigned.get(i, "UNSET"))))
         name = self.fresh("t")
         self.writer.write(f"const V {name}[] = {{{names}}};" if on_stack else f"const V* {name} = state_of({names});")
         return name
 
-    def whole_next_state(self) -> str:
+    def whole_next_state(self) -> Name:
         """The name of the whole next state, where a state is wanted."""
-        return self.state_array(primed=True)
+        return Name(self.state_array(primed=True))
 
     def constant(self, node: ir.Expr) -> Cpp | None:
         return self.unit.constant(node)
 
     def constant_value(self, node: ir.Expr) -> Value | None:
         return self.unit.folding.value(node)
-
-    def known(self, py: Bound) -> Cpp:
-        return Cpp(*py)
 
     def forced(self, name: str) -> Cpp:
         return Cpp(f"{name}->get()")
@@ -353,11 +358,11 @@ class Emitter(Binder[Cpp]):
         self.writer.write(f"V {name} = UNSET;")
         layout = self._layout_of_shared(key)
         if layout is not None:
-            self.slots[name] = layout, f"code_of({name})"
+            self.slots[str(name)] = layout, f"code_of({name})"
         if isinstance(layout, Mask) and words_of(layout) > 1:
             code = self.fresh("v")
             self.writer.write(f"{mask_type(layout.element)} {code};")
-            self.slots[name] = layout, code
+            self.slots[str(name)] = layout, code
 
     def _layout_of_shared(self, key: object) -> Layout | None:
         """The layout of a value that is evaluated once, under `key`."""
@@ -365,7 +370,7 @@ class Emitter(Binder[Cpp]):
             return None
         shared, primed = key
         if isinstance(shared, Deferred):
-            layout = layout_of(self, shared.expr, shared.context.joined(primed))
+            layout = layout_of(self, shared.expr, shared.context.primed_if(primed))
         else:
             layout = self.unit.layout_of_definition(shared) or layout_of(self, shared.body, Context({}, primed))
         return None if isinstance(layout, (Truths, Numbers)) else layout
@@ -388,11 +393,11 @@ class Emitter(Binder[Cpp]):
             self.kinds[cpp.text] = cpp.kind
             self.writer.remember(key, cpp.text)
             return cpp
-        if found.startswith(THUNK):
-            return self._from_thunk(key, found.removeprefix(THUNK))
-        if not found.startswith(SLOT):
+        if has_role(found, Role.THUNK):
+            return self._from_thunk(key, str(found))
+        if not has_role(found, Role.SLOT):
             return Cpp(found, self.kinds.get(found), True)
-        slot = found.removeprefix(SLOT)
+        slot = str(found)
         with self.writer.block(f"if (is_unset({slot}))"):
             cpp = emit()
             self._fill(slot, cpp)
@@ -417,14 +422,14 @@ class Emitter(Binder[Cpp]):
         return words_of(self._layout_of_shared(key)) == 1
 
     def declare_thunk(self, deferred: Deferred, primed: bool, slot: str | None) -> str:
-        context = deferred.context.joined(primed)
+        context = deferred.context.primed_if(primed)
         layout = self._layout_of_shared((deferred, primed))
         name = self.thunk(deferred.expr, context, layout)
         if slot is not None:
             self.writer.write(f"{name}->value = {slot};")
         if layout is not None:
             self.slots[name] = layout, ""
-        return name
+        return Name(name)
 
     def _from_thunk(self, key: object, thunk: str) -> Cpp:
         """The value that a thunk outside holds."""
@@ -451,7 +456,7 @@ class Emitter(Binder[Cpp]):
         inlined = self.inlined(node, context)
         if inlined is not None:
             return self.value(*inlined)
-        if isinstance(binding, PyOperator):
+        if isinstance(binding, OperatorParameter):
             arguments = "".join(f", {self.value(arg, context).boxed}" for arg in node.args)
             return self.in_order(Cpp(f"call({binding.name}{arguments})"))
         if isinstance(binding, LocalFunction):
@@ -519,10 +524,10 @@ class Emitter(Binder[Cpp]):
     def parameter(self, definition: ir.Definition, index: int, name: str) -> Binding:
         """What a parameter of a definition is bound to in its C++ function."""
         if definition.params[index].arity:
-            return PyOperator(name)
+            return OperatorParameter(Name(str(name)))
         if self.analysis.is_strict_in_parameter(definition, index):
-            return atom(Cpp(name, None, True))
-        return ThunkParameter(name)
+            return atom(Cpp(str(name), None, True))
+        return ThunkParameter(Name(str(name)))
 
     def passed_arguments(
         self, definition: ir.Definition, args: Sequence[ir.Argument], context: Context
@@ -546,19 +551,19 @@ class Emitter(Binder[Cpp]):
     def is_safe(self, arg: ir.Expr, context: Context) -> bool:
         """Whether evaluating `arg` costs nothing and cannot fail."""
         if isinstance(arg, (ir.Literal, ir.VariableRef)) or self.unit.constant(arg) is not None:
-            return not (isinstance(arg, ir.VariableRef) and not isinstance(self.current, str))
-        return isinstance(arg, ir.LocalRef) and isinstance(context.env.get(arg.local), Atom)
+            return not (isinstance(arg, ir.VariableRef) and not isinstance(self.current_state, Name))
+        return isinstance(arg, ir.LocalRef) and isinstance(context.env.get(arg.local), Evaluated)
 
     def thunk(self, arg: ir.Expr, context: Context, layout: Layout | None = None) -> str:
         """The name of an argument that is evaluated when it is asked for; its value is held as its layout has it."""
         binding = context.env.get(arg.local if isinstance(arg, ir.LocalRef) else getattr(arg, "target", None))
         if isinstance(binding, ThunkParameter):
-            return binding.name
+            return str(binding.name)
         self.prepare_closure([arg], context, is_thunk=True)
         if isinstance(binding, Deferred) and layout is None:
             found = self.writer.find((binding, context.primed))
-            if found is not None and found.startswith(THUNK) and found.removeprefix(THUNK) not in self.slots:
-                return found.removeprefix(THUNK)
+            if found is not None and has_role(found, Role.THUNK) and str(found) not in self.slots:
+                return str(found)
         name = self.fresh("thunk")
         with self.writer.function(f"Thunk* {name} = thunk([=]() -> V", is_closure=True, end="});"):
             value = self.value(arg, context)
@@ -568,7 +573,7 @@ class Emitter(Binder[Cpp]):
     def call_local_function(self, binding: LocalFunction, args: Sequence[ir.Argument], context: Context) -> Cpp:
         """A call of a recursive operator of a LET; its function is written where it is first called."""
         definition = binding.definition
-        name = self.local_function(binding, context)
+        name = str(self.local_function(binding, context))
         passed = [
             text if self.analysis.is_strict_in_parameter(definition, index) else f"V{{u64({text})}}"
             for index, text in enumerate(self.passed_arguments(definition, args, context))
@@ -592,8 +597,8 @@ class Emitter(Binder[Cpp]):
 
     def callable(self, binding: Binding, arity: int, *, primed: bool = False) -> str:
         """An operator of values for an operator argument; `primed` where it is applied under a prime."""
-        if isinstance(binding, PyOperator):
-            return binding.name
+        if isinstance(binding, OperatorParameter):
+            return str(binding.name)
         name, arguments = self.fresh("op"), self.fresh("a")
         params = [ir.Local(f"a{i}") for i in range(arity)]
         env: dict[object, Binding] = {
@@ -636,7 +641,7 @@ class Emitter(Binder[Cpp]):
                 env[local] = atom(element)
             else:
                 self.unpack(bound.locals, element, env)
-        yield context.seeing(env)
+        yield context.with_env(env)
         while blocks:
             blocks.pop().__exit__(None, None, None)
             if blocks and after is not None:

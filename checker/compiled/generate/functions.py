@@ -40,7 +40,7 @@ def function_constructor(emitter: Emitter, node: ir.FunctionConstructor, context
         listed = _listed_keys(emitter, node, context)
         if listed is not None:
             env[names[0]] = atom(Cpp(f"u64({index})", listed, True))
-        value = emitter.value(node.body, context.seeing(env)).boxed
+        value = emitter.value(node.body, context.with_env(env)).boxed
         emitter.writer.write(f"{built}.object->items()[{index}] = {value};")
     return Cpp(f"value_of({built}.object)")
 
@@ -94,7 +94,7 @@ def _lazy_function(emitter: Emitter, node: ir.FunctionConstructor, sets: Sequenc
     with emitter.writer.function(header, is_closure=True, end="});"):
         emitter.writer.write(f"(void){this};")
         _bind_key(emitter, node, names, key, env)
-        emitter.writer.write(f"return {emitter.value(node.body, context.seeing(env)).boxed};")
+        emitter.writer.write(f"return {emitter.value(node.body, context.with_env(env)).boxed};")
     return Cpp(name, None, True)
 
 

@@ -15,9 +15,11 @@ from typing import TYPE_CHECKING, Final
 from ....model.semantics import ir
 from ....model.semantics.names import bound_by
 from ...analysis.reachable import nodes_of
-from ...codegen.bindings import Atom, Context, Deferred, InlineOperator, Py, ThunkParameter, stable_key
+from ...codegen.bindings import Context, Deferred, Evaluated, InlineOperator, ThunkParameter, stable_key
+from ...codegen.tree import Name
 from ...interpreted.program import Program
 from ...operators import Trait, has_trait
+from .cpp import Cpp
 from .writer import Writer
 
 if TYPE_CHECKING:
@@ -191,29 +193,29 @@ class Words:
 
     def _word(self, index: int, *, primed: bool) -> str | None:
         """The (first) word of a variable, if it has a value here."""
-        state = self.emitter.following if primed or self.emitter.is_init else self.emitter.current
-        has_value = isinstance(state, str) or (state is not None and index in state)
+        state = self.emitter.next_state if primed or self.emitter.is_init else self.emitter.current_state
+        has_value = isinstance(state, Name) or (state is not None and index in state)
         if not has_value or (primed and self.emitter.unit.layout(index) is not None):
             return None  # what is computed of the code of a next value costs less than looking it up
-        if primed and isinstance(state, str):
+        if primed and isinstance(state, Name):
             return None  # in a test of a step: only what the first state decides recurs for all its steps
-        return self.emitter.component(index, primed=primed)
+        return str(self.emitter.component(index, primed=primed))
 
     def _name(self, name: object, within: Context) -> bool:
         binding = within.env.get(name)
-        if isinstance(binding, Atom):
+        if isinstance(binding, Evaluated):
             if binding is not INNER:
-                self.whole[self.emitter.known(binding.py).boxed] = None
+                self.whole[binding.value.boxed] = None
             return self._are_few()
         if isinstance(binding, ThunkParameter):
             self.whole[f"{binding.name}->value"] = None  # nothing is kept as long as it has none
             return self._are_few()
         if isinstance(binding, Deferred):
             outer = binding.context
-            return self.reads(binding.expr, outer.joined(within.primed))
+            return self.reads(binding.expr, outer.primed_if(within.primed))
         if isinstance(binding, InlineOperator):
             outer = binding.context.bind(dict.fromkeys(binding.params, INNER))
-            return self.reads(binding.body, outer.joined(within.primed))
+            return self.reads(binding.body, outer.primed_if(within.primed))
         return False
 
     def _summary(self, node: ir.Node, within: Context) -> bool:
@@ -248,16 +250,16 @@ class Words:
         """The text of the argument of a part, and whether it is a constant."""
         if isinstance(node, ir.LocalRef):
             binding = within.env.get(node.local)
-            if not isinstance(binding, Atom) or binding is INNER:
+            if not isinstance(binding, Evaluated) or binding is INNER:
                 return None
-            return self.emitter.known(binding.py).boxed, False
+            return binding.value.boxed, False
         if isinstance(node, ir.Literal):
             return self.emitter.value(node, within).boxed, True
         constant = self.emitter.unit.constant(node)
         return None if constant is None or not constant.simple else (constant.boxed, True)
 
 
-INNER: Final = Atom(Py(""))
+INNER: Final = Evaluated(Cpp(""))
 """What is bound within an expression stands for: nothing that its value depends on."""
 
 
@@ -277,7 +279,7 @@ def _is_stateless_loop(emitter: Emitter, node: ir.Expr) -> bool:
 
 def _is_stateless(emitter: Emitter, node: ir.Expr) -> bool:
     """Whether an expression reads no variable, though it is evaluated for each state."""
-    return not (emitter.unit.counts_all or emitter.current is None or emitter.analysis.facts(node).reads)
+    return not (emitter.unit.counts_all or emitter.current_state is None or emitter.analysis.facts(node).reads)
 
 
 def recalled(emitter: Emitter, node: ir.Expr, context: Context, emit: Callable[[], str]) -> str | None:
@@ -314,7 +316,7 @@ def recalled_elements(emitter: Emitter, node: ir.Expr, context: Context) -> str 
 
     A loop would build each element anew. Cached elements are interned, so they can also be keys of other caches.
     """
-    if not _is_stateless(emitter, node) or not emitter.is_by_rule(node, context):
+    if not _is_stateless(emitter, node) or not emitter.is_lazy_set(node, context):
         return None
     words = words_of(emitter, node, context)
     if words is None:

@@ -11,7 +11,7 @@ from typing import TYPE_CHECKING, NamedTuple
 
 from ....model.semantics import ir
 from ....model.values.core import Value
-from ...codegen.bindings import Atom, Context, Deferred
+from ...codegen.bindings import Context, Deferred, Evaluated
 from ..optimise.layouts import Array, Layout, Mask, Numbers, Truths, Values
 from .bits import mask_constant, mask_type, words_of
 from .cpp import Cpp, atom
@@ -80,7 +80,7 @@ def deferred_of(node: ir.Argument, context: Context) -> Deferred | None:
     if not isinstance(binding, Deferred):
         return None
     outer = binding.context
-    return Deferred(binding.expr, outer.joined(context.primed))
+    return Deferred(binding.expr, outer.primed_if(context.primed))
 
 
 def known_value(emitter: Emitter, node: ir.Argument, context: Context) -> Value | None:
@@ -105,7 +105,7 @@ def layout_of(emitter: Emitter, node: ir.Argument, context: Context) -> Layout |
             return layout_of(emitter, node.expr, context.under_prime())
         case ir.LocalRef():
             binding = context.env.get(node.local)
-            return kind if isinstance(binding, Atom) and isinstance(kind := binding.py.kind, Layout) else None
+            return kind if isinstance(binding, Evaluated) and isinstance(kind := binding.value.kind, Layout) else None
         case ir.FunctionApplication():
             function, key = layout_of(emitter, node.function, context), known_value(emitter, node.arg, context)
             if isinstance(function, Values) and key is not None:
@@ -118,7 +118,7 @@ def layout_of(emitter: Emitter, node: ir.Argument, context: Context) -> Layout |
             return layout_of_items(emitter, items_for(known, layout_of(emitter, node.arg, context)) or ())
         case ir.Except():
             return layout_of(emitter, node.function, context)
-        case ir.SetFilter() if not node.bound.is_tuple and not emitter.is_by_rule(node.bound.set, context):
+        case ir.SetFilter() if not node.bound.is_tuple and not emitter.is_lazy_set(node.bound.set, context):
             layout = layout_of(emitter, node.bound.set, context)
             return layout if isinstance(layout, Mask) else None
         case ir.Choose() if not node.bound.is_tuple:

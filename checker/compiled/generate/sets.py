@@ -49,7 +49,7 @@ def loop_domain(emitter: Emitter, node: ir.Expr, context: Context, *, as_set: bo
         codes = codes_of(emitter, node.bound.set, context)
         assert codes is not None
         return sifted_codes(emitter, node, codes, context)
-    if isinstance(node, ir.SetFilter) and emitter.is_by_rule(node.bound.set, context):
+    if isinstance(node, ir.SetFilter) and emitter.is_lazy_set(node.bound.set, context):
         return (emitter.keep(_filtered(emitter, node, context), "s").boxed,)  # TLC tests all elements before the loop
     codes = codes_of(emitter, node, context)
     if codes is not None:
@@ -118,7 +118,7 @@ def elements(emitter: Emitter, bound: ir.Bound, context: Context, needed: ir.Nod
             emitter.unpack(bound.locals, element, env)
         else:
             env[bound.locals[0]] = atom(element)
-        yield element, context.seeing(env)
+        yield element, context.with_env(env)
 
 
 # --- loops -----------------------------------------------------------------------------------------------------------
@@ -163,7 +163,7 @@ def choose(emitter: Emitter, node: ir.Choose, context: Context) -> Cpp:
 
 @emits_value(ir.SetFilter)
 def set_filter(emitter: Emitter, node: ir.SetFilter, context: Context) -> Cpp:
-    if emitter.is_by_rule(node.bound.set, context):
+    if emitter.is_lazy_set(node.bound.set, context):
         return _lazy_filter(emitter, node, context)
     layout = layout_of(emitter, node, context)
     if isinstance(layout, Mask):
@@ -209,7 +209,7 @@ def _lazy_filter(emitter: Emitter, node: ir.SetFilter, context: Context) -> Cpp:
             emitter.unpack(node.bound.locals, Cpp(element), env)
         else:
             env[node.bound.locals[0]] = atom(Cpp(element, None, True))
-        emitter.writer.write(f"return {emitter.test(node.predicate, context.seeing(env))};")
+        emitter.writer.write(f"return {emitter.test(node.predicate, context.with_env(env))};")
     closures = [test]
     if not emitter.unit.is_infinite(node.bound.set) and not emitter.analysis.facts(node.bound.set).impure:
         emitter.prepare_closure([node.bound.set], context)
@@ -303,8 +303,8 @@ def _structural(emitter: Emitter, item: Cpp, node: ir.Expr, context: Context) ->
             return _structural(emitter, item, *inlined)
         return None
     if isinstance(node, ir.SetFilter):
-        is_by_rule = emitter.is_by_rule(node.bound.set, context)  # or else TLC tests all elements
-        return _in_filter(emitter, item, node, context) if is_by_rule else None
+        is_lazy_set = emitter.is_lazy_set(node.bound.set, context)  # or else TLC tests all elements
+        return _in_filter(emitter, item, node, context) if is_lazy_set else None
     if not isinstance(node, ir.Builtin):
         return None
     kept = emitter.keep(item)
@@ -316,7 +316,7 @@ def _structural(emitter: Emitter, item: Cpp, node: ir.Expr, context: Context) ->
         assert not isinstance(left, (ir.Lambda, ir.OperatorRef)) and not isinstance(right, (ir.Lambda, ir.OperatorRef))
         if not emitter.is_certain_set(left, context) or not emitter.is_certain_set(right, context):
             return None  # TLC evaluates both
-        if emitter.is_by_rule(left, context) and not emitter.is_by_rule(right, context):
+        if emitter.is_lazy_set(left, context) and not emitter.is_lazy_set(right, context):
             left, right = right, left  # TLC looks first into the one that is written out
         return emitter.chain(
             [lambda: member_test(emitter, kept, left, context), lambda: member_test(emitter, kept, right, context)],

@@ -141,9 +141,13 @@ class Unit:
 
     # --- names --------------------------------------------------------------------------------------------------------
 
-    def fresh(self, hint: str) -> str:
+    def serial(self) -> int:
+        """Return a number that no generated name uses yet."""
         self._counter += 1
-        return f"{identifier(hint)}_{self._counter}"
+        return self._counter
+
+    def fresh(self, hint: str) -> str:
+        return f"{identifier(hint)}_{self.serial()}"
 
     def declare(self, text: str) -> None:
         self._declarations.append(text)

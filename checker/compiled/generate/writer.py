@@ -6,8 +6,24 @@ import re
 from collections.abc import Collection, Iterable, Iterator, Sequence
 from contextlib import AbstractContextManager, contextmanager
 
-from ...codegen.bindings import SLOT
-from ...codegen.tree import Block, Const, Do, Expr, Func, If, Let, Loop, Name, Return, Set, Statement, join, prim
+from ...codegen.tree import (
+    Block,
+    Const,
+    Do,
+    Expr,
+    Func,
+    If,
+    Let,
+    Loop,
+    Name,
+    Return,
+    Role,
+    Set,
+    Statement,
+    has_role,
+    join,
+    prim,
+)
 from .printer import Closure, Construct, LetArray, Path, Raw, RawBlock, When, lines_of
 
 CLOSURE = "closure"
@@ -155,7 +171,7 @@ class Writer:
         is_captured = False
         for scope in reversed(self.scopes):
             found = scope.get(key)
-            if found is not None and not (is_captured and str(found).startswith(SLOT)):
+            if found is not None and not (is_captured and has_role(found, Role.SLOT)):
                 return found
             is_captured = is_captured or CLOSURE in scope
         return None

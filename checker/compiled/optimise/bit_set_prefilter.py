@@ -16,7 +16,7 @@ from ....model.semantics import ir
 from ....model.structs import Struct
 from ....model.values import core
 from ....model.values.core import FALSE, TRUE, Value
-from ...codegen.bindings import Atom, Context, Deferred
+from ...codegen.bindings import Context, Deferred, Evaluated
 from ..generate.bits import mask_constant, mask_type
 from ..generate.emitter import Emitter
 from ..generate.memo import nodes_of
@@ -172,7 +172,7 @@ def _key_kind(emitter: Emitter, node: ir.Expr, context: Context) -> Layout | Lit
     if deferred is not None:
         return _key_kind(emitter, deferred.expr, deferred.context)
     atom = context.env.get(node.local) if isinstance(node, ir.LocalRef) else None
-    is_number = isinstance(layout, Numbers) or (isinstance(atom, Atom) and emitter.known(atom.py).kind == "int")
+    is_number = isinstance(layout, Numbers) or (isinstance(atom, Evaluated) and atom.value.kind == "int")
     return "int" if is_number else None
 
 
@@ -184,7 +184,7 @@ def _is_safe(emitter: Emitter, node: ir.Expr, context: Context) -> bool:
     match node:
         case ir.LocalRef():
             binding = context.env.get(node.local)
-            return isinstance(binding, Atom) and emitter.known(binding.py).simple
+            return isinstance(binding, Evaluated) and binding.value.simple
         case ir.VariableRef():
             return emitter.reader == "code_of" and layout_of(emitter, node, context) is not None
         case ir.FunctionApplication() if isinstance(layout := layout_of(emitter, node.function, context), Array):

@@ -25,7 +25,7 @@ from ....model.values.order import ordered
 from ...analysis.conjuncts import is_next, variables_of
 from ...codegen import bindings
 from ...codegen.bindings import Context, Deferred
-from ...codegen.continuations import Continuation
+from ...codegen.paths import Continuation
 from ...interpreted.program import Values
 from ...liveness.formula import Atom, Kind
 from ..generate.actions import CppWalk, finish_state
@@ -237,7 +237,7 @@ def _is_small(value: Value) -> bool:
 class _Witness(Struct):
     """A variable of a quantifier in Next that takes each of some constants."""
 
-    binding: bindings.Atom
+    binding: bindings.Evaluated
     domain: Sequence[Value]
 
 
@@ -267,7 +267,7 @@ class NextWalk(CppWalk):
         self._whole = Continuation(self._finish, 1)
         self._is_certain = True
         """Whether all quantifiers around this point are over constants."""
-        self._witnesses: dict[bindings.Atom, _Witness] = {}
+        self._witnesses: dict[bindings.Evaluated, _Witness] = {}
         self._calls: list[_Call] = []
 
     def run(self, node: ir.Expr, context: Context) -> None:
@@ -283,7 +283,7 @@ class NextWalk(CppWalk):
         self._is_certain = domains is not None
         for local, domain in (domains or {}).items():
             binding = context.env[local]
-            assert isinstance(binding, bindings.Atom)
+            assert isinstance(binding, bindings.Evaluated)
             self._witnesses[binding] = _Witness(binding, domain)
         super().witnessed(node, body, context, then)
         self._is_certain = was_certain
@@ -315,7 +315,7 @@ class NextWalk(CppWalk):
         binding = context.env.get(node.local)
         if isinstance(binding, Deferred):
             return self._argument(binding.expr, binding.context)
-        return self._witnesses.get(binding) if isinstance(binding, bindings.Atom) else None
+        return self._witnesses.get(binding) if isinstance(binding, bindings.Evaluated) else None
 
     def _finish(self) -> None:
         unit, used = self.emitter.unit, _witnesses_of(self._calls)
@@ -327,7 +327,7 @@ class NextWalk(CppWalk):
         finish_state(self, unit.label_index(self))
         text = unit.embed(labels).text
         for witness in witnesses:
-            text = f"apply({text}, {self.emitter.known(witness.binding.py).boxed})"
+            text = f"apply({text}, {witness.binding.value.boxed})"
         self.statement(f"relabel({text})")
 
     def _conditions(self, chosen: Chosen) -> Conditions:

@@ -7,7 +7,7 @@ The runtime remembers for which elements of an interned set the comparison is pl
 from __future__ import annotations
 
 from ....model.semantics import ir
-from ...codegen.bindings import Atom, Context
+from ...codegen.bindings import Context, Evaluated
 from ..generate.emitter import Emitter
 from ..generate.packed import deferred_of
 from .bit_set_prefilter import conjuncts
@@ -54,7 +54,7 @@ def _is_at_hand(emitter: Emitter, node: ir.Expr, element: ir.Local, context: Con
     if (deferred := deferred_of(node, context)) is not None:
         return _is_at_hand(emitter, deferred.expr, element, deferred.context)
     if isinstance(node, ir.LocalRef):
-        return isinstance(context.env.get(node.local), Atom)
+        return isinstance(context.env.get(node.local), Evaluated)
     return isinstance(node, ir.Literal) or ((constant := emitter.constant(node)) is not None and constant.simple)
 
 

@@ -11,7 +11,7 @@ from typing import TypeGuard
 
 from ....model.semantics import ir
 from ....model.structs import Struct
-from ...codegen.bindings import Atom, Context, Deferred, InlineOperator
+from ...codegen.bindings import Context, Deferred, Evaluated, InlineOperator
 from ..generate.emitter import Emitter
 from ..generate.memo import is_known
 from .bit_set_prefilter import conjuncts, is_true, sifted
@@ -145,6 +145,6 @@ def _is_fixed(emitter: Emitter, subset: ir.Local, operand: ir.Expr, context: Con
                 stack.append((binding.expr, binding.context, ()))
             elif isinstance(binding, InlineOperator):
                 stack.append((binding.body, binding.context, binding.params))
-            elif not isinstance(binding, Atom):
+            elif not isinstance(binding, Evaluated):
                 return False
     return True

@@ -5,18 +5,20 @@ A path that more text follows is a loop of one round, which `continue` leaves.
 
 from __future__ import annotations
 
+import re
 from collections.abc import Callable, Iterator, Sequence
 from contextlib import contextmanager
 
 from ....model.semantics import ir
-from ...codegen.bindings import Atom, Binding, Context, Py
-from ...codegen.continuations import ASSIGNED
+from ...codegen.bindings import CURRENT, Binding, Context, Evaluated
 from ...codegen.coverage import Coverage
-from ...codegen.reentry import Entry
-from ...codegen.walk import Instances, Walk
+from ...codegen.paths import Continuation, Entry, Instances
+from ...codegen.tree import Const, Expr, NextValue, StateWord
+from ...codegen.walk import Walk
 from . import builtins, membership
 from .expressions import MAX_LOOPS, Emitter
 from .field_prefilter import chosen_from
+from .writer import Py
 
 
 class PythonWalk(Walk):
@@ -29,10 +31,10 @@ class PythonWalk(Walk):
         return self.emitter.program.coverage
 
     def statement(self, text: str) -> None:
-        self.emitter.writer.write(text)
+        self.emitter.writer.write(str(text))
 
     def call(self, text: str) -> None:
-        self.emitter.writer.write(f"if {text}: return True" if self.is_test else text)
+        self.emitter.writer.write(f"if {text}: return True" if self.is_test else str(text))
 
     def succeed(self) -> None:
         self.emitter.writer.write("return True")
@@ -64,7 +66,7 @@ class PythonWalk(Walk):
 
     @contextmanager
     def function(self, name: str, values: Sequence[str] = ()) -> Iterator[None]:
-        with self.emitter.writer.function(name, ", ".join(values)), self.path():
+        with self.emitter.writer.function(name, ", ".join(map(str, values))), self.path():
             yield
             if self.is_test:
                 self.leave()
@@ -83,8 +85,12 @@ class PythonWalk(Walk):
         with self.emitter.writer.block("else:"):
             yield
 
-    def give(self, name: str, text: str) -> None:
+    def declare(self, name: str, text: str) -> None:
         self.emitter.writer.write(f"{name} = {text}")
+
+    def assign(self, index: int, value: Expr | str, then: Continuation) -> None:
+        word = re.fullmatch(r"s\[(\d+)\]", str(value))
+        super().assign(index, StateWord(CURRENT, int(word[1])) if word else Const(str(value)), then)
 
     def differ(self, left: Py, right: Py) -> str:
         return f"not {builtins.equality(self.emitter, left, right)}"
@@ -115,7 +121,7 @@ class PythonWalk(Walk):
         is_along_trace = self.emitter.program.runs_in_any_order
         return chosen_from(self.emitter, bound, body, context) if is_along_trace else bound, body
 
-    def round_begins(self) -> None:
+    def begin_iteration(self) -> None:
         pass  # all rounds are gone through
 
     def require_member(self, argument: str, domain: Py) -> None:
@@ -123,13 +129,13 @@ class PythonWalk(Walk):
 
     @contextmanager
     def reentrant(self, entry: Entry) -> Iterator[None]:
-        names = [*(name for _, name in entry.parameters), *entry.handed, entry.then]
+        names = [*entry.parameters, *entry.next_values, entry.then]
         with self.function(entry.name, names):
             yield
 
     def reenter(self, entry: Entry, arguments: Sequence[str], continuations: Sequence[str]) -> None:
         handed = f"({''.join(f'{name}, ' for name in continuations)})"
-        self.call(f"{entry.name}({', '.join([*arguments, handed])})")
+        self.call(f"{entry.name}({', '.join(map(str, [*arguments, handed]))})")
 
     @contextmanager
     def continuation(self, name: str, values: Sequence[str]) -> Iterator[None]:
@@ -137,7 +143,7 @@ class PythonWalk(Walk):
             yield
 
     def resume(self, then: str, index: int, values: Sequence[str]) -> None:
-        self.call(f"{then}[{index}]({', '.join(values)})")
+        self.call(f"{then}[{index}]({', '.join(map(str, values))})")
 
     def instances(self, node: ir.Quantifier, context: Context) -> Instances:
         emitter, writer = self.emitter, self.emitter.writer
@@ -151,7 +157,7 @@ class PythonWalk(Walk):
 
         def bind(index: str) -> dict[object, Binding]:
             row = emitter.keep(Py(f"{rows}[{index}]"), "k").text
-            return {local: Atom(Py(f"{row}[{place}]", None, True)) for place, local in enumerate(names)}
+            return {local: Evaluated(Py(f"{row}[{place}]", None, True)) for place, local in enumerate(names)}
 
         return Instances(f"len({rows})", bind)
 
@@ -194,4 +200,4 @@ def _arguments(walk: PythonWalk) -> Iterator[str]:
 
 def _interned(name: str) -> str:
     """A component of a new state: one taken over unchanged is known already."""
-    return f"INTERNED[{name}]" if name.startswith(ASSIGNED) else name
+    return f"INTERNED[{name}]" if isinstance(name, NextValue) else name

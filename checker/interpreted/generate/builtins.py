@@ -8,12 +8,13 @@ from typing import Final
 from ....model.semantics import ir
 from ....model.semantics.operators import Operator
 from ...analysis.strings import operator_traits
-from ...codegen.bindings import Context, Py
+from ...codegen.bindings import Context
 from ...codegen.coverage import branch
 from ...operators import Key, Row, row_of
 from ..library import check_assert, fails, function_of
 from . import membership
 from .expressions import Emitter
+from .writer import Py
 
 Args = Sequence[ir.Argument]
 

@@ -2,7 +2,7 @@
 
 `value` gives Python text for a TLA+ value, `test` for a Python truth, `guard` writes a check that leaves the enclosing
 block where an expression is FALSE. What does not fit into an expression (loops, shared values) is written as statements
-first; so whatever is evaluated only under a condition is emitted apart (`Emitter.apart`), and written inside that
+first; so whatever is evaluated only under a condition is emitted apart (`Emitter.captured`), and written inside that
 condition where it needed statements.
 
 In checked mode every operation is a statement of its own and goes through a checking function, so that the line of a
@@ -19,23 +19,22 @@ from ....model.semantics import ir
 from ...analysis.strings import MAY_CREATE
 from ...codegen.bindings import (
     INLINE_SIZE,
-    SLOT,
-    THUNK,
-    Atom,
     Binder,
     Binding,
     Context,
     Deferred,
+    Evaluated,
     LocalFunction,
     Named,
-    Py,
-    PyOperator,
+    OperatorParameter,
+    State,
     ThunkParameter,
 )
 from ...codegen.coverage import Point
+from ...codegen.tree import Const, Expr, Name, Role, StateWord, has_role
 from ...operators import native_of
 from .nesting import has_many_brackets
-from .writer import Line, Writer
+from .writer import Line, Py, Writer
 
 if TYPE_CHECKING:
     from ..program import Program
@@ -66,10 +65,11 @@ class Emitter(Binder[Py]):
         self.program = program
         self.analysis = program.analysis
         self.writer = Writer()
-        self.current = current
+        self.optimisations = self.program.optimisations
+        self.current_state: State = Name(current) if isinstance(current, str) else current
         """The name of the tuple of current values; None where there is none (constants), or where it is being made; the
         names of those that are known by variable, in the second part of `A \\cdot B`."""
-        self.following = following
+        self.next_state: State = Name(following) if isinstance(following, str) else following
         """The name of the tuple of next values, or the names of those assigned so far by variable."""
         self.is_init = False
         self.checked = checked
@@ -79,6 +79,15 @@ class Emitter(Binder[Py]):
 
     def fresh(self, hint: str = "w") -> str:
         return self.program.fresh(hint)
+
+    def serial(self) -> int:
+        return self.program.serial()
+
+    def name(self, hint: str = "w", type: str = "", role: Role = Role.VALUE) -> Name:
+        return Name(self.fresh(hint), type, role)
+
+    def operand(self, boxed: Expr) -> Py:
+        return Py(str(boxed), None, True)
 
     def keep(self, py: Py, hint: str = "w") -> Py:
         """The value under a name of its own, by a statement."""
@@ -118,7 +127,7 @@ class Emitter(Binder[Py]):
                 parts.append(emit())
                 continue
             at_indent = self.writer.indent
-            text, lines, scope = self.apart(emit)
+            text, lines, scope = self.captured(emit)
             if not lines:
                 parts.append(text)
                 continue
@@ -151,7 +160,7 @@ class Emitter(Binder[Py]):
                 made.append(emit())
                 return made[0].text
 
-            _, lines, _ = self.apart(run)
+            _, lines, _ = self.captured(run)
             sides.append((made[0], lines))
         (then, then_lines), (otherwise, else_lines) = sides
         kind = then.kind if then.kind == otherwise.kind else None
@@ -269,9 +278,9 @@ class Emitter(Binder[Py]):
         """What is written where a guard has failed: the probe is told, and the block left."""
         if self.program.probe is not None:
             bound = ", ".join(
-                f"{name.name!r}: {binding.py.text}"
+                f"{name.name!r}: {binding.value.text}"
                 for name, binding in context.env.items()
-                if isinstance(name, ir.Local) and isinstance(binding, Atom)
+                if isinstance(name, ir.Local) and isinstance(binding, Evaluated)
             )
             self.writer.write(
                 f"missed({self.program.name_of(node)}, {{{bound}}}, ({''.join(f'{x}, ' for x in operands)}))"
@@ -291,22 +300,25 @@ class Emitter(Binder[Py]):
 
     def variable(self, index: int, *, primed: bool) -> Py:
         """A variable's current or next value."""
-        state = self.following if primed or self.is_init else self.current
-        if isinstance(state, str):
+        state = self.next_state if primed or self.is_init else self.current_state
+        if isinstance(state, Name):
             return Py(f"{state}[{index}]", None, True)
         if state is not None and index in state:
-            return Py(state[index], None, True)
+            return Py(str(state[index]), None, True)
         return Py(f"unassigned({self.program.variable_name(index)!r}, {not self.is_init})", None)
 
-    def component(self, index: int, *, primed: bool) -> str:
+    def component(self, index: int, *, primed: bool) -> Expr:
         """A variable in the current or next state, as states hold it."""
-        return self.variable(index, primed=primed).text
+        state = self.next_state if primed or self.is_init else self.current_state
+        if isinstance(state, Name):
+            return StateWord(state, index)
+        return (state or {}).get(index) or Const(self.variable(index, primed=primed).text)
 
     def state_tuple(self, *, primed: bool) -> str:
         """The whole current or next state, for a call."""
-        state = self.following if primed or self.is_init else self.current
-        if isinstance(state, str):
-            return state
+        state = self.next_state if primed or self.is_init else self.current_state
+        if isinstance(state, Name):
+            return str(state)
         if state is None and not primed and not self.is_init:
             return "None"
         assigned, indices = state or {}, range(self.program.variable_count + self.own_variables)
@@ -315,17 +327,14 @@ class Emitter(Binder[Py]):
             return values
         return f"PartialState({values}, {tuple(map(self.program.variable_name, indices))!r}, {not self.is_init})"
 
-    def whole_next_state(self) -> str:
+    def whole_next_state(self) -> Name:
         """The name of the whole next state, where a state is wanted."""
         name = self.fresh("s")
         self.writer.write(f"{name} = {self.state_tuple(primed=True)}")
-        return name
+        return Name(name)
 
     def constant(self, node: ir.Expr) -> Py | None:
         return self.program.constant(node)
-
-    def known(self, py: Py) -> Py:
-        return py
 
     def forced(self, name: str) -> Py:
         return Py(f"({name}.get() if {name}.__class__ is Thunk else {name})")
@@ -341,12 +350,12 @@ class Emitter(Binder[Py]):
             self.kinds[py.text] = py.kind
             self.writer.remember(key, py.text)
             return py
-        if found.startswith(THUNK):
-            py = self.keep(Py(f"{found.removeprefix(THUNK)}.get()"), "v")
+        if has_role(found, Role.THUNK):
+            py = self.keep(Py(f"{found!s}.get()"), "v")
             self.writer.remember(key, py.text)
             return py
-        if found.startswith(SLOT):
-            slot = found.removeprefix(SLOT)
+        if has_role(found, Role.SLOT):
+            slot = str(found)
             with self.writer.block(f"if {slot} is UNSET:"):
                 py = emit()
                 self.writer.write(f"{slot} = {py.text}")
@@ -370,7 +379,7 @@ class Emitter(Binder[Py]):
         inlined = self.inlined(node, context)
         if inlined is not None:
             return self.value(*inlined)
-        if isinstance(binding, PyOperator):
+        if isinstance(binding, OperatorParameter):
             return Py(f"{binding.name}({', '.join(self.value(arg, context).text for arg in node.args)})")  # type: ignore[arg-type]
         if isinstance(binding, LocalFunction):
             return self.call_local_function(binding, node.args, context)
@@ -437,10 +446,10 @@ class Emitter(Binder[Py]):
     def parameter(self, definition: ir.Definition, index: int, name: str) -> Binding:
         """What a parameter of a definition is bound to in its Python function."""
         if definition.params[index].arity:
-            return PyOperator(name)
+            return OperatorParameter(Name(str(name)))
         if self.analysis.is_strict_in_parameter(definition, index):
-            return Atom(Py(name, None, True))
-        return ThunkParameter(name)
+            return Evaluated(Py(str(name), None, True))
+        return ThunkParameter(Name(str(name)))
 
     def passed_arguments(
         self, definition: ir.Definition, args: Sequence[ir.Argument], context: Context
@@ -461,16 +470,16 @@ class Emitter(Binder[Py]):
     def is_safe(self, arg: ir.Expr, context: Context) -> bool:
         """Whether evaluating `arg` costs nothing and cannot fail."""
         if isinstance(arg, (ir.Literal, ir.VariableRef)) or self.program.constant(arg) is not None:
-            return not (isinstance(arg, ir.VariableRef) and not isinstance(self.current, str))
-        return isinstance(arg, ir.LocalRef) and isinstance(context.env.get(arg.local), Atom)
+            return not (isinstance(arg, ir.VariableRef) and not isinstance(self.current_state, Name))
+        return isinstance(arg, ir.LocalRef) and isinstance(context.env.get(arg.local), Evaluated)
 
     def declare_thunk(self, deferred: Deferred, primed: bool, slot: str | None) -> str:
-        context = deferred.context.joined(primed)
+        context = deferred.context.primed_if(primed)
         made, name = self.thunk(deferred.expr, context), self.fresh("t")
         self.writer.write(f"{name} = {made}")
         if slot is not None:
             self.writer.write(f"{name}.value = {slot}")
-        return name
+        return Name(name)
 
     def thunk(self, arg: ir.Expr, context: Context) -> str:
         self.prepare_closure([arg], context, is_thunk=True)
@@ -481,7 +490,7 @@ class Emitter(Binder[Py]):
 
     def call_local_function(self, binding: LocalFunction, args: Sequence[ir.Argument], context: Context) -> Py:
         """A call of a recursive operator of a LET; its function is written where it is first called."""
-        name = self.local_function(binding, context)
+        name = str(self.local_function(binding, context))
         return Py(f"{name}({', '.join(self.passed_arguments(binding.definition, args, context))})")
 
     def write_local_function(self, name: str, definition: ir.Definition, context: Context, key: object) -> None:
@@ -491,12 +500,12 @@ class Emitter(Binder[Py]):
 
     def callable(self, binding: Binding, arity: int, *, primed: bool = False) -> str:
         """A Python callable of values for an operator argument; `primed` where it is applied under a prime."""
-        if isinstance(binding, PyOperator):
-            return binding.name
+        if isinstance(binding, OperatorParameter):
+            return str(binding.name)
         name = self.fresh("op")
         params = [ir.Local(f"a{i}") for i in range(arity)]
         names = [self.fresh("a") for _ in params]
-        env: dict[object, Binding] = {p: Atom(Py(n, None, True)) for p, n in zip(params, names, strict=True)}
+        env: dict[object, Binding] = {p: Evaluated(Py(n, None, True)) for p, n in zip(params, names, strict=True)}
         span = self.writer.span
         assert span is not None
         operator = ir.Local("operator", arity)
@@ -567,10 +576,10 @@ class Emitter(Binder[Py]):
                 blocks.append(self.writer.block(f"for {name} in {domain}:"))
                 blocks[-1].__enter__()
             if local is not None:
-                env[local] = Atom(Py(name, None, True))
+                env[local] = Evaluated(Py(name, None, True))
             else:
                 self.unpack(bound.locals, name, env)
-        yield context.seeing(env)
+        yield context.with_env(env)
         while blocks:
             blocks.pop().__exit__(None, None, None)
             if blocks and after is not None:
@@ -586,7 +595,7 @@ class Emitter(Binder[Py]):
         """Bind the components of the tuple `name`."""
         self.writer.write(f"{name} = components({name}, {len(locals_)})")
         for position, local in enumerate(locals_, 1):
-            env[local] = Atom(Py(f"{name}[{position}]", None, True))
+            env[local] = Evaluated(Py(f"{name}[{position}]", None, True))
 
 
 _VALUES: dict[type, Callable[[Emitter, ir.Expr, Context], Py]] = {}

@@ -12,7 +12,7 @@ from typing import NamedTuple
 from ....model.semantics import ir
 from ....model.semantics.operators import LANGUAGE_OPERATORS
 from ....model.structs import replace
-from ...codegen.bindings import SLOT, THUNK, Atom, Context, Deferred
+from ...codegen.bindings import Context, Deferred, Evaluated, is_lazy
 from .expressions import Emitter
 from .membership import loop_domain
 
@@ -67,7 +67,7 @@ def chosen_from(emitter: Emitter, bound: ir.Bound, body: ir.Expr, context: Conte
 
     The conjuncts keep their order, because one may guard the evaluation of the next.
     """
-    if bound.is_tuple or len(bound.locals) != 1 or emitter.is_by_rule(bound.set, context):
+    if bound.is_tuple or len(bound.locals) != 1 or emitter.is_lazy_set(bound.set, context):
         return bound
     local, narrowed = bound.locals[0], bound.set
     guards: list[ir.Expr] = []
@@ -77,7 +77,7 @@ def chosen_from(emitter: Emitter, bound: ir.Bound, body: ir.Expr, context: Conte
         if is_negated or not isinstance(conjunct, ir.Builtin) or conjunct.operator.name not in ("=", r"\in"):
             break
         facts = emitter.analysis.facts(conjunct)
-        if facts.primed or facts.impure or emitter.is_unfinished([conjunct], context):
+        if facts.primed or facts.impure or emitter.reads_unassigned([conjunct], context):
             break
         if local not in facts.free:
             guards.append(conjunct)
@@ -184,10 +184,10 @@ def _existing(emitter: Emitter, node: ir.Argument, context: Context) -> str | No
         function, argument = (_existing(emitter, part, context) for part in (node.function, node.arg))
         return None if function is None or argument is None else f"entry({function}, {argument})"
     binding = context.env.get(node.local) if isinstance(node, ir.LocalRef) else None
-    if isinstance(binding, Atom):
-        return binding.py.text
+    if isinstance(binding, Evaluated):
+        return binding.value.text
     found = emitter.writer.find((binding, context.primed) if isinstance(binding, Deferred) else binding)
-    if found is not None and not found.startswith((SLOT, THUNK)):
+    if found is not None and not is_lazy(found):
         return found
     return _existing(emitter, binding.expr, binding.context) if isinstance(binding, Deferred) else None
 
@@ -197,6 +197,6 @@ def _wanted(emitter: Emitter, node: ir.Argument, local: ir.Local, context: Conte
     if isinstance(node, (ir.Lambda, ir.OperatorRef)):
         return None
     facts = emitter.analysis.facts(node)
-    if facts.impure or facts.primed or local in facts.free or emitter.is_unfinished([node], context):
+    if facts.impure or facts.primed or local in facts.free or emitter.reads_unassigned([node], context):
         return None
     return emitter.thunk(node, context)

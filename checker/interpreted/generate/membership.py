@@ -10,9 +10,10 @@ from ....model.semantics import ir
 from ....model.values import sets
 from ....model.values.core import Value, domain_of, sequence_domain
 from ....model.values.order import ordered
-from ...codegen.bindings import Binder, Context, Deferred, Py
+from ...codegen.bindings import Binder, Context, Deferred
 from ..runtime import EVALUATION_FAILURES
 from .expressions import Emitter
+from .writer import Py
 
 PREPARED_LOOP = 100_000
 """Elements up to which a constant set is put in order once, before the search."""
@@ -128,8 +129,8 @@ def _structural(emitter: Emitter, item: Py, node: ir.Expr, context: Context) -> 
             return _structural(emitter, item, *inlined)
         return None
     if isinstance(node, ir.SetFilter):
-        is_by_rule = emitter.is_by_rule(node.bound.set, context)  # or else TLC tests all elements
-        return _in_filter(emitter, item, node, context) if is_by_rule else None
+        is_lazy_set = emitter.is_lazy_set(node.bound.set, context)  # or else TLC tests all elements
+        return _in_filter(emitter, item, node, context) if is_lazy_set else None
     if not isinstance(node, ir.Builtin):
         return None
     item = emitter.keep(item)
@@ -138,7 +139,7 @@ def _structural(emitter: Emitter, item: Py, node: ir.Expr, context: Context) -> 
         case "\\cup":
             if not all(emitter.is_certain_set(side, context) for side in node.args):  # type: ignore[arg-type]
                 return None  # TLC evaluates both
-            if emitter.is_by_rule(left, context) and not emitter.is_by_rule(right, context):  # type: ignore[arg-type]
+            if emitter.is_lazy_set(left, context) and not emitter.is_lazy_set(right, context):  # type: ignore[arg-type]
                 left, right = right, left  # TLC looks first into the one that is written out
             return emitter.chain(
                 [lambda: member_test(emitter, item, left, context), lambda: member_test(emitter, item, right, context)],  # type: ignore[arg-type]
@@ -157,12 +158,12 @@ def _structural(emitter: Emitter, item: Py, node: ir.Expr, context: Context) -> 
 
 
 def _in_filter(emitter: Emitter, item: Py, node: ir.SetFilter, context: Context) -> str:
-    from ...codegen.bindings import Atom
+    from ...codegen.bindings import Evaluated
 
     item = emitter.keep(item)
     if node.bound.is_tuple or len(node.bound.locals) != 1:
         return f"is_member({item.text}, {emitter.value(node, context).text})"
-    inner = context.bind({node.bound.locals[0]: Atom(item)})
+    inner = context.bind({node.bound.locals[0]: Evaluated(item)})
     return emitter.chain(
         [
             lambda: member_test(emitter, item, node.bound.set, context),

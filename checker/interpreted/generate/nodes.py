@@ -6,11 +6,12 @@ from collections.abc import Sequence
 
 from ....model.semantics import ir
 from ....model.values.core import domain_of, sequence_domain
-from ...codegen.bindings import Atom, Binding, Context, Py
+from ...codegen.bindings import Binding, Context, Evaluated
 from ...codegen.coverage import branch
 from . import builtins, membership
 from .expressions import Emitter, emits_test, emits_value
 from .field_prefilter import filter_tests, refusal_tests
+from .writer import Py
 
 
 @emits_value(ir.Literal)
@@ -83,8 +84,8 @@ def choose(emitter: Emitter, node: ir.Choose, context: Context) -> Py:
         if node.bound.is_tuple:
             emitter.unpack(node.bound.locals, result, env)
         else:
-            env[node.bound.locals[0]] = Atom(Py(result, None, True))
-        emitter.guard(node.body, context.seeing(env), ["continue"])
+            env[node.bound.locals[0]] = Evaluated(Py(result, None, True))
+        emitter.guard(node.body, context.with_env(env), ["continue"])
         emitter.writer.write("break")
     with emitter.writer.block("else:"):
         emitter.writer.write("choose_failed()")
@@ -99,7 +100,7 @@ def set_enumeration(emitter: Emitter, node: ir.SetEnumeration, context: Context)
 
 @emits_value(ir.SetFilter)
 def set_filter(emitter: Emitter, node: ir.SetFilter, context: Context) -> Py:
-    if emitter.is_by_rule(node.bound.set, context):
+    if emitter.is_lazy_set(node.bound.set, context):
         return _lazy_filter(emitter, node, context)
     tests = None
     if emitter.may_reorder([node.predicate]):
@@ -116,7 +117,7 @@ def set_filter(emitter: Emitter, node: ir.SetFilter, context: Context) -> Py:
         domain = f"bounded({domain}, {result})"
     with emitter.writer.block(f"for {element} in {domain}:"):
         _bind_element(emitter, node.bound, element, env)
-        emitter.guard(node.predicate, context.seeing(env), ["continue"])
+        emitter.guard(node.predicate, context.with_env(env), ["continue"])
         emitter.writer.write(f"{result}.append({element})")
     return Py(f"frozenset({result})", "set")
 
@@ -134,7 +135,7 @@ def _predicate(emitter: Emitter, node: ir.SetFilter, context: Context) -> str:
     emitter.prepare_closure([node.predicate], context)
     with emitter.writer.function(name, element):
         _bind_element(emitter, node.bound, element, env)
-        emitter.writer.write(f"return {emitter.test(node.predicate, context.seeing(env))}")
+        emitter.writer.write(f"return {emitter.test(node.predicate, context.with_env(env))}")
     return name
 
 
@@ -142,7 +143,7 @@ def _bind_element(emitter: Emitter, bound: ir.Bound, element: str, env: dict[obj
     if bound.is_tuple:
         emitter.unpack(bound.locals, element, env)
     else:
-        env[bound.locals[0]] = Atom(Py(element, None, True))
+        env[bound.locals[0]] = Evaluated(Py(element, None, True))
 
 
 def _lazy_filter(emitter: Emitter, node: ir.SetFilter, context: Context) -> Py:
@@ -174,7 +175,7 @@ def function_constructor(emitter: Emitter, node: ir.FunctionConstructor, context
     env = dict(context.env)
     with emitter.writer.block(f"for {key} in {domain}.keys_in_order:"):
         _bind_key(emitter, node, names, key, env)
-        emitter.writer.write(f"{result}.append({emitter.value(node.body, context.seeing(env)).text})")
+        emitter.writer.write(f"{result}.append({emitter.value(node.body, context.with_env(env)).text})")
     return Py(f"tuple({result})")
 
 
@@ -201,18 +202,18 @@ def _bind_key(
     if len(node.bounds) == 1 and node.bounds[0].is_tuple:
         emitter.unpack(names, key, env)
     elif len(names) == 1:
-        env[names[0]] = Atom(Py(key, None, True))
+        env[names[0]] = Evaluated(Py(key, None, True))
     else:
         position = 0
         for bound in node.bounds:
             if bound.is_tuple:
                 position += 1
                 for inner, local in enumerate(bound.locals, 1):
-                    env[local] = Atom(Py(f"{key}[{position}][{inner}]", None, True))
+                    env[local] = Evaluated(Py(f"{key}[{position}][{inner}]", None, True))
                 continue
             for local in bound.locals:
                 position += 1
-                env[local] = Atom(Py(f"{key}[{position}]", None, True))
+                env[local] = Evaluated(Py(f"{key}[{position}]", None, True))
 
 
 def _lazy_function(emitter: Emitter, node: ir.FunctionConstructor, sets: Sequence[ir.Expr], context: Context) -> Py:
@@ -222,11 +223,11 @@ def _lazy_function(emitter: Emitter, node: ir.FunctionConstructor, sets: Sequenc
     names = [local for bound in node.bounds for local in bound.locals]
     env = dict(context.env)
     if node.this is not None:
-        env[node.this] = Atom(Py(this, None, True))
+        env[node.this] = Evaluated(Py(this, None, True))
     emitter.prepare_closure([node.body], context)
     with emitter.writer.function(name, f"{this}, {key}"):
         _bind_key(emitter, node, names, key, env)
-        emitter.writer.write(f"return {emitter.value(node.body, context.seeing(env)).text}")
+        emitter.writer.write(f"return {emitter.value(node.body, context.with_env(env)).text}")
     return Py(f"{'function_over' if node.this is None else 'function_of'}({domain}, detached({name}))")
 
 
@@ -296,7 +297,7 @@ def _update(emitter: Emitter, function: Py, update: ir.Update, step: int, contex
         if step + 1 < len(update.path):
             new = _update(emitter, inner, update, step + 1, context)
         else:
-            new = emitter.value(update.value, context.bind({update.at: Atom(inner)}))
+            new = emitter.value(update.value, context.bind({update.at: Evaluated(inner)}))
         with writer.block(f"if {old}.__class__ is tuple:"):
             writer.write(f"{result} = (*{old}[:{position}], {new.text}, *{old}[{position} + 1:])")
         with writer.block("else:"):
@@ -374,7 +375,7 @@ def enabled(emitter: Emitter, node: ir.Enabled, context: Context) -> str:
     from ...codegen.action_tests import enabled_test
     from .actions import PythonWalk
 
-    return enabled_test(PythonWalk, emitter, node, context)
+    return str(enabled_test(PythonWalk, emitter, node, context))
 
 
 @emits_value(ir.UnboundedQuantifier)
@@ -393,7 +394,7 @@ def temporal_operator(emitter: Emitter, node: ir.TemporalOperator, context: Cont
     from .actions import PythonWalk
 
     if node.kind == r"\cdot":
-        return composition_test(PythonWalk, emitter, node, context)
+        return str(composition_test(PythonWalk, emitter, node, context))
     return emitter.truth(temporal(emitter, node, context))
 
 

@@ -9,11 +9,23 @@ from typing import NamedTuple
 from ....model.semantics import ir
 from ....model.source import Span
 from ....model.structs import Struct, field
-from ...codegen.bindings import SLOT
+from ...codegen.tree import Role, has_role
 
 INDENT = " "
 FUNCTION = "function"
 """Marks the scope of a function's body."""
+
+
+class Py(NamedTuple):
+    """The Python text of a value, its kind if that is known, and whether the text is cheap to repeat."""
+
+    text: str
+    kind: str | None = None
+    simple: bool = False
+
+    @property
+    def boxed(self) -> str:
+        return self.text
 
 
 class Place(NamedTuple):
@@ -90,7 +102,7 @@ class Writer(Struct, frozen=False):
         inner = False
         for scope in reversed(self.scopes):
             name = scope.get(binding)
-            if name is not None and not (inner and name.startswith(SLOT)):
+            if name is not None and not (inner and has_role(name, Role.SLOT)):
                 return name
             inner = inner or FUNCTION in scope
         return None
