@@ -3,14 +3,11 @@
 from __future__ import annotations
 
 from dataclasses import dataclass
-from typing import TYPE_CHECKING, TypeAlias
+from typing import Protocol, TypeAlias
 
 from .effects import Effects
 from .membership import Membership
 from .messages import Command, Message
-
-if TYPE_CHECKING:
-    from .core import RaftCore
 
 
 @dataclass(frozen=True, slots=True)
@@ -72,6 +69,10 @@ class Compaction:
 Input: TypeAlias = Tick | Receipt | Proposal | Proposals | Read | Change | Transfer | Compaction
 
 
-def give(core: RaftCore, cause: Input) -> Effects:
+class _Core(Protocol):
+    def give(self, cause: Input, /) -> Effects: ...
+
+
+def give(core: _Core, cause: Input) -> Effects:
     """Give one input to `core`."""
     return core.give(cause)
