@@ -1,6 +1,6 @@
-"""`build_problem`: what a module and its configuration ask of a checker.
+"""Builds a `Problem` from a resolved module and its configuration.
 
-The rules are TLC's (tlc2/tool/impl/SpecProcessor.java).
+The rules follow TLC (tlc2/tool/impl/SpecProcessor.java).
 """
 
 from __future__ import annotations
@@ -31,11 +31,11 @@ from .verifier import Verifier, is_verifying
 
 
 def build_problem(module: ir.ResolvedModule, config: ModelConfig) -> Problem:
-    """The problem that `config` poses about `module`.
+    """Apply `config` to `module` and return the problem to check.
 
     Raises:
         ConfigError: a constant has no value, a name is unknown or does not fit its use, or Init or Next is missing.
-        SemanticError: a definition that is named turns out to have no meaning.
+        SemanticError: a definition that the configuration uses has a semantic error.
     """
     if stand_ins := _needed_stand_ins(module, config):
         module = module.with_stand_ins(stand_ins)
@@ -59,7 +59,7 @@ def build_problem(module: ir.ResolvedModule, config: ModelConfig) -> Problem:
                 f"the constant `{constant.name}` has no value",
                 constant.span,
                 expected=f"`{constant.name} = …` or `{constant.name} <- …` under CONSTANT in the configuration",
-                notes=_almost(problem, config, constant.name),
+                notes=_misspelling_notes(problem, config, constant.name),
             )
     problem.levels = Levels({**problem.constants, **problem.overrides})
     _check_constants(problem, config)
@@ -78,9 +78,12 @@ def build_problem(module: ir.ResolvedModule, config: ModelConfig) -> Problem:
 
 
 def _needed_stand_ins(module: ir.ResolvedModule, config: ModelConfig) -> list[tuple[str, str]]:
-    """List the keys of what the configuration replaces and no definition of a module stands for."""
+    """List the (module, name) keys of overridden operators that need a stand-in definition.
+
+    These are built-in operators, and definitions reached through an INSTANCE in a LET.
+    """
     names = [(line.name, line.module) for line in (*config.assignments, *config.replacements)]
-    rows = [key for name in names if (key := _row_key(module, *name)) is not None]
+    rows = [key for name in names if (key := _builtin_key(module, *name)) is not None]
     return [*rows, *(key for name in names for key in _let_keys(module, *name))]
 
 
@@ -97,8 +100,8 @@ def _let_keys(module: ir.ResolvedModule, name: str, home: str | None) -> list[tu
     return [key for key in keys if key in module.instanced_in_let]
 
 
-def _row_key(module: ir.ResolvedModule, name: str, home: str | None) -> tuple[str, str] | None:
-    """Return the key of the built-in operator that a name stands for, in module `home` alone if there is one."""
+def _builtin_key(module: ir.ResolvedModule, name: str, home: str | None) -> tuple[str, str] | None:
+    """Return the stand-in key if `name` is a built-in operator, else None. `home` limits the lookup to one module."""
     if home is None:
         row = module.operators.get(name)
         return None if row is None or row.module is None else (row.module, row.name)
@@ -110,13 +113,13 @@ def _row_key(module: ir.ResolvedModule, name: str, home: str | None) -> tuple[st
 
 
 def _defined_in(module: ir.ResolvedModule, name: str, home: str) -> list[ir.Definition]:
-    """List the definitions of that name in module `home`, one for each instance of it."""
+    """List the definitions of `name` in module `home`, one for each instance of that module."""
     candidates = [module.definitions[key] for key in module.definitions if key.rpartition("!")[2] == name]
     return [definition for definition in candidates if definition.module == home] or module.in_module(home, name)
 
 
-def _almost(problem: Problem, config: ModelConfig, name: str) -> list[tuple[str, Span | None]]:
-    """A note on what the configuration assigns to nothing, where its name is nearly that of a constant."""
+def _misspelling_notes(problem: Problem, config: ModelConfig, name: str) -> list[tuple[str, Span | None]]:
+    """Return a note for each assignment to an undeclared name that looks like a misspelling of `name`."""
     known = {*problem.module.constants, *problem.module.definitions, *problem.module.operators}
     unused = {a.name: a.span for a in config.assignments if a.module is None and a.name not in known}
     return [
@@ -126,16 +129,14 @@ def _almost(problem: Problem, config: ModelConfig, name: str) -> list[tuple[str,
     ]
 
 
-NO_PRIMES = (
-    "the initial predicate gives variables their values without a prime: `x := 0`, not `x' := 0` as Quint has it"
-)
+NO_PRIMES = "the initial predicate assigns variables without a prime: write `x := 0`, not `x' := 0` as in Quint"
 
 
 # --- names -----------------------------------------------------------------------------------------------------------
 
 
-def _definition(problem: Problem, name: ConfigName, use: str, most: Level) -> ir.Definition:
-    """The definition that the configuration names, without parameters and of level `most` at most."""
+def _definition(problem: Problem, name: ConfigName, use: str, max_level: Level) -> ir.Definition:
+    """Look up a definition that the configuration uses: it needs no parameters and a level of at most `max_level`."""
     definition = _lookup(problem, name.name, name.span, use)
     if definition.params:
         raise ConfigError(
@@ -146,11 +147,11 @@ def _definition(problem: Problem, name: ConfigName, use: str, most: Level) -> ir
             notes=[("it is defined here", definition.span)],
         )
     level = problem.levels.definition_level(definition)
-    if level > most:
+    if level > max_level:
         raise ConfigError(
             f"`{name.name}` cannot be used as {use}",
             name.span,
-            expected=LEVELS_UP_TO[most],
+            expected=LEVELS_UP_TO[max_level],
             got=LEVEL_NAMES[level],
             hint=NO_PRIMES if (use, level) == ("INIT", Level.ACTION) else None,
             notes=[("it is defined here", definition.span)],
@@ -159,7 +160,7 @@ def _definition(problem: Problem, name: ConfigName, use: str, most: Level) -> ir
 
 
 def _kind(module: ir.ResolvedModule, name: str) -> str | None:
-    """What a name stands for that is no definition; None where it stands for nothing."""
+    """Describe a name that is not a definition ("a constant", "a variable", ...). Return None if it is unknown."""
     if name in module.constants:
         return "a constant"
     if any(variable.name == name for variable in module.variables):
@@ -175,7 +176,7 @@ def _kind(module: ir.ResolvedModule, name: str) -> str | None:
 
 
 def _lookup(problem: Problem, name: str, span: Span, use: str, *, is_value: bool = False) -> ir.Definition:
-    """The definition of a name, or what replaces it; `is_value`: an operator of a standard module will do, too."""
+    """Return the definition of `name`, or its override. With `is_value`, also accept a built-in operator."""
     module = problem.module
     if name not in module.definitions:
         row = module.operators.get(name)
@@ -189,7 +190,7 @@ def _lookup(problem: Problem, name: str, span: Span, use: str, *, is_value: bool
             span,
             expected=f"the name of a definition, for {use}",
             got=got,
-            hint=f"an instance has names: `{name}!…`" if got == "an instance" else near,
+            hint=f"name one of its definitions: `{name}!…`" if got == "an instance" else near,
             notes=[(UNTRANSLATED, None)] if is_untranslated_root else (),
         )
     definition = module.definitions[name]
@@ -199,8 +200,8 @@ def _lookup(problem: Problem, name: str, span: Span, use: str, *, is_value: bool
     return replacement
 
 
-def _named(problem: Problem, name: ConfigName, use: str, most: Level) -> NamedExpr:
-    definition = _definition(problem, name, use, most)
+def _named(problem: Problem, name: ConfigName, use: str, max_level: Level) -> NamedExpr:
+    definition = _definition(problem, name, use, max_level)
     return NamedExpr(name.name, ir.Call(definition.span or name.span, definition), name.span)
 
 
@@ -210,25 +211,25 @@ def _named(problem: Problem, name: ConfigName, use: str, most: Level) -> NamedEx
 BUILT_IN_VALUES = {"TRUE": TRUE, "FALSE": FALSE, "BOOLEAN": BOOLEANS, "STRING": STRING}
 
 Key = ir.Constant | ir.Definition
-"""What a configuration gives a value: a constant, or a definition that it overrides."""
+"""The target of an assignment in the configuration: a constant, or a definition that is overridden."""
 
 
 def _assign(problem: Problem, assignment: Assignment, config: ModelConfig) -> None:
-    """`name = value` and `name = [Module] value`."""
+    """Apply `name = value` or `name = [Module] value`."""
     value = _value(problem, assignment, config)
     for key in _assigned(problem, assignment):
-        _put(problem, key, _whatever_the_arguments(value, key))
+        _put(problem, key, _ignoring_arguments(value, key))
 
 
 def _assign_table(problem: Problem, lines: Sequence[Assignment], config: ModelConfig) -> None:
-    """The lines `name(arguments) = value` of one operator."""
+    """Apply all the `name(arguments) = value` lines of one operator."""
     first = lines[0]
     if other := next((a for a in config.assignments if a.name == first.name and not a.arguments), None):
         notes = [("the value for all arguments is here", other.span)]
         raise ConfigError(f"`{first.name}` has a value for some arguments, and one for all", first.span, notes=notes)
     values = [_value(problem, line, config) for line in lines]
     for key in _assigned(problem, first):
-        _put(problem, key, _fitted(tabulated(problem, lines, values, _arity(key)), key))
+        _put(problem, key, _with_instance_params(tabulated(problem, lines, values, _arity(key)), key))
 
 
 def _value(problem: Problem, assignment: Assignment, config: ModelConfig) -> object:
@@ -244,7 +245,7 @@ def _put(problem: Problem, key: Key, value: object) -> None:
 
 
 def _assigned(problem: Problem, assignment: Assignment) -> Iterator[Key]:
-    """What gets the value."""
+    """Yield the constants and definitions that an assignment sets. Warn if the name is unknown."""
     module, name, home = problem.module, assignment.name, assignment.module
     if home is None and name in module.constants:
         yield module.constants[name]
@@ -252,10 +253,11 @@ def _assigned(problem: Problem, assignment: Assignment) -> Iterator[Key]:
     if home is not None or name in module.definitions or name in module.operators:
         for key in _keys(problem, name, home, assignment.span):
             yield key
-            if _is_everywhere(key, home):
+            if _applies_to_copies(key, home):
                 yield from (copy for copy, _ in module.copies(key))
         return
-    # TLC ignores it too; a misspelt name leaves a constant without a value, which is an error of its own.
+    # Only a warning, because TLC ignores unknown names too. If the name is misspelt, the intended constant has no
+    # value, which is reported as an error.
     hint = did_you_mean(name, module.constants)
     problem.warnings.append(
         f"{assignment.span.place}: module {module.name} has no constant `{name}`" + (f"; {hint}" if hint else "")
@@ -263,26 +265,26 @@ def _assigned(problem: Problem, assignment: Assignment) -> Iterator[Key]:
 
 
 def _keys(problem: Problem, name: str, home: str | None, span: Span) -> Sequence[ir.Definition]:
-    """The definitions that a name stands for, in module `home` alone if there is one."""
+    """Return the definitions to override for `name`. `home` limits the lookup to one module."""
     found = [_overridden(problem, name, span)] if home is None else _of_module(problem, name, home, span)
     return [*found, *(problem.module.stand_ins[key] for key in _let_keys(problem.module, name, home))]
 
 
-def _is_everywhere(key: Key, home: str | None) -> TypeGuard[ir.Definition]:
-    """Whether a definition is replaced in all instances of its module too.
+def _applies_to_copies(key: Key, home: str | None) -> TypeGuard[ir.Definition]:
+    """Test whether overriding a definition also overrides its copies in all instances of its module.
 
-    What an INSTANCE brings under a name of the root module is replaced there alone, as in TLC.
+    As in TLC, a definition that an INSTANCE imports into the root module is overridden only there.
     """
     return isinstance(key, ir.Definition) and (home is not None or not key.is_instanced)
 
 
 def _arity(key: Key) -> int:
-    """The number of arguments that a constant or definition takes itself, without those of instances around it."""
+    """Return the arity of a constant or definition, not counting the parameters of enclosing instances."""
     return key.arity if isinstance(key, ir.Constant) else len(key.params) - key.leading
 
 
-def _whatever_the_arguments(value: object, key: Key) -> object:
-    """A value or expression in place of an operator: as in TLC it is the same for all arguments."""
+def _ignoring_arguments(value: object, key: Key) -> object:
+    """Give an expression that replaces an operator unused parameters: as in TLC, it ignores the arguments."""
     if not isinstance(value, ir.Definition):
         return value
     span = value.span or value.body.span
@@ -293,8 +295,8 @@ def _whatever_the_arguments(value: object, key: Key) -> object:
     return replace(value, params=params) if params else value
 
 
-def _fitted(replacement: ir.Definition, key: Key) -> ir.Definition:
-    """The replacement with the leading parameters of what it replaces, which it has no use for."""
+def _with_instance_params(replacement: ir.Definition, key: Key) -> ir.Definition:
+    """Wrap `replacement` so that it accepts and ignores the instance parameters of the definition it replaces."""
     if not isinstance(key, ir.Definition) or key.leading == replacement.leading:
         return replacement
     params = tuple(ir.Local(p.name, p.arity, p.span) for p in key.params)
@@ -304,9 +306,9 @@ def _fitted(replacement: ir.Definition, key: Key) -> ir.Definition:
 
 
 def define(problem: Problem, name: str, expression: Expression, config: ModelConfig) -> ir.Definition:
-    """The definition `name == expression`, over the names of the module and model values.
+    """Resolve `name == expression`. The expression may use the module's names and the configuration's model values.
 
-    Raises ConfigError where the expression has no meaning.
+    Raises ConfigError if the expression has a semantic error.
     """
     module = problem.module
     model_values = {other: ir.Constant(other, 0, expression.span) for other in config.model_values}
@@ -315,9 +317,7 @@ def define(problem: Problem, name: str, expression: Expression, config: ModelCon
     except SemanticError as error:
         hint = error.hint
         if hint is None and error.expected is None:
-            hint = (
-                f"an expression names what module {module.name} does, or a model value that is the value of a constant"
-            )
+            hint = f"an expression may use the names of module {module.name}, and model values assigned to constants"
         raise ConfigError(
             error.message, error.span, expected=error.expected, got=error.got, hint=hint, notes=error.notes
         ) from None
@@ -328,11 +328,11 @@ def define(problem: Problem, name: str, expression: Expression, config: ModelCon
 
 
 def _defined_by(problem: Problem, name: str, expression: Expression, config: ModelConfig) -> ir.Definition:
-    """The definition of what stands for the constant `name`."""
+    """Resolve the expression assigned to constant `name`, and check that it has constant level."""
     definition = define(problem, name, expression, config)
     if definition.level > Level.CONSTANT:
         raise ConfigError(
-            f"the value of `{name}` is no constant",
+            f"the value of `{name}` is not constant",
             expression.span,
             expected="a constant expression",
             got=LEVEL_NAMES[definition.level],
@@ -347,7 +347,10 @@ def _mentions(node: ir.Node, constant: ir.Constant) -> bool:
 
 
 def _check_acyclic(problem: Problem, config: ModelConfig) -> None:
-    """What is replaced must not be asked for by its replacement, save by an operator, which may end the recursion."""
+    """Reject an override that depends on the name it replaces.
+
+    A cycle through an operator with parameters may terminate, so that override is only marked as recursive.
+    """
     spans: dict[str, Span | None] = {a.name: a.value_span for a in config.assignments}
     spans.update({r.name: r.span for r in config.replacements})
     for key, value in [*problem.constants.items(), *problem.overrides.items()]:
@@ -366,17 +369,17 @@ def _check_acyclic(problem: Problem, config: ModelConfig) -> None:
 
 
 class _Cycle:
-    """A search for the names by which a definition leads to what it replaces."""
+    """Searches for a chain of references from a definition to `goal`, following the configuration's overrides."""
 
     def __init__(self, problem: Problem, goal: object) -> None:
         self.problem = problem
         self.goal = goal
         self.is_plain = True
-        """Whether the way leads through constants and definitions without parameters alone."""
+        """True if the chain passes only through constants and parameterless definitions."""
         self._seen: set[ir.Definition] = set()
 
     def path(self, definition: ir.Definition) -> list[str] | None:
-        """The names after that of `definition`, up to what is looked for; None where it is not reached."""
+        """Return the names on a chain from `definition` (excluded) to the goal, or None if there is no such chain."""
         if definition in self._seen:
             return None
         self._seen.add(definition)
@@ -395,17 +398,17 @@ class _Cycle:
         if target is self.goal:
             return [target.name] if isinstance(target, ir.Constant | ir.Definition | ir.Variable) else None
         if isinstance(target, ir.Constant):
-            following = self.problem.constants.get(target)
+            resolved = self.problem.constants.get(target)
         elif isinstance(target, ir.Definition):
-            following = self.problem.overrides.get(target, target)
+            resolved = self.problem.overrides.get(target, target)
         else:
             return None
-        path = self.path(following) if isinstance(following, ir.Definition) else None
+        path = self.path(resolved) if isinstance(resolved, ir.Definition) else None
         return None if path is None else [target.name, *path]
 
 
 def _replace(problem: Problem, replacement: Replacement, replaced: dict[str, Replacement]) -> None:
-    """`name <- definition` and `name <- [Module] definition`."""
+    """Apply `name <- definition` or `name <- [Module] definition`."""
     name, span = replacement.name, replacement.span
     if replacement.definition in replaced and replacement.definition != name:
         raise ConfigError(f"`{replacement.definition}` replaces `{name}`, and is itself replaced", span)
@@ -414,34 +417,36 @@ def _replace(problem: Problem, replacement: Replacement, replaced: dict[str, Rep
     value = _given(problem, replacement.definition)
     for key in [constant] if constant is not None else _keys(problem, name, home, span):
         if value is not None:
-            copies = module.copies(key) if _is_everywhere(key, home) else ()
+            copies = module.copies(key) if _applies_to_copies(key, home) else ()
             for each in (key, *(copy for copy, _ in copies)):
-                _put(problem, each, _whatever_the_arguments(value, each))
+                _put(problem, each, _ignoring_arguments(value, each))
             continue
         definition = _replacing(problem, replacement, _arity(key))
         if definition is key:
-            raise ConfigError(f"`{name}` would replace itself", span, hint="leave it out, and it has its own value")
+            raise ConfigError(
+                f"`{name}` would replace itself", span, hint="remove this line to keep its own definition"
+            )
         if _let_keys(module, name, home):
             _check_independent(problem, replacement, definition)
-        _put(problem, key, _fitted(definition, key))
-        if _is_everywhere(key, home):
+        _put(problem, key, _with_instance_params(definition, key))
+        if _applies_to_copies(key, home):
             for copy, read in module.copies(key, replacement.definition):
-                _put(problem, copy, _fitted(read or definition, copy))
+                _put(problem, copy, _with_instance_params(read or definition, copy))
 
 
 def _check_independent(problem: Problem, replacement: Replacement, definition: ir.Definition) -> None:
-    """Refuse a replacement that an INSTANCE in a LET would have to read with its own substitutions."""
+    """Reject a replacement that uses a variable or constant for which an INSTANCE in a LET substitutes."""
     for declared in (*problem.module.variables, *problem.module.constants.values()):
         if declared.span in problem.module.substituted_in_let and _Cycle(problem, declared).path(definition):
             raise UnsupportedModelError(
-                f"`{replacement.definition}` uses `{declared.name}`, for which an INSTANCE in a LET substitutes",
+                f"`{replacement.definition}` uses `{declared.name}`, which is substituted by an INSTANCE in a LET",
                 replacement.span,
                 hint="move the INSTANCE to the level of the module",
             )
 
 
 def _given(problem: Problem, name: str) -> object | None:
-    """The value of a built-in name, or the one that the configuration gives to a name; None where there is none."""
+    """Return the value of a built-in name, or the value that the configuration assigns to `name`, or None."""
     if name in BUILT_IN_VALUES:
         return BUILT_IN_VALUES[name]
     constant, definition = problem.module.constants.get(name), problem.module.definitions.get(name)
@@ -467,7 +472,7 @@ def _replacing(problem: Problem, replacement: Replacement, arity: int) -> ir.Def
 
 
 def _check_constants(problem: Problem, config: ModelConfig) -> None:
-    """Refuse a constant whose value depends on a variable, perhaps only through other replacements."""
+    """Reject a constant whose value depends on a variable, directly or through other replacements."""
     for line in (*config.assignments, *config.replacements):
         constant = problem.module.constants.get(line.name) if line.module is None else None
         value = None if constant is None or constant.arity else problem.constants[constant]
@@ -482,11 +487,11 @@ def _check_constants(problem: Problem, config: ModelConfig) -> None:
 
 
 def _overridden(problem: Problem, name: str, span: Span) -> ir.Definition:
-    """The key of what a configuration replaces in the root module."""
+    """Return the definition or stand-in to override for a name of the root module."""
     module = problem.module
     if name in module.definitions:
         return module.definitions[name]
-    if (key := _row_key(module, name, None)) is not None:
+    if (key := _builtin_key(module, name, None)) is not None:
         return module.stand_ins[key]
     known = [*module.constants, *module.definitions, *module.operators]
     raise ConfigError(
@@ -495,13 +500,13 @@ def _overridden(problem: Problem, name: str, span: Span) -> ir.Definition:
 
 
 def _of_module(problem: Problem, name: str, home: str, span: Span) -> list[ir.Definition]:
-    """The keys of what a configuration replaces in module `home` alone."""
+    """Return the definitions or the stand-in to override for `name` in module `home` only."""
     module = problem.module
     if home not in module.module_names:
         raise ConfigError(
             f"module {home} is not part of {module.name}", span, hint=did_you_mean(home, module.module_names)
         )
-    if (key := _row_key(module, name, home)) is not None:
+    if (key := _builtin_key(module, name, home)) is not None:
         return [module.stand_ins[key]]
     found = _defined_in(module, name, home)
     if not found and not _let_keys(module, name, home):
@@ -513,7 +518,7 @@ def _of_module(problem: Problem, name: str, home: str, span: Span) -> list[ir.De
 
 
 def _behaviour(problem: Problem, config: ModelConfig) -> None:
-    """INIT and NEXT, or SPECIFICATION."""
+    """Set the initial predicate and next-state action from SPECIFICATION, or from INIT and NEXT."""
     if config.specification is not None:
         other = config.init or config.next
         if other is not None:
@@ -547,7 +552,7 @@ def _restrictions(problem: Problem, config: ModelConfig) -> None:
 
 
 def _add_possible(problem: Problem, name: ConfigName) -> None:
-    """What has to be TRUE once stands after all other constraints (SpecProcessor.java, processConfigPossible)."""
+    """Add a _POSSIBLE predicate after all other constraints, as TLC's `processConfigPossible` does."""
     predicate = _named(problem, name, "_POSSIBLE", Level.ACTION).expr
     level = problem.levels.level_of(predicate)
     if level == Level.CONSTANT:
@@ -566,13 +571,13 @@ def _add_possible(problem: Problem, name: ConfigName) -> None:
 
 
 def _check_complete(problem: Problem, config: ModelConfig) -> None:
-    """Without Init and Next nothing but the assumptions can be checked."""
+    """Require Init and Next where they are needed: without them only the assumptions can be checked."""
     wanted = [*config.invariants, *config.properties, *config.possible]
     others = [name for name in (config.specification, config.next, config.init, *wanted) if name is not None]
     span = others[0].span if others else config.end
     expected = "INIT and NEXT, or SPECIFICATION, in the configuration"
     if problem.init is None and (wanted or problem.module.variables):
-        # A module may be loaded for its assumptions alone, but not when it has a state to speak of.
+        # A module may be checked for its assumptions alone, but only if it has no variables.
         if config.specification is not None:
             expected = "a conjunct that is a state predicate"
         raise ConfigError("there is no initial predicate", span, expected=expected)

@@ -1,7 +1,7 @@
-"""Where this package keeps what takes long to make: compiled objects, the tables of the parser, parsed modules.
+"""The on-disk cache for compiled objects, parser tables and parsed modules.
 
-That is the user's cache. Where it cannot be written to (no home folder, a file system that is read-only or full), a
-folder among the temporary files takes its place.
+It lives in the user's cache directory. If that is not writable (no home directory, or a read-only or full file system),
+a private temporary directory is used instead.
 """
 
 from __future__ import annotations
@@ -19,7 +19,10 @@ WORD_BYTES = 4
 
 
 def cache_folder() -> Path | None:
-    """$COMITIA_CACHE, or a folder in the user's cache directory; it need not exist. None where there is no home."""
+    """Return $COMITIA_CACHE or a folder in the user's cache directory, or None if the user has no home directory.
+
+    The folder need not exist.
+    """
     chosen = os.environ.get(CACHE_VARIABLE)
     if chosen:
         return Path(chosen)
@@ -27,12 +30,12 @@ def cache_folder() -> Path | None:
         if sys.platform == "darwin":
             return Path.home() / "Library" / "Caches" / "comitia"
         return Path(os.environ.get("XDG_CACHE_HOME") or Path.home() / ".cache") / "comitia"
-    except RuntimeError:  # a user without a name
+    except RuntimeError:  # the user has no entry in the password database
         return None
 
 
 def cache_folders() -> Iterator[Path]:
-    """Where to look for a file, and where to write it: in the first of these folders that can hold it."""
+    """Yield the cache folders in order of preference. A file is written to the first one that is writable."""
     usual = cache_folder()
     if usual is not None:
         yield usual
@@ -42,8 +45,11 @@ def cache_folders() -> Iterator[Path]:
 
 
 def _temporary_folder() -> Path | None:
-    """A folder that only this user can write to, among the temporary files, where anybody may have made one."""
-    import tempfile  # which takes long to import
+    """Return this user's folder in the temporary directory, or None if it is not private.
+
+    Anyone can create a folder of that name, so its owner and permissions are checked.
+    """
+    import tempfile  # slow to import
 
     user = os.getuid()
     try:
@@ -57,7 +63,7 @@ def _temporary_folder() -> Path | None:
 
 
 def is_writable(folder: Path) -> bool:
-    """Whether files can be written to a folder, which is made where it is missing."""
+    """Test whether a folder is writable, creating it if it is missing."""
     try:
         folder.mkdir(parents=True, exist_ok=True)
     except OSError:
@@ -65,17 +71,17 @@ def is_writable(folder: Path) -> bool:
     return os.access(folder, os.W_OK | os.X_OK)
 
 
-def cached(name: str, origin: bytes, make: Callable[[], bytes]) -> bytes:
-    """What `make` makes of `origin`: from the file of that name in the cache, where that is whole and of this origin.
+def cached(name: str, key: bytes, make: Callable[[], bytes]) -> bytes:
+    """Return the result of `make()`, cached in the file `name`. The entry is valid if it is intact and has this `key`.
 
-    Otherwise it is made, and written there for the next time; where that cannot be, it is made each time. A file has a
-    checksum of all that follows, the length of the origin, the origin, and what was made of it.
+    If no cache folder is writable, `make` is called every time. A file holds a checksum of the rest, the length of the
+    key, the key, and the result.
     """
-    head = len(origin).to_bytes(WORD_BYTES, "big") + origin
+    head = len(key).to_bytes(WORD_BYTES, "big") + key
     for folder in cache_folders():
-        kept = _read(folder / name)
-        content = memoryview(kept)[WORD_BYTES:]
-        if kept[:WORD_BYTES] == _checksum(content) and content[: len(head)] == head:
+        stored = _read(folder / name)
+        content = memoryview(stored)[WORD_BYTES:]
+        if stored[:WORD_BYTES] == _checksum(content) and content[: len(head)] == head:
             return bytes(content[len(head) :])
         if is_writable(folder):
             made = make()
@@ -89,7 +95,7 @@ def _checksum(content: bytes | memoryview) -> bytes:
 
 
 def _read(place: Path) -> bytes:
-    """What is in a file; nothing where it cannot be read."""
+    """Return the content of a file, or b"" if it cannot be read."""
     try:
         return place.read_bytes()
     except OSError:
@@ -97,7 +103,7 @@ def _read(place: Path) -> bytes:
 
 
 def write_whole(place: Path, content: bytes) -> None:
-    """The whole file or none, where several processes write it at once too."""
+    """Write a cache file atomically, even if several processes write it at once. Errors are ignored."""
     draft = place.with_name(f"{place.name}.{os.urandom(8).hex()}")
     try:
         draft.write_bytes(content)

@@ -1,4 +1,4 @@
-"""What a configuration says that its author may not have meant."""
+"""Warnings about configurations that are valid but probably do not say what the author meant."""
 
 from __future__ import annotations
 
@@ -11,12 +11,12 @@ from .values import ModelValue, model_value
 
 
 def config_warnings(problem: Problem, config: ModelConfig) -> list[str]:
-    """One warning for each."""
-    return [*_given_twice(config), *_hiding(problem, config), *_weak_properties(problem, config)]
+    """Return warnings about duplicate assignments, model values that shadow names, and ineffective properties."""
+    return [*_given_twice(config), *_shadowing(problem, config), *_weak_properties(problem, config)]
 
 
 def _given_twice(config: ModelConfig) -> Iterator[str]:
-    """What has several values: as in TLC a replacement counts more than a value, and of its kind the last one does."""
+    """Warn about names that are assigned twice. As in TLC, `<-` wins over `=`, and otherwise the last line wins."""
     given: dict[tuple[str, str | None], list[Assignment | Replacement]] = {}
     for line in [*config.assignments, *config.replacements]:
         if not (isinstance(line, Assignment) and line.arguments):
@@ -24,11 +24,11 @@ def _given_twice(config: ModelConfig) -> Iterator[str]:
     for (name, _), lines in given.items():
         if len({line.span.text for line in lines}) > 1:
             used = " ".join(lines[-1].span.text.split())
-            yield f"{lines[-1].span.place}: `{name}` is given more than once; `{used}` counts"
+            yield f"{lines[-1].span.place}: `{name}` is given more than once; `{used}` is used"
 
 
 def _weak_properties(problem: Problem, config: ModelConfig) -> Iterator[str]:
-    """Properties that say less than their authors may think."""
+    """Warn about a PROPERTY that is only a state predicate, or that only repeats the specification's fairness."""
     for name in config.properties:
         definition = problem.module.definitions[name.name]
         parts = [
@@ -43,18 +43,18 @@ def _weak_properties(problem: Problem, config: ModelConfig) -> Iterator[str]:
                 f"write `INVARIANT {name.name}` to check it in all states"
             )
         elif parts and all(any(part.expr is condition for condition in problem.fairness) for part in parts):
-            yield f"{name.span.place}: nothing can violate {name.name}, which the specification demands"
+            yield f"{name.span.place}: {name.name} cannot be violated: it is part of the specification"
 
 
-def _hiding(problem: Problem, config: ModelConfig) -> Iterator[str]:
-    """Model values that have the name of something else in the module, which an author may have wanted instead."""
-    told: set[str] = set()
+def _shadowing(problem: Problem, config: ModelConfig) -> Iterator[str]:
+    """Warn about model values that have the name of a constant, definition or operator, which may have been meant."""
+    reported: set[str] = set()
     for line in config.assignments:
         for name in _model_values(line.value):
             meant = _meaning(problem, name)
-            if meant is None or name in told:
+            if meant is None or name in reported:
                 continue
-            told.add(name)
+            reported.add(name)
             place = line.value_span.place if line.value_span else line.span.place
             is_whole = isinstance(line.value, ModelValue) and not line.arguments
             hint = f"; for that, write `{line.name} <- {name}`" if is_whole else ""
@@ -62,7 +62,7 @@ def _hiding(problem: Problem, config: ModelConfig) -> Iterator[str]:
 
 
 def _model_values(value: object) -> Iterator[str]:
-    """The names of the model values in a value that is one, or a set."""
+    """Yield the names of the model values in `value`, looking inside nested sets."""
     if isinstance(value, ModelValue):
         yield value.name
     elif isinstance(value, frozenset):
@@ -71,7 +71,7 @@ def _model_values(value: object) -> Iterator[str]:
 
 
 def _meaning(problem: Problem, name: str) -> str | None:
-    """What a name stands for in the module; None where it is nothing but the model value."""
+    """Describe the module's own meaning of `name`. Return None if it has none, or is set to that model value."""
     module = problem.module
     if name in module.constants:
         constant = module.constants[name]

@@ -1,7 +1,7 @@
-"""What is told a user whose input is wrong: located, expected, got, hint; never a traceback.
+"""Errors in the user's input, and their rendering: location, expected, got and hint, never a traceback.
 
-A `SpecError` is the user's error. A bug of ours is any other exception, which only the command turns into an
-`InternalError`. Each class carries the exit code of `comitia`, which is TLC's (tlc2/output/EC.java, ExitStatus).
+A `SpecError` is the user's error. Any other exception is a bug in Comitia, which the command line wraps in an
+`InternalError`. Each class has the exit code that TLC uses for it (tlc2/output/EC.java, ExitStatus).
 """
 
 from __future__ import annotations
@@ -13,7 +13,7 @@ from .source import Span
 
 
 class SpecError(Exception):
-    """An error in what the user gave us."""
+    """Base class of errors in the user's input."""
 
     kind = "error"
     exit_code = 255
@@ -37,7 +37,7 @@ class SpecError(Exception):
         self.notes: list[tuple[str, Span | None]] = list(notes)
 
     def located(self, span: Span | None) -> SpecError:
-        """This error, placed at `span` unless it already has a place."""
+        """Set the location to `span` unless the error already has one, and return the error."""
         if self.span is None:
             self.span = span
         return self
@@ -47,21 +47,21 @@ class SpecError(Exception):
 
 
 class InputError(SpecError):
-    """A file that cannot be read, a target that does not exist, an option that makes no sense."""
+    """An unreadable file, an unknown target or an invalid option."""
 
     kind = "input"
     exit_code = 255
 
 
 class ParseError(SpecError):
-    """A text that is not a TLA+ module."""
+    """A syntax error in a TLA+ module."""
 
     kind = "syntax"
     exit_code = 150
 
 
 class SemanticError(SpecError):
-    """A module that parses and has no meaning: unknown name, wrong arity, wrong level."""
+    """A module parses but is not well formed: an unknown name, a wrong arity or a wrong level."""
 
     kind = "semantic"
     exit_code = 150
@@ -75,7 +75,7 @@ class UnsupportedError(SpecError):
 
 
 class UnsupportedModelError(UnsupportedError):
-    """A specification, or a statement of a configuration, of a form that is not checked."""
+    """A form of specification or configuration statement that Comitia cannot check."""
 
     exit_code = 151
 
@@ -88,21 +88,21 @@ class ConfigError(SpecError):
 
 
 class EvaluationError(SpecError):
-    """An expression that has no value TLC would give it. Codes: 75 for the spec (Init, Next), 76 for a property."""
+    """Evaluating an expression fails, as it would in TLC. The exit code is 75 in Init or Next, 76 in a property."""
 
     kind = "evaluation"
     exit_code = 75
 
 
 class MemoryExhausted(SpecError):
-    """There is no memory left."""
+    """The process ran out of memory."""
 
     kind = "memory"
 
     def __init__(self) -> None:
         super().__init__(
-            "the memory is exhausted",
-            hint="`--engine compiled` takes far less for each state; `--max-states` and `--max-depth` bound a search",
+            "out of memory",
+            hint="`--engine compiled` needs far less memory per state; `--max-states` and `--max-depth` bound a search",
         )
 
 
@@ -140,7 +140,7 @@ class TraceError(SpecError):
 
 
 def did_you_mean(name: str, known: Iterable[str]) -> str | None:
-    """A hint naming the known name nearest to `name`, or None where none is near."""
+    """Return a hint with the known name that is most similar to `name`, or None if none is similar."""
     import difflib  # slow to import
 
     near = difflib.get_close_matches(name, sorted(set(known)), n=1, cutoff=0.6)
@@ -152,11 +152,11 @@ MAX_EXCERPT_LINES = 4
 
 MAX_EXCERPT_COLUMNS = 160
 LEAD_COLUMNS = 40
-"""What is shown before the place in a line that is too long to be shown whole."""
+"""Columns of context shown before the error when a source line is too long to show in full."""
 
 
 def _window(text: str, start: int, end: int) -> tuple[str, int, int]:
-    """The part of a long line around columns `start` to `end`, and these columns within it."""
+    """Cut a long line down to the part around columns `start` to `end`. Return it with the adjusted columns."""
     if len(text) <= MAX_EXCERPT_COLUMNS:
         return text, start, end
     first = max(0, min(start - 1 - LEAD_COLUMNS, len(text) - MAX_EXCERPT_COLUMNS))
@@ -169,7 +169,7 @@ def _window(text: str, start: int, end: int) -> tuple[str, int, int]:
 
 
 def excerpt(span: Span) -> list[str]:
-    """The lines of the span with a caret rule beneath each, at most MAX_EXCERPT_LINES of them."""
+    """Return up to MAX_EXCERPT_LINES source lines of the span, each underlined with carets."""
     width = len(str(span.end_line))
     out: list[str] = []
     last = min(span.end_line, span.line + MAX_EXCERPT_LINES - 1)
@@ -178,7 +178,7 @@ def excerpt(span: Span) -> list[str]:
         start = span.column if number == span.line else len(text) - len(text.lstrip()) + 1
         end = span.end_column if number == span.end_line else len(text)
         text, start, end = _window(text, start, end)
-        # Tabs are kept in the caret rule so that it stays under what it marks.
+        # Copy tabs into the underline so that the carets stay aligned.
         pad = "".join("\t" if c == "\t" else " " for c in text[: start - 1]).ljust(start - 1)
         out.append(f"{number:>{width}} | {text}")
         out.append(f"{'':>{width}} | {pad}{'^' * max(1, end - start + 1)}")
@@ -188,7 +188,7 @@ def excerpt(span: Span) -> list[str]:
 
 
 def render(error: SpecError) -> str:
-    """The whole one-screen message as plain text."""
+    """Format an error as plain text, with its source excerpt, hint and notes."""
     lines: list[str] = []
     where = f"{error.span.place}: " if error.span else ""
     lines.append(f"{where}{error.kind} error: {error.message}")

@@ -1,8 +1,8 @@
-"""Reads text files, whatever encoding and line ends they were saved with.
+"""Reads text files in any common encoding.
 
-A text is UTF-8, or UTF-16 or UTF-32 with a byte-order mark or recognisable by its zero bytes. Bytes that are not UTF-8
-are read as Windows-1252, each by itself, so that one such byte in a comment changes nothing else; `Source.undecoded`
-says where they are, for the formats that do not allow them. `Source` takes care of the line ends.
+UTF-16 and UTF-32 are recognised by a byte-order mark or by zero bytes; everything else is read as UTF-8. Each byte that
+is invalid in UTF-8 is decoded on its own as Windows-1252, so a stray byte in a comment affects nothing else.
+`Source.undecoded` records these positions for formats that forbid them. `Source` normalises the line endings.
 """
 
 from __future__ import annotations
@@ -16,24 +16,24 @@ from .diagnostics import InputError
 from .source import LINE_END, Source
 
 _ESCAPED = re.compile("[\udc80-\udcff]")
-"""What the error handler `surrogateescape` makes of bytes that are not UTF-8."""
+"""Matches the characters that the `surrogateescape` error handler produces for invalid UTF-8 bytes."""
 _BYTE_OF_ESCAPED = 0xDC00
 
 
 def is_file(path: Path) -> bool:
-    """Whether there is such a file. Raises InputError if its folder may not be entered, or its name is too long."""
-    with _told(path):
+    """Test whether `path` is a file. Raises InputError if its folder is inaccessible or its name is too long."""
+    with _as_input_error(path):
         return path.is_file()
 
 
 def is_folder(path: Path) -> bool:
-    """Whether there is such a folder. Raises InputError as `is_file` does."""
-    with _told(path):
+    """Test whether `path` is a folder. Raises InputError in the same cases as `is_file`."""
+    with _as_input_error(path):
         return path.is_dir()
 
 
 @contextmanager
-def _told(path: Path) -> Iterator[None]:
+def _as_input_error(path: Path) -> Iterator[None]:
     try:
         yield
     except OSError as error:
@@ -41,18 +41,18 @@ def _told(path: Path) -> Iterator[None]:
 
 
 def read_data(path: Path) -> bytes:
-    """The bytes of a file. Raises InputError where it cannot be read."""
-    with _told(path):
+    """Read a file as bytes. Raises InputError if it cannot be read."""
+    with _as_input_error(path):
         return path.read_bytes()
 
 
 def read_source(path: Path) -> Source:
-    """The text of a file. Raises InputError where it cannot be read."""
+    """Read and decode a text file. Raises InputError if it cannot be read."""
     return decode(read_data(path), str(path), path)
 
 
 def decode(data: bytes, name: str, path: Path | None = None) -> Source:
-    """The text that the bytes of a file hold. Raises InputError where they are damaged UTF-16 or UTF-32."""
+    """Decode the bytes of a file. Raises InputError if they are malformed UTF-16 or UTF-32."""
     encoding = "utf-8-sig"
     if data[:2] in (b"\xff\xfe", b"\xfe\xff") or b"\0" in data[:4]:
         from json import detect_encoding
@@ -64,7 +64,7 @@ def decode(data: bytes, name: str, path: Path | None = None) -> Source:
         if encoding != "utf-8-sig":
             line = len(LINE_END.findall(data[: error.start].decode(encoding, errors="replace"))) + 1
             raise InputError(
-                f"line {line} of {name} is not {encoding[:6].upper()}, in which the file begins",
+                f"line {line} of {name} is not valid {encoding[:6].upper()}, the encoding that the file starts in",
                 hint="save the file again as UTF-8",
             ) from error
     escaped = Source(name, data.decode(encoding, errors="surrogateescape"), path)
@@ -73,6 +73,6 @@ def decode(data: bytes, name: str, path: Path | None = None) -> Source:
 
 
 def _in_windows_1252(escaped: re.Match[str]) -> str:
-    """The character of a byte; the five bytes without one are control characters, as browsers have it."""
+    """Decode one escaped byte as Windows-1252. Its five unassigned bytes become control characters, as in browsers."""
     byte = bytes([ord(escaped[0]) - _BYTE_OF_ESCAPED])
     return byte.decode("cp1252", errors="ignore") or byte.decode("latin-1")

@@ -1,4 +1,4 @@
-"""Doing without the collection of cycles, where nearly all that is made stays, or has none."""
+"""Pauses the cyclic garbage collector while long-lived or acyclic data is built."""
 
 from __future__ import annotations
 
@@ -9,11 +9,11 @@ from contextlib import contextmanager
 
 @contextmanager
 def gc_paused() -> Iterator[None]:
-    """Meanwhile no cycles are looked for: that would be time lost."""
-    collecting = gc.isenabled()
+    """Disable the cyclic garbage collector inside the block, then restore its previous state."""
+    was_enabled = gc.isenabled()
     gc.disable()
     try:
         yield
     finally:
-        if collecting:
+        if was_enabled:
             gc.enable()

@@ -1,4 +1,4 @@
-"""A Problem: what a module and its configuration ask of a checker, independent of any engine."""
+"""`Problem`: the engine-independent description of what to check, built from a module and its configuration."""
 
 from __future__ import annotations
 
@@ -19,30 +19,30 @@ class NamedExpr(Struct, frozen=False):
 
 
 POSSIBLE_REGISTER = "s:_possible"
-"""The named register in which TLC counts how often each _POSSIBLE predicate was TRUE."""
+"""The named TLC register that counts how often each _POSSIBLE predicate was TRUE."""
 
 
 class Possible(NamedExpr, frozen=False):
-    """A predicate that has to be TRUE of a state, or step, of the model at least once.
+    """A _POSSIBLE predicate: at least one state or step of the model must satisfy it.
 
-    It stands among the constraints, so that it is evaluated where they all hold, but restricts nothing: `expr` is
-    `predicate => TRUE`, whose left side is marked where it holds. Where the specification can read POSSIBLE_REGISTER,
-    the right side updates that register instead.
+    It is appended to the constraints, so it is evaluated only if they all hold, but it excludes nothing. `expr` is
+    `predicate => TRUE`, and the engine records when the left side holds. If the specification can read
+    POSSIBLE_REGISTER, the right side updates that register instead.
     """
 
     @property
     def predicate(self) -> Expr:
         assert isinstance(self.expr, Builtin)
-        return self.expr.args[0]  # type: ignore[return-value]  # an expression, as of every `=>`
+        return self.expr.args[0]  # type: ignore[return-value]  # the operands of `=>` are expressions
 
 
 class Problem(Struct, frozen=False):
-    """Everything to be checked.
+    """A module with its configuration applied: the behaviour to explore and the properties to check.
 
-    `constants` maps each declared constant to a TLA+ value (`model.values`), or to the definition that replaces it
-    (`C <- Def`). `overrides` maps definitions replaced by the configuration (`Op <- Other`) to their replacement; an
-    engine that meets a call of a key evaluates the replacement instead. For a built-in operator (`Nat <- MyNat`) the
-    key is its stand-in (`ResolvedModule.stand_ins`).
+    `constants` maps each declared constant to a TLA+ value (`model.values`) or to the definition that replaces it (`C
+    <- Def`). `overrides` maps each definition that the configuration replaces (`Op <- Other`) to its replacement, which
+    engines evaluate instead. For a built-in operator (`Nat <- MyNat`) the key is its stand-in definition
+    (`ResolvedModule.stand_ins`).
     """
 
     module: ResolvedModule
@@ -51,43 +51,43 @@ class Problem(Struct, frozen=False):
     init: Expr | None = None
     next: Expr | None = None
     constant_conjuncts: list[NamedExpr] = field(default_factory=list)
-    """Those of SPECIFICATION that depend on no variable; they are also part of `init`."""
+    """The conjuncts of SPECIFICATION that depend on no variable. They are also part of `init`."""
     invariants: list[NamedExpr] = field(default_factory=list)
-    """State predicates: INVARIANT, and `[]P` of PROPERTY."""
+    """State predicates from INVARIANT, and from each `[]P` in a PROPERTY."""
     action_properties: list[NamedExpr] = field(default_factory=list)
-    """`[][A]_v` of PROPERTY. Each expr is `[A]_v`, to hold of every transition; if v depends on quantifiers or LETs
-    around it, the expr includes them."""
+    """The `[][A]_v` parts of each PROPERTY. Each expr is `[A]_v` and must hold for every transition. If v depends on
+    enclosing quantifiers or LETs, the expr includes them."""
     initial_properties: list[NamedExpr] = field(default_factory=list)
-    """State predicates of PROPERTY: to hold of every initial state."""
+    """The parts of each PROPERTY that are state predicates. They must hold in every initial state."""
     temporal_properties: list[NamedExpr] = field(default_factory=list)
-    """What remains of PROPERTY."""
+    """The remaining parts of each PROPERTY, which need the liveness check."""
     fairness: list[Expr] = field(default_factory=list)
     constraints: list[NamedExpr] = field(default_factory=list)
     action_constraints: list[NamedExpr] = field(default_factory=list)
     possible: list[Possible] = field(default_factory=list)
-    """_POSSIBLE, in the order of the configuration; each is also one of the constraints."""
+    """The _POSSIBLE predicates, in configuration order. Each is also one of the constraints."""
     symmetry: NamedExpr | None = None
     view: NamedExpr | None = None
     alias: NamedExpr | None = None
     postconditions: list[NamedExpr] = field(default_factory=list)
     check_deadlock: bool = True
     levels: Levels = field(default_factory=Levels)
-    """Gives the level of any expression, replacements of the configuration taken into account."""
+    """Computes the level of any expression, taking the configuration's replacements into account."""
     strings: list[str] = field(default_factory=list)
     """Strings and model values in TLC's order: those of the configuration, then those of the modules."""
 
     @property
     def counts_possible(self) -> bool:
-        """Return whether POSSIBLE_REGISTER must be kept. That takes an ordered search, so it is kept only if read."""
+        """Test whether the specification may read POSSIBLE_REGISTER. Maintaining it needs an ordered search."""
         module = self.module
         return "_Possible" in module.module_names or not {POSSIBLE_REGISTER, "all:named"}.isdisjoint(module.strings)
 
     warnings: list[str] = field(default_factory=list)
     sources: list[Source] = field(default_factory=list)
-    """The texts that pose the problem: those of the modules, the root first, and the configuration."""
+    """The source texts of the modules (root first) and of the configuration."""
 
     def resolve(self, target: object) -> object:
-        """Return what a definition or constant stands for under the configuration: a definition, or a value."""
+        """Follow the configuration's assignments and overrides from `target` to the final definition or value."""
         while True:
             if isinstance(target, Constant) and target in self.constants:
                 target = self.constants[target]
@@ -97,7 +97,7 @@ class Problem(Struct, frozen=False):
                 return target
 
     def formulas(self) -> Iterator[tuple[Expr, Level]]:
-        """Yield everything that a check evaluates, each with the greatest level that its role allows."""
+        """Yield every formula that a check evaluates, with the highest level that its role allows."""
         named = {
             Level.CONSTANT: [*self.constant_conjuncts, self.symmetry, *self.postconditions],
             Level.STATE: [*self.invariants, *self.initial_properties, *self.constraints, self.view],

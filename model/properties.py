@@ -1,7 +1,8 @@
-"""SPECIFICATION and PROPERTY taken apart (tlc2/tool/impl/SpecProcessor.java, processConfigSpec and processConfigProps).
+"""Splits SPECIFICATION and PROPERTY formulas into the parts that engines check.
 
-Definitions with parameters are unfolded, the arguments put in. A conjunct within a LET keeps the LET around it, one
-within `\\A x \\in S` (S constant) keeps the quantifier.
+This follows `processConfigSpec` and `processConfigProps` in TLC's tlc2/tool/impl/SpecProcessor.java. Calls of
+definitions are inlined. A conjunct inside a LET, or inside `\\A x \\in S` with a constant S, stays wrapped in that LET
+or quantifier.
 """
 
 from __future__ import annotations
@@ -25,7 +26,7 @@ def _bare(expr: ir.Expr) -> ir.Expr:
 
 
 def called_definition(problem: Problem, call: ir.Call) -> ir.Definition | None:
-    """The definition that a call leads to, replacements of the configuration included; None where it is a value."""
+    """Return the definition that a call refers to after overrides, or None if it refers to a value."""
     value = problem.resolve(call.target)
     return value if isinstance(value, ir.Definition) else None
 
@@ -38,7 +39,7 @@ def _in_let(let: ir.Let, wrap: Wrap) -> Wrap:
 
 
 def add_specification(problem: Problem, formula: ir.Expr, config: ModelConfig) -> None:
-    """Sets Init, Next and the fairness of `problem` from the formula of SPECIFICATION."""
+    """Set Init, Next and the fairness conditions of `problem` from the SPECIFICATION formula."""
     assert config.specification is not None
     inits: list[ir.Expr] = []
     _Specification(problem, config.specification, inits).add(formula, _bare)
@@ -60,7 +61,7 @@ class _Specification(Struct, frozen=False):
     inits: list[ir.Expr]
 
     def add(self, expr: ir.Expr, wrap: Wrap) -> None:
-        """Sorts one conjunct, taking it apart further where that is possible."""
+        """Classify a conjunct as Init, Next or fairness, splitting it further if possible."""
         level = self.problem.levels.level_of(expr)
         if level == Level.CONSTANT:
             name = " ".join(expr.span.text.split())
@@ -132,7 +133,7 @@ class _Specification(Struct, frozen=False):
 
 
 def _variables(problem: Problem, expr: ir.Expr, out: set[ir.Variable]) -> None:
-    """The variables in a subscript, which is a variable or a tuple of subscripts, perhaps by another name."""
+    """Add the variables of a subscript to `out`, looking through tuples, LETs and definitions."""
     match expr:
         case ir.VariableRef():
             out.add(expr.variable)
@@ -153,18 +154,18 @@ def _variables(problem: Problem, expr: ir.Expr, out: set[ir.Variable]) -> None:
 
 
 def add_property(problem: Problem, formula: ir.Expr, name: ConfigName) -> None:
-    """Adds the parts of a PROPERTY to the lists of `problem`."""
+    """Split a PROPERTY into invariants and initial, action and temporal properties, and add them to `problem`."""
     _Property(problem, name).add(formula, _Part(name.name), _bare)
 
 
 class _Part(Struct):
-    """What a part of a property is called: the property, or the definition that is one of its conjuncts."""
+    """The name under which part of a property is reported: that of the property, or of a definition it conjoins."""
 
     name: str
     is_conjunct: bool = False
 
     def named(self, definition: ir.Definition) -> _Part:
-        """A part that is a call of the definition. One with parameters serves many properties, and names none."""
+        """Name a conjunct after the definition it calls, unless that has parameters: many properties may share it."""
         return _Part(definition.name) if self.is_conjunct and not definition.params else self
 
 
@@ -173,7 +174,7 @@ class _Property(Struct, frozen=False):
     config_name: ConfigName
 
     def add(self, expr: ir.Expr, part: _Part, wrap: Wrap) -> None:
-        """Sorts one part, taking it apart further where that is possible."""
+        """Classify one part of the property, splitting it further if possible."""
         match expr:
             case ir.Call():
                 definition = called_definition(self.problem, expr)
@@ -206,7 +207,7 @@ class _Property(Struct, frozen=False):
         return NamedExpr(name, expr, self.config_name.span)
 
     def _always(self, box: ir.Box, part: _Part, wrap: Wrap) -> None:
-        """`[]P`."""
+        """Classify `[]P` as an action property, an invariant or a temporal property."""
         problem = self.problem
         inner = box.expr
         if isinstance(inner, ir.ActionSubscript) and not inner.is_angle:
@@ -214,7 +215,7 @@ class _Property(Struct, frozen=False):
         elif problem.levels.level_of(inner) <= Level.STATE:
             name = part.name
             if isinstance(inner, ir.Call) and not inner.args:
-                name = inner.target.name  # as in TLC, `[]Inv` is known by the name of Inv
+                name = inner.target.name  # as in TLC, `[]Inv` is reported under the name Inv
             problem.invariants.append(self._named(wrap(inner), name))
         else:
             problem.temporal_properties.append(self._named(wrap(box), self.config_name.name))
@@ -243,9 +244,10 @@ def _quantified(node: ir.Quantifier, wrap: Wrap) -> Wrap:
 
 
 def _wrapped_step(square: ir.ActionSubscript, wrap: Wrap) -> ir.Expr:
-    """Put `[A]_v` within its quantifiers and LETs.
+    """Wrap `[A]_v` in its enclosing quantifiers and LETs.
 
-    If v depends on none of their names, they move inside: `\\A x : [A]_v` is `[\\A x : A]_v`, which engines cache.
+    If v uses none of their names, they move inside the brackets: `\\A x : [A]_v` becomes `[\\A x : A]_v`, a form that
+    engines can cache.
     """
     if set(free_names(square.subscript)) <= set(free_names(wrap(square.subscript))):
         return replace(square, action=wrap(square.action))

@@ -1,4 +1,4 @@
-"""Texts and places in them: every diagnostic, IR node and coverage figure points here."""
+"""Source texts and spans in them. Diagnostics, IR nodes and coverage counts all refer to these."""
 
 from __future__ import annotations
 
@@ -13,9 +13,9 @@ LINE_END = re.compile("\r\n|\r|\n")
 
 
 class Source:
-    """One text and where it came from. `name` is what a reader is shown: a path as given, or a module name.
+    """A source text and its origin. `name` is shown to the user: the path as given, or a module name.
 
-    In `text` each line ends with a line feed; `saved` is the text with the line ends that it was given with.
+    `text` has its line endings normalised to line feeds; `saved` keeps the original line endings.
     """
 
     def __init__(self, name: str, text: str, path: Path | None = None, undecoded: Sequence[int] = ()) -> None:
@@ -24,7 +24,7 @@ class Source:
         self.saved = text
         self.path = path
         self.undecoded = undecoded
-        """Offsets in `text` of characters whose bytes are not UTF-8, in order."""
+        """Offsets in `text`, in ascending order, of the characters whose bytes were not valid UTF-8."""
 
     def __repr__(self) -> str:
         return f"Source({self.name!r})"
@@ -34,11 +34,11 @@ class Source:
         return self.text.split("\n")
 
     def line(self, number: int) -> str:
-        """The text of line `number` (from 1), without its line break; empty beyond the end."""
+        """Return line `number` (counted from 1) without its line break, or "" if there is no such line."""
         return self.lines[number - 1] if 1 <= number <= len(self.lines) else ""
 
     def edited(self, edits: Iterable[tuple[Span, str]]) -> str:
-        """The text with others in place of some spans, which do not overlap."""
+        """Return the text with each span replaced by the given string. The spans must not overlap."""
         written = list(self.lines)
         for span, text in sorted(edits, key=lambda edit: (edit[0].line, edit[0].column), reverse=True):
             head, tail = written[span.line - 1][: span.column - 1], written[span.end_line - 1][span.end_column :]
@@ -46,14 +46,14 @@ class Source:
         return "\n".join(written)
 
     def place(self, offset: int) -> Span:
-        """The place of the character at `offset`."""
+        """Return the span of the single character at `offset`."""
         line = self.text.count("\n", 0, offset) + 1
         column = offset - self.text.rfind("\n", 0, offset)
         return Span(self, line, column, line, column)
 
 
 class Span(Struct, eq=True):
-    """A stretch of a source; lines and columns count from 1, the end column is inclusive (as TLC prints them)."""
+    """A range of source text. Lines and columns count from 1, and the end column is inclusive, as in TLC."""
 
     source: Source
     line: int
@@ -68,11 +68,11 @@ class Span(Struct, eq=True):
 
     @property
     def place(self) -> str:
-        """`Raft.tla:12:3`: what editors and terminals make a link of."""
+        """The start position as `Raft.tla:12:3`, which editors and terminals turn into a link."""
         return f"{self.source.name}:{self.line}:{self.column}"
 
     def to(self, end: Span) -> Span:
-        """The span from the start of this one to the end of `end`."""
+        """Return the span from the start of this one to the end of `end`."""
         return Span(self.source, self.line, self.column, end.end_line, end.end_column)
 
     @property
@@ -85,6 +85,6 @@ class Span(Struct, eq=True):
         return "\n".join([first, *middle, self.source.line(self.end_line)[: self.end_column]])
 
     def brief(self, limit: int = 60) -> str:
-        """The source text on one line, cut where it is longer than `limit` characters."""
+        """Return the covered text on one line, truncated to `limit` characters."""
         text = " ".join(self.text.split())
         return text if len(text) <= limit else f"{text[: limit - 1]}…"

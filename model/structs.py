@@ -1,8 +1,8 @@
-"""Classes of plain fields: what dataclasses are, at a fiftieth of the time that it takes to define one.
+"""`Struct`: a replacement for dataclasses that is fifty times faster to define.
 
-A command defines nearly two hundred such classes before it begins. As dataclasses they took a third of the time
-that a small model takes to check, most of it for methods that are never called. Here all classes share their methods,
-and a class gets its `__init__` when its first object is made.
+A command defines nearly two hundred such classes at start-up. As dataclasses they took a third of the time needed to
+check a small model, mostly to generate methods that are never called. Structs share their methods, and a class gets its
+`__init__` only when it is first instantiated.
 """
 
 from __future__ import annotations
@@ -18,7 +18,7 @@ S = TypeVar("S", bound="Struct")
 
 
 class _Factory:
-    """Makes the default of a field."""
+    """Marks a field's default as a function to call for each instance."""
 
     __slots__ = ("make",)
 
@@ -27,28 +27,33 @@ class _Factory:
 
 
 def field(*, default_factory: Callable[[], T]) -> T:
-    """In the place of a default: what makes it, anew for each object."""
+    """Declare a default that is created for each instance, like `dataclasses.field`."""
     return _Factory(default_factory)  # type: ignore[return-value]
 
 
 def _initialise(self: object, *values: object, **named: object) -> None:
-    """The `__init__` of a class until its first object is made."""
+    """Generate the class's real `__init__` on first use, install it and call it."""
     kind: Any = type(self)
     kind.__init__ = _initialiser(kind)
     kind.__init__(self, *values, **named)
 
 
 @cache
-def _template(are_made: tuple[bool, ...]) -> CodeType:
-    """The `__init__` of fields called f0, f1, …, of which some have factories. Renaming is faster than compiling."""
-    names = [f"f{index}" for index in range(len(are_made))]
+def _template(has_factories: tuple[bool, ...]) -> CodeType:
+    """Compile an `__init__` for fields f0, f1, ...; `has_factories` says which have a default factory.
+
+    Classes share these templates, because renaming the fields in a code object is faster than compiling.
+    """
+    names = [f"f{index}" for index in range(len(has_factories))]
     lines = [
-        f"self.{name} = {name}.make() if type({name}) is _Factory else {name}" if is_made else f"self.{name} = {name}"
-        for name, is_made in zip(names, are_made, strict=True)
+        f"self.{name} = {name}.make() if type({name}) is _Factory else {name}"
+        if has_factory
+        else f"self.{name} = {name}"
+        for name, has_factory in zip(names, has_factories, strict=True)
     ]
-    made: dict[str, Any] = {}
-    exec(f"def __init__({', '.join(['self', *names])}):\n " + "\n ".join(lines or ["pass"]), made)
-    return made["__init__"].__code__
+    namespace: dict[str, Any] = {}
+    exec(f"def __init__({', '.join(['self', *names])}):\n " + "\n ".join(lines or ["pass"]), namespace)
+    return namespace["__init__"].__code__
 
 
 def _initialiser(kind: Any) -> Callable[..., None]:
@@ -72,10 +77,10 @@ def _hash(self: Any) -> int:
 
 @dataclass_transform(eq_default=False, frozen_default=True, field_specifiers=(field,))
 class Struct:
-    """A class with the fields that its annotations name, in order, and those of its base before them.
+    """Base class whose annotations declare its fields, in order, after those of its own base class.
 
-    Objects are known by identity, unless `eq=True`: then by their values. That fields do not change, unless
-    `frozen=False`, is for the type checker to see to.
+    Instances compare by identity, or by value with `eq=True`. Fields are read-only unless `frozen=False`, but only the
+    type checker enforces that.
     """
 
     __match_args__ = ()
@@ -101,17 +106,17 @@ class Struct:
 
 
 def values_of(struct: Struct) -> dict[str, Any]:
-    """The values of the fields by name, in order."""
+    """Return a dictionary of the fields and their values, in declaration order."""
     return {name: getattr(struct, name) for name in names_of(struct)}
 
 
 def names_of(struct: Struct) -> tuple[str, ...]:
-    """The names of the fields, in order."""
+    """Return the field names in declaration order."""
     return type(struct).__match_args__  # type: ignore[attr-defined]
 
 
 def replace(struct: S, **changes: Any) -> S:
-    """A copy with other values in some fields."""
+    """Return a copy of `struct` with the given fields changed."""
     for name in struct.__match_args__:
         if name not in changes:
             changes[name] = getattr(struct, name)

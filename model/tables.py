@@ -1,4 +1,4 @@
-"""Operators that a configuration gives line by line: `F(1) = 2  F(2) = 1` (tlc2/value/impl/OpRcdValue.java)."""
+"""Operators that a configuration defines as a table: `F(1) = 2  F(2) = 1` (tlc2/value/impl/OpRcdValue.java)."""
 
 from __future__ import annotations
 
@@ -14,10 +14,10 @@ from .values import show
 
 
 def tabulated(problem: Problem, lines: Sequence[Assignment], values: Sequence[object], arity: int) -> ir.Definition:
-    """The definition that these lines make, of which the first that fits counts; other arguments have no value.
+    """Build a CASE definition from the lines of a table. The first matching line wins; no match is an error.
 
-    `values` are those of the lines, each a TLA+ value or a definition. Raises ConfigError where a line has not `arity`
-    arguments.
+    `values` has the right side of each line, a TLA+ value or a definition. Raises ConfigError if a line does not have
+    `arity` arguments.
     """
     first = lines[0]
     params = tuple(ir.Local(f"a{i + 1}", 0, first.span) for i in range(arity))
@@ -39,7 +39,7 @@ def tabulated(problem: Problem, lines: Sequence[Assignment], values: Sequence[ob
 
 
 def _node(problem: Problem, value: object, line: Assignment) -> ir.Expr:
-    """An expression with that value: values have no literals of their own, but a constant may have any."""
+    """Return an expression for `value`. The IR has no literal for arbitrary values, so a new constant holds it."""
     if isinstance(value, ir.Definition):
         return ir.Call(line.span, value)
     constant = ir.Constant(show(value), 0, line.span)

@@ -1,10 +1,10 @@
-"""Checks of the core IR that every transformation must preserve. They run where $COMITIA_VERIFY_IR is set.
+"""Checks the invariants of the core IR that every transformation must preserve. Enabled by $COMITIA_VERIFY_IR.
 
 - Every name is bound, and no binder is bound again within its own scope.
-- The levels and the variables read that the analyses report cover what the expression does under the configuration.
+- The level and the read variables that the analyses report are upper bounds, with overrides applied.
 - Within the ENABLED of an instanced module, each next value belongs to one variable of that module.
 
-The verifier shares no code with the analyses that it checks: it evaluates calls by name, without summaries.
+The verifier shares no code with the analyses that it checks: it expands each call instead of using summaries.
 """
 
 from __future__ import annotations
@@ -37,14 +37,14 @@ class InvalidIr(AssertionError):
 
 
 class Use(NamedTuple):
-    """A reference to a variable, or to something else that stands for variables of instanced modules."""
+    """A reference to a variable or other name, with the variables of instanced modules that it is substituted for."""
 
     target: object
     stands_for: tuple[ir.Variable, ...]
 
 
 class Effects(NamedTuple):
-    """A lower bound on the level of an expression, on what it reads, and on what it reads under a prime."""
+    """Lower bounds on an expression's level, on the variables it reads, and on those it reads primed."""
 
     level: Level = Level.CONSTANT
     reads: frozenset[Use] = frozenset()
@@ -52,7 +52,7 @@ class Effects(NamedTuple):
 
 
 class _Operator(Struct):
-    """A definition or LAMBDA with the meaning of the names around it."""
+    """A closure: a definition or LAMBDA together with its environment."""
 
     params: tuple[ir.Local, ...]
     body: ir.Expr
@@ -77,13 +77,13 @@ class Verifier:
 
     def verify_problem(self) -> None:
         """Verify each formula of the problem, and that its level fits its role."""
-        for expr, most in self.problem.formulas():
+        for expr, max_level in self.problem.formulas():
             level = self.verify(expr).level
-            if level > most:
-                raise InvalidIr(f"a formula of {level.name} level is used at {most.name} level", expr)
+            if level > max_level:
+                raise InvalidIr(f"a formula of {level.name} level is used at {max_level.name} level", expr)
 
     def verify(self, expr: ir.Expr, names: Iterable[object] = (), reads: Set[int] | None = None) -> Effects:
-        """Verify an expression around which `names` are bound; `reads` has the variables that it is said to read."""
+        """Verify an expression in which `names` are bound. `reads` has the variable indices that an analysis found."""
         self._check_scopes(expr, frozenset(), frozenset(names))
         found = self._evaluate(expr)
         level = self.problem.levels.level_of(expr)
@@ -95,7 +95,7 @@ class Verifier:
         return found
 
     def verify_next_values(self, action: ir.Expr, own: Collection[ir.Variable]) -> None:
-        """Verify the rewritten action of an ENABLED that stands in a module with the variables `own`."""
+        """Verify the rewritten action of an ENABLED from a module whose variables are `own`."""
         owners: dict[object, ir.Variable | None] = {}
         for target, stands_for in self._evaluate(action).primed:
             owner = next((one for one in reversed(stands_for) if one in own), None)
@@ -108,7 +108,7 @@ class Verifier:
     # --- scopes -------------------------------------------------------------------------------------------------------
 
     def _check_scopes(self, node: ir.Node, scope: frozenset[object], outer: frozenset[object]) -> None:
-        """Check a node within the binders `scope` of the same expression; `outer` is bound around the expression."""
+        """Check that all names in `node` are bound: in `scope` (inside the expression) or `outer` (around it)."""
         target = referent(node)
         if isinstance(target, ir.Local) and target not in scope and target not in outer:
             raise InvalidIr(f"`{target.name}` is not bound", node)
@@ -181,7 +181,7 @@ class Verifier:
         return self._operators.setdefault(definition, _Operator(definition.params, definition.body, {}))
 
     def _apply(self, operator: _Meaning, args: tuple[_Meaning, ...]) -> Effects:
-        """Evaluate a call. A recursive call adds nothing, so the cache holds only for one expression."""
+        """Compute the effects of a call. A recursive call adds none, so the cache is valid for one expression only."""
         if isinstance(operator, Effects):
             return operator
         if (operator, args) in self._applied:

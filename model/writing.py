@@ -1,8 +1,8 @@
-"""How files are written that a user names: an ordinary file whole or not at all, anything else in its place.
+"""Writes output files that the user names. Regular files are replaced atomically; anything else is written in place.
 
-A device, a pipe or a link is never replaced: what is written goes to it, or to the file that the link leads to. What
-this process has open as its standard output or error goes on where it is, so that `/dev/stdout` holds all of the output
-in order, whatever it was redirected to.
+Devices, pipes and symbolic links are never replaced: the output goes to them, or to the link's target. If the path is
+this process's standard output or error, writing continues at the stream's current position, so `/dev/stdout` receives
+all output in order wherever it is redirected.
 """
 
 from __future__ import annotations
@@ -21,9 +21,9 @@ STANDARD_STREAMS = (1, 2)
 
 
 def write_text(path: Path, texts: Iterable[str], *, is_durable: bool = False) -> None:
-    """Write these texts, one after another, in UTF-8; see `open_output`.
+    """Write the texts in order as UTF-8, using `open_output`.
 
-    Half a surrogate pair, which has no UTF-8, is written as its escape (`\\ud800`), which JSON reads as what it was.
+    A lone surrogate has no UTF-8 encoding, so it is written as an escape (`\\ud800`), which JSON decodes correctly.
     """
     with open_output(path, is_durable=is_durable) as file:
         file.writelines(text.encode("utf-8", "backslashreplace") for text in texts)
@@ -31,9 +31,9 @@ def write_text(path: Path, texts: Iterable[str], *, is_durable: bool = False) ->
 
 @contextmanager
 def open_output(path: Path, *, is_durable: bool = False) -> Iterator[BinaryIO]:
-    """A stream whose content becomes that of the file when the block ends, and is dropped where the block fails.
+    """Open `path` for writing. A regular file is replaced when the block ends, and left unchanged if the block fails.
 
-    With `is_durable` an ordinary file is on the disk before it takes its place. Raises OSError.
+    With `is_durable`, the new content is synced to disk before the replacement. Raises OSError.
     """
     status = _status(path)
     descriptor = None if status is None else _open_descriptor(path, status)
@@ -50,8 +50,8 @@ def open_output(path: Path, *, is_durable: bool = False) -> Iterator[BinaryIO]:
 
 
 def require_writable(path: Path) -> None:
-    """Raise the OSError that `open_output` would meet, so that nobody waits for a result that cannot be kept."""
-    import tempfile  # which takes long to import
+    """Raise now the OSError that `open_output` would raise, so a long run does not end with an unwritable result."""
+    import tempfile  # slow to import
 
     status = _status(path)
     if status is None:
@@ -63,7 +63,7 @@ def require_writable(path: Path) -> None:
 
 
 def require_writable_folder(folder: Path) -> None:
-    """Raise the OSError that writing a file to a folder would meet, which is made when there is one to write."""
+    """Raise now the OSError that writing a file in `folder` would raise. The folder need not exist yet."""
     import tempfile
 
     while _status(folder) is None:
@@ -76,7 +76,7 @@ def _error(number: int, path: Path) -> OSError:
 
 
 def _status(path: Path) -> os.stat_result | None:
-    """What the path leads to; None where there is nothing yet."""
+    """Return the status of `path`, following links, or None if it does not exist."""
     try:
         return path.stat()
     except FileNotFoundError:
@@ -84,7 +84,7 @@ def _status(path: Path) -> os.stat_result | None:
 
 
 def _open_descriptor(path: Path, status: os.stat_result) -> int | None:
-    """The open file of this process that the path stands for: a standard stream, or N in `/dev/fd/N`."""
+    """Return the open file descriptor that `path` refers to (a standard stream, or N in `/dev/fd/N`), or None."""
     for number in (*STANDARD_STREAMS, *([int(path.name)] if path.name.isdecimal() else [])):
         with suppress(OSError, OverflowError):
             if os.path.samestat(os.fstat(number), status):
@@ -100,7 +100,7 @@ def _flush_standard_streams() -> None:
 
 @contextmanager
 def _draft(path: Path, status: os.stat_result | None, *, is_durable: bool) -> Iterator[BinaryIO]:
-    """A new file beside the ordinary one at `path`, which takes its place when the block ends."""
+    """Open a temporary file next to the regular file `path`, and replace `path` with it when the block ends."""
     import tempfile
 
     try:
@@ -108,7 +108,7 @@ def _draft(path: Path, status: os.stat_result | None, *, is_durable: bool) -> It
     except OSError:
         if status is None:
             raise
-        handle, draft = tempfile.mkstemp(prefix=DRAFT_PREFIX)  # a file may be written where its folder may not
+        handle, draft = tempfile.mkstemp(prefix=DRAFT_PREFIX)  # the file may be writable although its folder is not
     try:
         with os.fdopen(handle, "wb") as file:
             yield file
@@ -123,7 +123,7 @@ def _draft(path: Path, status: os.stat_result | None, *, is_durable: bool) -> It
 
 
 def _put_in_place(draft: str, path: Path, status: os.stat_result | None) -> None:
-    """Rename the draft; fill the file with it where it cannot be replaced, as one that is mounted on its own."""
+    """Rename the temporary file to `path`, or copy its content if `path` cannot be replaced (a mount point, say)."""
     import shutil
 
     if status is not None:

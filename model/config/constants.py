@@ -1,7 +1,7 @@
-"""What stands after CONSTANT: replacements by definitions, and values, which may be expressions.
+"""Parses the CONSTANT section of a configuration: replacements (`<-`) and assignments of values or expressions.
 
-An expression ends where the next assignment or statement begins: at a keyword of the configuration, or at a name that
-follows an operand, which no expression goes on with.
+An expression ends at the next configuration keyword, or at a name that directly follows an operand. No expression can
+continue that way, so the name starts the next assignment.
 """
 
 from __future__ import annotations
@@ -21,34 +21,34 @@ OPENING = ("(", "[", "{", "<<", "LET")
 CLOSING = (")", "]", "}", ">>", "IN")
 ENDS_OPERAND = (")", "]", "}", ">>", "@", "'", "^+", "^*", "^#")
 BEGINS_EXPRESSION = ("IF", "LET", "CASE", "CHOOSE", "SUBSET", "UNION", "DOMAIN", "LAMBDA", "ENABLED", "UNCHANGED")
-"""The reserved words that are no model values here; for the others TLC makes one."""
+"""Reserved words that start an expression. TLC reads any other reserved word as a model value."""
 NOT_REPLACED = ("=", "<-", "[", "]", "{", "}", "(", ")", ",", "<<", ">>", "!")
-"""The symbols that are no operators."""
+"""Punctuation, which cannot appear as an operator symbol in a replacement."""
 
 
 class Constants:
-    """Recursive descent over assignments and replacements; one method for each kind of value."""
+    """A recursive-descent parser for assignments and replacements."""
 
     def __init__(self, cursor: Cursor, config: ModelConfig) -> None:
         self._cursor = cursor
         self._config = config
         self._seen: dict[str, None] = {}
-        """Strings and model values so far."""
+        """The strings and model values seen so far, in order."""
         self._model_values: dict[str, None] = {}
         self._is_plain = True
-        """Whether the value being read is one that TLC reads too."""
+        """True if TLC also accepts the value being parsed."""
         self._depth = 0
-        """How many sets and tuples enclose the value being read."""
+        """The number of sets and tuples that enclose the value being parsed."""
 
     def read(self) -> None:
-        """Everything up to the next keyword."""
+        """Parse assignments and replacements up to the next keyword."""
         while not self._cursor.at_keyword():
             self._constant()
         self._config.identifiers = list(self._seen)
         self._config.model_values = list(self._model_values)
 
     def _constant(self) -> None:
-        """`id = value`, `id(values) = value`, `id <- definition`, each perhaps with `[module]`."""
+        """Parse `id = value`, `id(values) = value` or `id <- definition`, each with an optional `[module]`."""
         cursor = self._cursor
         left = self._left_side()
         if cursor.accept("<-"):
@@ -76,7 +76,7 @@ class Constants:
         )
 
     def _replacement(self, left: ConfigName) -> None:
-        """What stands after `id <-`."""
+        """Parse the right side of `id <- definition`."""
         cursor = self._cursor
         module = self._module()
         if cursor.at_keyword():
@@ -96,7 +96,7 @@ class Constants:
         self._config.replacements.append(Replacement(left.name, right.name, span, module, right.span))
 
     def _assignment(self, left: ConfigName, arguments: tuple[object, ...]) -> None:
-        """What stands after `id =`, up to the next assignment or statement."""
+        """Parse the right side of `id = value`: a literal value if possible, otherwise an expression."""
         cursor = self._cursor
         # `[M]` names a module; any other `[` begins a function or record.
         module = self._module() if cursor.near(2).text == "]" else None
@@ -117,11 +117,11 @@ class Constants:
         if not is_value:
             cursor.at, self._is_plain, self._model_values = first, False, model_values
             value = self._expression(left)
-            self._note_words(first, is_expression=True)
+            self._record_words(first, is_expression=True)
         else:
             self._warn_of_backslashes(first)
             if not self._is_plain:
-                self._note_words(first, is_expression=False)
+                self._record_words(first, is_expression=False)
         if not self._is_plain:
             self._seen = {**seen, **self._model_values}
         value_span = cursor.tokens[first].span.to(cursor.tokens[cursor.at - 1].span)
@@ -129,8 +129,8 @@ class Constants:
         assignment = Assignment(left.name, value, span, module, value_span, self._is_plain, arguments)
         self._config.assignments.append(assignment)
 
-    def _note_words(self, first: int, *, is_expression: bool) -> None:
-        """Keeps the names and strings of a value that TLC does not read, from token `first` to the current one."""
+    def _record_words(self, first: int, *, is_expression: bool) -> None:
+        """Record the names and strings of a value that TLC would reject, from token `first` to the current one."""
         from ..syntax.build import unescape
 
         for token in self._cursor.tokens[first : self._cursor.at]:
@@ -141,7 +141,7 @@ class Constants:
                 self._config.expression_names.append(token.text)
 
     def _warn_of_backslashes(self, first: int) -> None:
-        """In a module a backslash begins an escape, which its author may expect here too."""
+        """Warn about backslashes in strings: they start an escape in a module, but not in a configuration."""
         for token in self._cursor.tokens[first : self._cursor.at]:
             if token.kind == "string" and "\\" in token.text:
                 self._config.warnings.append(
@@ -150,7 +150,7 @@ class Constants:
                 )
 
     def _left_side(self) -> ConfigName:
-        """What a replacement may name: a definition, or an operator symbol in its one spelling."""
+        """Parse a name or an operator symbol. A symbol is converted to its canonical spelling."""
         token = self._cursor.token
         if token.kind == "symbol" and token.text not in NOT_REPLACED:
             self._cursor.advance()
@@ -167,19 +167,19 @@ class Constants:
     # --- expressions -------------------------------------------------------------------------------------------------
 
     def _at_left_side(self) -> bool:
-        """Whether the next assignment or replacement may begin here, where an operand has ended."""
+        """Test whether the current token, which follows an operand, starts the next assignment or replacement."""
         return self._cursor.token.kind == "name" or (
             self._cursor.token.kind == "symbol" and self._cursor.near(1).text == "<-"
         )
 
     def _after_value(self) -> bool:
-        """Whether a value that TLC would read ends here: no expression goes on with a name after an operand."""
+        """Test whether the literal just parsed is the whole right side, and not the start of an expression."""
         if self._cursor.token.text == ",":
             raise ConfigError("a value ends before this `,`", self._cursor.token.span, hint=NO_COMMAS)
         return self._cursor.at_keyword() or self._at_left_side()
 
     def _expression(self, left: ConfigName) -> Expression:
-        """The expression that begins here."""
+        """Find the end of the expression that starts at the cursor, and parse it as TLA+."""
         first, depth, operand_ended = self._cursor.at, 0, False
         while not self._cursor.at_keyword():
             is_word = self._cursor.token.text in RESERVED_WORDS
@@ -199,13 +199,13 @@ class Constants:
         return Expression(node, span)
 
     def _malformed(self, error: ParseError, left: ConfigName) -> ConfigError:
-        """The error for a value that is no expression."""
+        """Convert a syntax error in a constant's expression into a ConfigError."""
         message, got, hint = error.message, error.got, error.hint
         notes = [*error.notes, (f"it is in the value of `{left.name}`", left.span)]
         if error.got == END_OF_TEXT:
             message, got, notes = f"the value of `{left.name}` ends too early", str(self._cursor.token), error.notes
         elif error.got == "`<-`":
-            hint = f"something is due after the value of `{left.name}`, before the next replacement"
+            hint = f"the value of `{left.name}` is incomplete before the next replacement"
         return ConfigError(message, error.span, expected=error.expected, got=got, hint=hint, notes=notes)
 
     # --- values ------------------------------------------------------------------------------------------------------
@@ -267,7 +267,7 @@ class Constants:
                 return elements
             if not self._cursor.accept(","):
                 raise ConfigError(
-                    f"what {opening} opens is not closed",
+                    f"{opening} is not closed",
                     self._cursor.token.span,
                     expected=f"`,` or `{closing}`",
                     got=str(self._cursor.token),

@@ -1,15 +1,15 @@
-"""Model configurations: the .cfg files of TLC (tlc2/tool/impl/ModelConfig.java), read without their module.
+"""Parses TLC's configuration files (tlc2/tool/impl/ModelConfig.java) without reference to their module.
 
-They are read as TLC reads them, with these differences:
+The differences from TLC are:
 
-- A text that TLC's scanner cannot read is an error here; TLC silently ignores the rest of the file.
-- More values are accepted: negative numbers, ranges (`1..3`), tuples (`<<a, 1>>`), and any constant expression; and
-  names with `!` wherever a definition is named.
-- _PERIODIC and _RL_REWARD are left out, with a warning.
+- Text that TLC's scanner cannot read is an error here; TLC silently ignores the rest of the file.
+- More values are accepted: negative numbers, ranges (`1..3`), tuples (`<<a, 1>>`) and any constant expression. Names of
+  definitions may contain `!`.
+- _PERIODIC and _RL_REWARD are ignored with a warning.
 
-What TLC's grammar reads as a value keeps TLC's meaning: there, and in negative numbers, ranges and tuples, each
-identifier is a model value, and a backslash in a string is an ordinary character. Only a text that is no such value,
-where TLC would stop with an error, is an expression, whose names are looked up in the module (`build`).
+A value that TLC accepts keeps TLC's meaning: each identifier is a model value, and a backslash in a string is an
+ordinary character. The same holds in negative numbers, ranges and tuples. Anything else, which TLC would reject, is an
+expression; `model.build` resolves its names in the module.
 """
 
 from __future__ import annotations
@@ -33,19 +33,19 @@ from .tokens import STRAY_SYMBOLS, Cursor, Token
 
 MODULE_SUFFIX = ".tla"
 SECTION = re.compile(r"^-{4,}[ \t]*CONFIG[ \t]+(.+?)[ \t]*-{4,}[ \t]*$", re.MULTILINE)
-"""The line before a configuration that stands in the file of a module."""
+"""Matches the header line of a configuration that is embedded in a .tla file."""
 SECTION_END = re.compile(r"^====.*$", re.MULTILINE)
 
 
 def read_config(source: Source) -> ModelConfig:
-    """The configuration that `source` holds. Raises ConfigError where it is malformed."""
+    """Parse a .cfg file, or the configuration embedded in a .tla file. Raises ConfigError if it is malformed."""
     if source.name.endswith(MODULE_SUFFIX):
         source = _section(source)
     return _Reader(source).read()
 
 
 def holds_config(source: Source) -> bool:
-    """Whether a file of modules also holds its configuration."""
+    """Test whether a .tla file has an embedded configuration with the file's name."""
     return _name(source) in _sections(source)
 
 
@@ -54,18 +54,18 @@ def _name(source: Source) -> str:
 
 
 def _sections(source: Source) -> dict[str, re.Match[str]]:
-    """Name → the line that begins the configuration of that name."""
+    """Map the name of each embedded configuration to its header line."""
     return {match[1]: match for match in reversed(list(SECTION.finditer(source.text)))}
 
 
 def _section(source: Source) -> Source:
-    """The configuration within a file of modules: `---- CONFIG Name ----` up to `====`, all else blanked out."""
+    """Extract the embedded configuration, from `---- CONFIG Name ----` to `====`, preserving line numbers."""
     name, found = _name(source), _sections(source)
     if name not in found:
-        hint = f"it holds one of the name {', '.join(found)}" if found else None
+        hint = f"it has a configuration named {', '.join(found)}" if found else None
         place = source.place(min((match.start() for match in found.values()), default=0))
         expected = f"a line `---- CONFIG {name} ----`"
-        raise ConfigError("this file of modules holds no configuration", place, expected=expected, hint=hint)
+        raise ConfigError("this module file has no configuration of its own name", place, expected=expected, hint=hint)
     start = found[name].end()
     end = SECTION_END.search(source.text, start)
     blank = re.sub(r"[^\n]", " ", source.text[:start])
@@ -73,7 +73,7 @@ def _section(source: Source) -> Source:
 
 
 class _Reader:
-    """Goes through the statements; `Constants` reads what stands after CONSTANT."""
+    """Parses the statements of a configuration. `Constants` parses the CONSTANT sections."""
 
     def __init__(self, source: Source) -> None:
         self._cursor = Cursor(source)
@@ -102,7 +102,7 @@ class _Reader:
         elif keyword.text in IGNORED_STATEMENTS:
             name = self._one_name(keyword)
             why = IGNORED_STATEMENTS[keyword.text]
-            self._config.warnings.append(f"{keyword.span.place}: {keyword.text} {name.name} is left out: {why}")
+            self._config.warnings.append(f"{keyword.span.place}: {keyword.text} {name.name} is ignored: {why}")
         elif keyword.text == "CHECK_DEADLOCK":
             self._check_deadlock(keyword)
         else:
@@ -120,7 +120,7 @@ class _Reader:
     def _not_a_keyword(self, token: Token, following: Token) -> ConfigError:
         hint = STRAY_SYMBOLS.get(token.text) or did_you_mean(token.text.upper(), KEYWORDS)
         if hint is None and following.text in ("=", "<-"):
-            hint = "values of constants stand after the keyword CONSTANTS"
+            hint = "assignments to constants must follow the keyword CONSTANTS"
         elif hint is None and self._single_keyword is not None:
             hint = f"{self._single_keyword} takes one name"
         return ConfigError(
@@ -132,10 +132,12 @@ class _Reader:
         )
 
     def _one_name(self, keyword: Token) -> ConfigName:
-        """The name after a keyword that takes one."""
+        """Parse the argument of a keyword that takes a single name."""
         if self._cursor.at_keyword():
             got = str(self._cursor.token)
-            raise ConfigError(f"{keyword.text} names nothing", keyword.span, expected="a name after it", got=got)
+            raise ConfigError(
+                f"{keyword.text} is not followed by a name", keyword.span, expected="a name after it", got=got
+            )
         self._single_keyword = keyword.text
         return self._cursor.name(f"a name after {keyword.text}")
 
@@ -148,7 +150,7 @@ class _Reader:
 
     @staticmethod
     def _twice(keyword: Token, previous: Span | None) -> ConfigError:
-        notes = [("it was given before here", previous)] if previous else []
+        notes = [("it was first given here", previous)] if previous else []
         return ConfigError(f"{keyword.text} is given more than once", keyword.span, notes=notes)
 
     def _check_deadlock(self, keyword: Token) -> None:

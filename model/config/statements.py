@@ -1,4 +1,4 @@
-"""What a configuration may say: its keywords, and the object that holds what one file says."""
+"""The keywords of a configuration, and `ModelConfig`, the parsed content of one file."""
 
 from __future__ import annotations
 
@@ -17,16 +17,16 @@ class ConfigName(Struct, eq=True):
 
 
 class Expression(Struct, eq=True):
-    """The value of a constant as an expression, to be read where the names of the module are known."""
+    """An expression assigned to a constant. It is resolved later, when the module's names are known."""
 
     tree: tree.Expr
     span: Span
 
 
 class Assignment(Struct, eq=True):
-    """`name = value` (a TLA+ value of `model.values`, or an Expression), or `name = [module] value`.
+    """`name = value` or `name = [module] value`. The value is a TLA+ value (`model.values`) or an `Expression`.
 
-    With `arguments`, which are values too, it is `name(arguments) = value`: one line of the table of an operator.
+    With `arguments` (also values) it is `name(arguments) = value`: one line of an operator's table.
     """
 
     name: str
@@ -35,7 +35,7 @@ class Assignment(Struct, eq=True):
     module: str | None = None
     value_span: Span | None = None
     is_plain: bool = True
-    """Whether TLC reads the value and the arguments too."""
+    """True if TLC also accepts the value and the arguments."""
     arguments: tuple[object, ...] = ()
 
 
@@ -50,7 +50,7 @@ class Replacement(Struct, eq=True):
 
 
 class ModelConfig(Struct, eq=True, frozen=False):
-    """What a configuration file says, in its own order; nothing is resolved against a module yet."""
+    """The statements of a configuration file, in source order. Names are not yet resolved against a module."""
 
     assignments: list[Assignment] = field(default_factory=list)
     replacements: list[Replacement] = field(default_factory=list)
@@ -64,33 +64,33 @@ class ModelConfig(Struct, eq=True, frozen=False):
     action_constraints: list[ConfigName] = field(default_factory=list)
     postconditions: list[ConfigName] = field(default_factory=list)
     checks: list[Span] = field(default_factory=list)
-    """The statements that name what is to be checked."""
+    """The spans of the INVARIANT, PROPERTY, _POSSIBLE and POSTCONDITION statements."""
     symmetry: ConfigName | None = None
     view: ConfigName | None = None
     alias: ConfigName | None = None
     check_deadlock: bool | None = None
-    """None where the file says nothing."""
+    """None if the file has no CHECK_DEADLOCK statement."""
     end: Span | None = None
-    """The end of the file, which is where something is missing."""
+    """The end of the file, where errors about missing statements point."""
     identifiers: list[str] = field(default_factory=list)
-    """Every model value, and every string of a plain value, in order of first appearance (TLC's order of these)."""
+    """All model values, and the strings in values that TLC accepts, in order of first appearance (TLC's order)."""
     model_values: list[str] = field(default_factory=list)
-    """Those of them that are model values: an expression may name them."""
+    """The model values among `identifiers`. Expressions may refer to them."""
     expression_names: list[str] = field(default_factory=list)
-    """The names in values that TLC does not read. In the order of strings and model values they stand where they would
-    if a module that extends the root held these values: right before the names of the root."""
+    """The names in values that TLC would reject. In the string order they come just before the root module's names, as
+    if a module extending the root defined these values."""
     expression_strings: list[str] = field(default_factory=list)
-    """The strings in such values, which stand after those of all modules."""
+    """The strings in values that TLC would reject. In the string order they come after those of all modules."""
     warnings: list[str] = field(default_factory=list)
 
     @property
     def source(self) -> Source:
-        """The text that was read; of a file of modules the configuration in it, all else blanked out."""
+        """The parsed text. For an embedded configuration, the rest of the .tla file is blanked out."""
         assert self.end is not None, "a configuration that was read has an end"
         return self.end.source
 
     def names(self) -> Iterator[ConfigName]:
-        """The definitions that the statements other than CONSTANT name."""
+        """Yield the names used by all statements except CONSTANT."""
         for attribute in dict.fromkeys(SINGLE_STATEMENTS.values()):
             name: ConfigName | None = getattr(self, attribute)
             if name is not None:
@@ -107,7 +107,7 @@ SINGLE_STATEMENTS = {
     "SYMMETRY": "symmetry",
     "ALIAS": "alias",
 }
-"""Keyword → the field of ModelConfig that it sets, at most once."""
+"""Maps each keyword that may appear once to the `ModelConfig` field that it sets."""
 
 LIST_STATEMENTS = {
     "INVARIANT": "invariants",
@@ -122,16 +122,16 @@ LIST_STATEMENTS = {
     "POSTCONDITION": "postconditions",
     "POSTCONDITIONS": "postconditions",
 }
-"""Keyword → the list of ModelConfig that it adds to, any number of times."""
+"""Maps each repeatable keyword to the `ModelConfig` list that it extends."""
 
 CHECKS = ("invariants", "properties", "possible", "postconditions")
-"""The lists of ModelConfig that name what is to be checked."""
+"""The `ModelConfig` lists that name properties to check."""
 
 IGNORED_STATEMENTS = {
-    "_PERIODIC": "Comitia does not evaluate what TLC evaluates with each report of progress",
-    "_RL_REWARD": "Comitia has no simulation that is guided by a reward",
+    "_PERIODIC": "Comitia does not evaluate an expression at each progress report",
+    "_RL_REWARD": "Comitia has no reward-guided simulation",
 }
-"""Keyword of a statement with one name → why it is left out."""
+"""Maps each ignored keyword to the reason given in the warning. Each takes one name."""
 
 CONSTANT_STATEMENTS = ("CONSTANT", "CONSTANTS")
 KEYWORDS = (*CONSTANT_STATEMENTS, *SINGLE_STATEMENTS, *LIST_STATEMENTS, "CHECK_DEADLOCK", *IGNORED_STATEMENTS)

@@ -1,4 +1,4 @@
-"""The tokens of a configuration, which are those of TLA+, and a cursor that moves over them."""
+"""Splits a configuration into TLA+ tokens, and provides a cursor over them."""
 
 from __future__ import annotations
 
@@ -24,19 +24,19 @@ TOKEN = re.compile(
 )
 SPACE = re.compile(r"(?:[ \t\r\n\f]+|\\\*[^\r\n]*)+")
 BACKSLASH = re.compile(r'"(?:[^"\\\r\n]|\\[ntrf\\"])*\\(?![\r\n])')
-"""A string up to a backslash that TLA+ does not know."""
+"""Matches a string literal up to its first invalid escape."""
 COMMENT_MARK = re.compile(r"\(\*|\*\)")
 END = "end of file"
 NO_COMMAS = "names and assignments are separated by spaces or line breaks, not by commas"
 STRAY_SYMBOLS = {
     ",": NO_COMMAS,
-    ";": "statements and assignments end by themselves",
-    ":": "a name follows its keyword without a sign between them",
-    "=": "a name follows its keyword without a sign between them",
+    ";": "statements and assignments need no terminator",
+    ":": "write the name directly after its keyword, without punctuation",
+    "=": "write the name directly after its keyword, without punctuation",
     "#": "comments are `\\* to the end of the line` and `(* … *)`",
     "//": "comments are `\\* to the end of the line` and `(* … *)`",
 }
-"""Symbol → what is said of it where it cannot stand."""
+"""Hints for symbols that appear where they are not allowed."""
 
 
 class Token(Struct, eq=True):
@@ -46,14 +46,14 @@ class Token(Struct, eq=True):
     text: str
     span: Span
     start: int = 0
-    """Where the token begins in the text."""
+    """The offset of the token in the text."""
 
     def __str__(self) -> str:
         return END if self.kind == END else f"`{self.text}`"
 
 
 def tokens_of(source: Source) -> list[Token]:
-    """The tokens of the text, comments skipped, an END token last. Raises ConfigError."""
+    """Return the tokens of the text, without comments and ending in an END token. Raises ConfigError."""
     text = source.text
     line_starts = [0, *(match.end() for match in re.finditer("\n", text))]
     line = 0
@@ -86,7 +86,7 @@ def tokens_of(source: Source) -> list[Token]:
             stray = BACKSLASH.match(text, at)
             if stray is not None:
                 raise ConfigError(
-                    "this backslash cannot stand in a string",
+                    "this backslash does not start a valid escape",
                     span(stray.end() - 1, stray.end()),
                     expected='one of n, t, r, f, `\\` and `"` after it',
                 )
@@ -97,7 +97,7 @@ def tokens_of(source: Source) -> list[Token]:
 
 
 def _comment_end(text: str, start: int) -> int | None:
-    """Where the comment (comments nest) that opens at `start` ends, or None where it never does."""
+    """Return the end offset of the possibly nested comment that opens at `start`, or None if it is not closed."""
     depth = 0
     for match in COMMENT_MARK.finditer(text, start):
         depth += 1 if match[0] == "(*" else -1
@@ -107,7 +107,7 @@ def _comment_end(text: str, start: int) -> int | None:
 
 
 class Cursor:
-    """A place among the tokens of a configuration."""
+    """A position in the token list of a configuration."""
 
     def __init__(self, source: Source) -> None:
         self.source = source
@@ -119,7 +119,7 @@ class Cursor:
         return self.tokens[self.at]
 
     def near(self, distance: int) -> Token:
-        """The token at that distance from the current one, or the last."""
+        """Return the token `distance` positions ahead, or the END token if there are fewer."""
         return self.tokens[min(self.at + distance, len(self.tokens) - 1)]
 
     def advance(self) -> Token:
@@ -129,7 +129,7 @@ class Cursor:
         return token
 
     def accept(self, symbol: str) -> bool:
-        """Whether the symbol stands here; if so, the cursor moves on."""
+        """Consume `symbol` if it is the current token, and return whether it was."""
         if self.token.kind == "symbol" and self.token.text == symbol:
             self.at += 1
             return True
@@ -146,10 +146,10 @@ class Cursor:
         return self.at_end() or (self.token.kind == "name" and self.token.text in KEYWORDS)
 
     def name(self, expected: str) -> ConfigName:
-        """A name, perhaps with instance prefixes (`I!J!Op`)."""
+        """Parse a name with optional instance prefixes (`I!J!Op`)."""
         first = self.advance()
         if first.kind != "name":
-            hint = STRAY_SYMBOLS.get(first.text, "a statement names definitions: write a formula in the module")
+            hint = STRAY_SYMBOLS.get(first.text, "define the formula in the module and give its name here")
             raise ConfigError(f"{first} is not a name", first.span, expected=expected, got=str(first), hint=hint)
         name, last = first.text, first
         while self.accept("!"):

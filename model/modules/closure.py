@@ -1,9 +1,8 @@
-"""The closure of a root module under EXTENDS and INSTANCE: every file is read and parsed once.
+"""Loads a root module and everything that it extends or instances, parsing each file once.
 
-A module without a file of its own may follow the root module in the root's file, as TLC allows too.
-
-Modules are met in SANY's order (tla2sany/modanalyzer/SpecObj.java, loadSpec): as long as some module met so far extends
-one that is not, that one is next; then the same for INSTANCE.
+As in TLC, a module may also follow the root module in the root's file. Modules are discovered in SANY's order
+(tla2sany/modanalyzer/SpecObj.java, loadSpec): a missing module named by an EXTENDS always comes before one named by an
+INSTANCE.
 """
 
 from __future__ import annotations
@@ -30,22 +29,22 @@ class Closure(Struct, frozen=False):
 
     root: tree.Module
     modules: dict[str, tree.Module] = field(default_factory=dict)
-    """Those read from files, in the order in which they were met, the root first."""
+    """The modules read from files, in order of discovery, starting with the root."""
     names: list[str] = field(default_factory=list)
-    """All of them, built-in ones included, in the same order."""
+    """The names of all modules, including built-in ones, in order of discovery."""
 
-    def companions(self) -> frozenset[str]:
-        """The names of those whose texts come along."""
+    def bundled_names(self) -> frozenset[str]:
+        """Return the names of the modules that were read from Comitia's bundled .tla files."""
         paths = {name: module.span.source.path for name, module in self.modules.items()}
         return frozenset(name for name, path in paths.items() if path is not None and path.parent == STANDARD_FOLDER)
 
     def user_modules(self) -> dict[str, tree.Module]:
         """Return the root and the modules that are neither built in nor bundled."""
-        bundled = self.companions() - {self.root.name.name}
+        bundled = self.bundled_names() - {self.root.name.name}
         return {name: module for name, module in self.modules.items() if name not in bundled}
 
     def dependencies_first(self) -> list[str]:
-        """The modules read from files, each after those it extends or instances."""
+        """List the modules read from files, each after those that it extends or instances."""
         out: list[str] = []
         self._visit(self.root.name.name, out)
         return out
@@ -62,11 +61,11 @@ _Dependencies = Callable[[Closure, str], list[tree.Ident]]
 
 
 def load_closure(path: Path, library: Library) -> Closure:
-    """Reads and parses the module at `path` and all it depends on.
+    """Read and parse the module at `path` and all its dependencies.
 
     Raises:
         InputError: a file cannot be read.
-        ParseError: a text is not a module.
+        ParseError: a module has a syntax error.
         SemanticError: a module is not found, or depends on itself.
     """
     root = _parse(read_source(path), path.stem)
@@ -89,14 +88,14 @@ def load_closure(path: Path, library: Library) -> Closure:
                 wanted.span,
                 expected=f"a file {wanted.name}{SUFFIX} {_places(library)}",
                 hint=did_you_mean(wanted.name, [*library.names(), *BUILT_IN_MODULES])
-                or "if the file is in another folder, name that with --library",
+                or "if the file is in another folder, pass that folder with --library",
             )
     _check_order(closure)
     return closure
 
 
 def _places(library: Library) -> str:
-    """Where a module is looked for."""
+    """Describe the module search path for an error message."""
     beside, *folders = library.folders
     first = "beside this one" if beside == Path() else f"in {beside}"
     return first + "".join(f", or in {folder}" for folder in folders)
@@ -108,13 +107,13 @@ def _parse(source: Source, name: str) -> tree.Module:
         raise SemanticError(
             f"the file {name}{SUFFIX} holds module `{module.name.name}`",
             module.name.span,
-            expected=f"module `{name}`: a module and its file have one name",
+            expected=f"module `{name}`: a module must have the name of its file",
         )
     return module
 
 
 def _embedded(root: tree.Module, name: str) -> Source | None:
-    """The text of a module that follows the root module in its file, all before it blanked out, or None."""
+    """Return the source of a module that follows the root module in its file, or None. Line numbers are kept."""
     source = root.span.source
     start = sum(len(line) + 1 for line in source.lines[: root.span.end_line])
     match = next((header for header in MODULE_HEADER.finditer(source.text, start) if header[1] == name), None)
@@ -125,7 +124,7 @@ def _embedded(root: tree.Module, name: str) -> Source | None:
 
 
 def _next_missing(closure: Closure, dependencies: _Dependencies) -> tree.Ident | None:
-    """The first module that is depended on and not met yet, depth first from the root."""
+    """Return the first dependency that is not loaded yet, searching depth first from the root."""
     seen: set[str] = set()
     stack = [closure.root.name.name]
     while stack:
@@ -196,11 +195,11 @@ def _check_inner_names(module: tree.Module, taken: set[str]) -> None:
             _check_inner_names(unit, taken)
 
 
-# --- what a module depends on ----------------------------------------------------------------------------------------
+# --- dependencies of a module -----------------------------------------------------------------------------------------
 
 
 def extended(module: tree.Module) -> list[tree.Ident]:
-    """The modules of files that a module and its inner modules extend; an inner one may extend another."""
+    """List the top-level modules that `module` or its inner modules extend."""
     own = _inner_names(module)
     out = list(module.extends)
     for unit in module.units:
@@ -210,7 +209,7 @@ def extended(module: tree.Module) -> list[tree.Ident]:
 
 
 def instanced(module: tree.Module) -> list[tree.Ident]:
-    """The modules of files that a module and its inner modules instance, in LETs too."""
+    """List the top-level modules that `module` or its inner modules instance, including inside LETs."""
     own = _inner_names(module)
     return [ident for ident in _instances(module) if ident.name not in own]
 
@@ -224,7 +223,7 @@ def _instances(module: tree.Module) -> Iterator[tree.Ident]:
         if isinstance(unit, tree.Module):
             yield from instanced(unit)
         elif isinstance(unit, tree.Instance) or "INSTANCE" in unit.span.text:
-            # Few units hold an INSTANCE, so the walk takes little time.
+            # The text test skips most units, so this tree walk is cheap.
             yield from _instances_in(unit)
 
 

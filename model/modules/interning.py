@@ -1,8 +1,8 @@
-"""The order of strings in TLC: that in which it first meets them, as names or as strings (util/UniqueString.java).
+"""Reproduces TLC's order of strings: the order in which it first interns them (util/UniqueString.java).
 
-TLC reads the configuration first, then parses every module and interns each token, then interns the string literals
-while it goes through the trees of the modules, dependencies first. What is not reproduced here: the operator symbols of
-TLC's own tables, which come before all tokens.
+TLC reads the configuration first. It then parses every module and interns each token. Finally it walks the syntax
+trees, dependencies first, and interns the string literals. The operator symbols of TLC's own tables, which precede all
+tokens, are not reproduced.
 """
 
 from __future__ import annotations
@@ -38,9 +38,9 @@ _ESCAPES = {'\\"': '"', "\\\\": "\\", "\\t": "\t", "\\n": "\n", "\\f": "\f", "\\
 
 
 def strings_of(closure: Closure) -> list[str]:
-    """List every token and string literal of a specification, each once, in TLC's order.
+    """List the distinct tokens and string literals of a specification in TLC's order.
 
-    A library module contributes the names of TLC's version. The literals of our own version come last.
+    A bundled module contributes the names in TLC's version of it. The literals of Comitia's version come last.
     """
     modules = closure.user_modules()
 
@@ -94,7 +94,7 @@ def _dependencies_first(name: str, graph: dict[str, Dependencies], visited: set[
 
 
 def _literals(module: tree.Module) -> Iterator[str]:
-    """The string literals of a module as TLC comes by them: of `{e : x \\in S}`, those of S before those of e."""
+    """Yield a module's string literals in the order TLC visits them: in `{e : x \\in S}`, S comes before e."""
     stack: list[object] = [module]
     while stack:
         item = stack.pop()
@@ -114,7 +114,7 @@ def _text_of(module: tree.Module) -> str:
 
 
 def tokens(text: str) -> Iterator[tuple[str, str]]:
-    """The tokens of a text without comments: ("string", its value) or ("token", its spelling)."""
+    """Yield ("string", value) or ("token", spelling) for each token of the text, skipping comments."""
     position = 0
     while position < len(text):
         for match in _TOKEN.finditer(text, position):

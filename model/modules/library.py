@@ -1,8 +1,8 @@
-"""Where modules are found: beside the root module, then in the library folders, then among those that come along.
+"""Finds modules: next to the root module, then in the library folders, then among the bundled modules.
 
-The community modules, and others that specifications count on, are texts of this package (`standard`). As in TLC, a
-file that the user has of the same name is taken instead, whatever it holds. The operators that TLC implements in Java
-are the engine's business: it may implement a definition of its own accord, of these texts and of such a file.
+The community modules and a few others are bundled as .tla files in `standard/`. As in TLC, a user's file of the same
+name takes precedence, whatever it contains. For operators that TLC implements in Java, an engine may use its own
+implementation in place of the definition, in a bundled module or in the user's copy.
 """
 
 from __future__ import annotations
@@ -19,19 +19,19 @@ from ..semantics.operators import BUILT_IN_MODULES, EXPORTS, STANDARD_VARIABLES
 
 SUFFIX = ".tla"
 STANDARD_FOLDER = Path(__file__).parent / "standard"
-"""The texts that come along."""
+"""The folder of the bundled modules."""
 _DEFINITION = re.compile(r"^([A-Za-z]\w*)(?:\[[^\]]*\]|\([^=]*\))? ==", re.MULTILINE)
 
 
 class Library:
-    """The folders in which the modules of one specification are looked for."""
+    """The module search path of one specification."""
 
     def __init__(self, root: Path, folders: Sequence[Path] = ()) -> None:
         self.root = root
         self.folders = [root.parent, *folders]
 
     def find(self, name: str) -> Path | None:
-        """The file of a module, or None."""
+        """Return the first file on the search path for module `name`, or None."""
         for folder in self.folders:
             path = folder / f"{name}{SUFFIX}"
             if is_file(path):
@@ -39,29 +39,29 @@ class Library:
         return None
 
     def names(self) -> Iterable[str]:
-        """The names of all modules that have a file."""
+        """List the names of all modules on the search path, and of the bundled ones."""
         folders = [*self.folders, STANDARD_FOLDER]
         return [path.stem for folder in folders if folder.is_dir() for path in folder.glob(f"*{SUFFIX}")]
 
 
 def standard_text(name: str) -> Path | None:
-    """The text of a module that comes along, or None."""
+    """Return the path of the bundled module `name`, or None."""
     path = STANDARD_FOLDER / f"{name}{SUFFIX}"
     return path if path.is_file() else None
 
 
 class LibraryModule(NamedTuple):
-    """The facts about TLC's version of a library module on which its orders of strings and of variables depend."""
+    """Facts about TLC's version of a library module that affect TLC's order of strings and of variables."""
 
     extends: Sequence[str]
     instances: Sequence[str]
     exports: Sequence[str]
-    """The names that it adds to those of the modules it extends."""
+    """The names that the module adds to those it inherits through EXTENDS."""
     variables: Sequence[str]
     words: Sequence[str]
-    """Its identifiers, keywords and numbers in the order of their first occurrence."""
+    """The module's identifiers, keywords and numbers, in order of first occurrence."""
     strings: Sequence[str]
-    """Its string literals that are single words or symbols."""
+    """The module's string literals that are single words or symbols."""
 
 
 @cache
@@ -71,7 +71,7 @@ def _library_names() -> dict[str, dict[str, Any]]:
 
 @cache
 def library_module(name: str) -> LibraryModule:
-    """Describe a built-in or bundled module. One that TLC does not ship is described by its public names alone."""
+    """Describe a built-in or bundled module. If TLC does not ship it, only its public names are recorded."""
     facts = _library_names().get(name)
     if facts is None:
         text = standard_text(name)
@@ -86,7 +86,7 @@ def library_module(name: str) -> LibraryModule:
 
 @cache
 def _homes() -> dict[str, str]:
-    """Operator → the module that comes along and defines it, the one with the shortest name first."""
+    """Map each operator to the bundled module that defines it. If several do, the shortest module name wins."""
     homes: dict[str, str] = {}
     for path in sorted(STANDARD_FOLDER.glob(f"*{SUFFIX}"), key=lambda path: (len(path.stem), path.stem)):
         for match in _DEFINITION.finditer(path.read_text(encoding="utf-8")):
@@ -95,5 +95,5 @@ def _homes() -> dict[str, str]:
 
 
 def home_of(name: str) -> str | None:
-    """The module among those that come along that defines an operator."""
+    """Return the name of the bundled module that defines operator `name`, or None."""
     return _homes().get(name)

@@ -1,4 +1,4 @@
-"""`load_module`: a file of TLA+ and all it depends on, resolved."""
+"""`load_module`: reads a TLA+ file and its dependencies and resolves them to core IR."""
 
 from __future__ import annotations
 
@@ -16,19 +16,19 @@ from .symbol_tables import SymbolTables
 
 
 def load_module(path: Path, library: Sequence[Path] = ()) -> ResolvedModule:
-    """Reads, parses and resolves the module at `path`.
+    """Read, parse and resolve the module at `path`.
 
-    Modules that it extends or instances are looked for beside it, then in the folders of `library`, then among those
-    that come along; the name of a standard module (Naturals, Sequences, TLC …) always means the built-in one.
+    Its dependencies are searched for next to it, then in the `library` folders, then among the bundled modules. The
+    name of a standard module (Naturals, Sequences, TLC, ...) always means the built-in one.
 
     Raises:
         InputError: a file cannot be read.
-        ParseError: a text is not a TLA+ module.
-        SemanticError, UnsupportedError: a module has no meaning, or none that can be given.
+        ParseError: a module has a syntax error.
+        SemanticError, UnsupportedError: a module is not well formed, or uses an unsupported construct.
     """
     closure = load_closure(path, Library(path, library))
     try:
-        module = resolve(closure.root, closure.modules, home_of, closure.companions())
+        module = resolve(closure.root, closure.modules, home_of, closure.bundled_names())
     except SemanticError as error:
         if error.span is not None and is_untranslated(error.span.source):
             error.notes.append((UNTRANSLATED, None))
@@ -40,6 +40,6 @@ def load_module(path: Path, library: Sequence[Path] = ()) -> ResolvedModule:
     places = {name: place for place, name in enumerate(tables.variables())}
     module.comparison_order = [one.index for one in sorted(module.variables, key=lambda one: places[one.name])]
     module.startup_values = tables.startup_values()
-    # One file may hold several modules.
-    module.warnings += dict.fromkeys(doubt for source in module.sources for doubt in staleness_warnings(source))
+    # Remove duplicates, which arise when one file holds several modules.
+    module.warnings += dict.fromkeys(warning for source in module.sources for warning in staleness_warnings(source))
     return module

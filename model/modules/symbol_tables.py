@@ -1,7 +1,7 @@
-"""Reproduces the symbol tables of SANY, from which TLC takes its order of variables and of constant definitions.
+"""Reproduces SANY's symbol tables, which determine TLC's order of variables and of constant definitions.
 
-The table of a module is a `java.util.Hashtable` (tla2sany/semantic/Context.java). The order of two entries depends on
-the hashes of their names, and on how many entries the table had when each was added and has in the end.
+A module's table is a `java.util.Hashtable` (tla2sany/semantic/Context.java). The order of two entries depends on the
+hashes of their names, on the size of the table when each was added, and on its final size.
 """
 
 from __future__ import annotations
@@ -15,7 +15,7 @@ from .closure import Closure
 from .library import library_module
 
 BUILT_IN_SYMBOLS = 72
-"""Entries with which the table of each top-level module starts."""
+"""The number of built-in entries that the table of each top-level module starts with."""
 INITIAL_BUCKETS = 11
 LOAD_FACTOR = 0.75
 
@@ -33,18 +33,18 @@ class Kind(Enum):
 
 
 class Entry(NamedTuple):
-    """`module` and `position` say when TLC first evaluates a constant or a value."""
+    """A symbol table entry. `module` and `position` determine when TLC first evaluates a constant or value."""
 
     kind: Kind
     module: str
     position: int
     is_local: bool = False
     table: Table | None = None
-    """The table of an inner module, which EXTENDS passes on."""
+    """For an inner module, its own table, which is inherited through EXTENDS."""
 
 
 Table = dict[str, Entry]
-"""Entries in the order of insertion."""
+"""A symbol table, in insertion order."""
 
 
 def java_hash(text: str) -> int:
@@ -56,7 +56,7 @@ def java_hash(text: str) -> int:
 
 
 def hash_order(names: Iterable[str]) -> list[str]:
-    """List the names in the order in which the table of a module enumerates them, given their order of insertion."""
+    """Return `names`, given in insertion order, in the order in which Java's hash table enumerates them."""
     buckets: list[list[str]] = [[] for _ in range(INITIAL_BUCKETS)]
 
     def enumerated() -> list[str]:
@@ -72,7 +72,7 @@ def hash_order(names: Iterable[str]) -> list[str]:
 
 
 class SymbolTables:
-    """The tables of the modules of one specification."""
+    """The symbol tables of all modules of one specification."""
 
     def __init__(self, closure: Closure) -> None:
         self._closure = closure
@@ -102,7 +102,7 @@ class SymbolTables:
         return [name for name in reversed(hash_order(table)) if table[name].kind is kind]
 
     def _table(self, name: str, inner: Mapping[str, Table]) -> Table:
-        """Return the table of a module; `inner` has those of the inner modules that are visible."""
+        """Return the table of a module. `inner` has the tables of the inner modules in scope."""
         if name in inner:
             return inner[name]
         if name not in self._tables:
@@ -140,7 +140,8 @@ class SymbolTables:
         return table
 
     def _entries(self, unit: tree.Unit, inner: Mapping[str, Table]) -> Iterator[tuple[str, Kind, Entry | None]]:
-        """Yield the names that a unit adds, each with the entry that it copies if TLC has evaluated that before."""
+        """Yield (name, kind, origin) for each name that a unit adds. `origin` is an entry that TLC already
+        evaluated."""
         match unit:
             case tree.Variables():
                 yield from ((ident.name, Kind.VARIABLE, None) for ident in unit.names)

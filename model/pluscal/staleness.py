@@ -1,8 +1,8 @@
-"""PlusCal algorithms in the comments of a module: whether one waits for its translation, or has changed since.
+"""Detects PlusCal algorithms that are untranslated or have changed since they were translated.
 
-Algorithms are not translated here. The checksum that the translator writes for an algorithm is one of its syntax tree
-after translation, so what is compared instead are words: what an algorithm says stands in its translation too, but for
-keywords, labels, the algorithm's name and macros. That finds most changes, and no change where there is none.
+The translator's checksum of an algorithm covers its syntax tree after translation, so this check compares words
+instead. Every word of an algorithm also appears in its translation, except keywords, labels, macros and the algorithm's
+name. This detects most changes and raises no false alarms.
 """
 
 from __future__ import annotations
@@ -24,18 +24,18 @@ KEYWORDS = re.compile(
     "|return|skip|then|variables?|when|while|with|TRUE|FALSE"
 )
 UNTRANSLATED = "the PlusCal algorithm of this module is not translated; `java -cp tla2tools.jar pcal.trans` does that"
-"""A note on what may be missing for that reason."""
+"""A note for errors about undefined names, which the missing translation may explain."""
 
 
 def is_untranslated(source: Source) -> bool:
-    """Whether a module holds an algorithm and no translation."""
+    """Test whether a module contains a PlusCal algorithm but no translation."""
     return ALGORITHM.search(source.text) is not None and BEGIN.search(source.text) is None
 
 
 def staleness_warnings(source: Source) -> Iterator[str]:
-    """One warning if an algorithm, or its translation, has changed since it was translated.
+    """Yield one warning if the algorithm or its translation has changed since the translator ran.
 
-    As in TLC there is none of what has no checksum: authors remove it to say that a change is meant.
+    As in TLC, a part without a checksum is not checked: authors delete the checksum to mark a change as intended.
     """
     algorithm = ALGORITHM.search(source.text)
     begin = BEGIN.search(source.text)
@@ -55,9 +55,9 @@ def staleness_warnings(source: Source) -> Iterator[str]:
 
 
 def _missing(source: Source, start: int, translation: str) -> Span | None:
-    """The first word or string of an algorithm that its translation lacks."""
+    """Return the span of the first word or string of the algorithm that the translation lacks, or None."""
     known = set(re.findall(r"\w+", translation))
-    # The translator appends to names that stand for several things: `x_`, `x_P`.
+    # The translator disambiguates clashing names with a suffix: `x_`, `x_P`.
     renamed = {name[:at] for name in known for at, character in enumerate(name) if character == "_"}
     for match in _words(source.text, start):
         word = match[0]
@@ -69,7 +69,7 @@ def _missing(source: Source, start: int, translation: str) -> Span | None:
 
 
 def _words(text: str, start: int) -> Iterator[re.Match[str]]:
-    """The words and strings of the algorithm that begins at `start`, but for keywords, comments and macros."""
+    """Yield the words and strings of the algorithm at `start`, except keywords, labels, comments and macros."""
     tokens = list(_tokens(text, start))
     macros = {after[0] for token, after in pairwise(tokens) if token[0] == "macro"}
     at = 0
@@ -85,12 +85,12 @@ def _words(text: str, start: int) -> Iterator[re.Match[str]]:
 
 
 def _is_label(tokens: list[re.Match[str]], at: int) -> bool:
-    """Whether a word is one that the translation may do without, as it does if a process has no other label."""
+    """Test whether a word is a label. The translation omits the label of a process that has only one."""
     return at + 1 < len(tokens) and tokens[at + 1][0] == ":"
 
 
 def _tokens(text: str, start: int) -> Iterator[re.Match[str]]:
-    """The tokens of an algorithm: it ends with its last brace, with `end algorithm`, or with the comment around it."""
+    """Yield the algorithm's tokens, up to its closing brace, `end algorithm` or the end of the enclosing comment."""
     comments, braces, before = 0, 0, ""
     is_in_braces: bool | None = None
     for match in TOKEN.finditer(text, start):
@@ -110,7 +110,7 @@ def _tokens(text: str, start: int) -> Iterator[re.Match[str]]:
 
 
 def _closing(tokens: list[re.Match[str]], at: int, opening: str, closing: str) -> int:
-    """The index of the token that closes what opens at `at`, or the one before where nothing does."""
+    """Return the index of the bracket that closes the one at `at`, or `at - 1` if none opens there."""
     depth = 0
     for index in range(at, len(tokens)):
         depth += (tokens[index][0] == opening) - (tokens[index][0] == closing)
@@ -120,7 +120,7 @@ def _closing(tokens: list[re.Match[str]], at: int, opening: str, closing: str) -
 
 
 def _end_of_macro(tokens: list[re.Match[str]], at: int) -> int:
-    """The index of the last token of a macro's definition, in braces or up to `end macro`."""
+    """Return the index of the last token of a macro definition: its closing brace, or `end macro`."""
     body = _closing(tokens, at + 2, "(", ")") + 1
     if body < len(tokens) and tokens[body][0] == "{":
         return _closing(tokens, body, "{", "}")

@@ -1,8 +1,8 @@
-r"""Builds the tree: one method for each alternative of the grammar, called with what its symbols have become.
+"""Builds the syntax tree: one method per grammar alternative, called with the values of its symbols.
 
-An `operand` or `expr` of the grammar may be a `precedence.Operand`: a node that has stood in parentheses. Nodes do not
-count the parentheses around them as their place, but those around their parts. A `ref` is the list of `NameStep`s of a
-compound name, of which the last tells whether it is a name or an application.
+An `operand` or `expr` may arrive as a `precedence.Operand`, which wraps a parenthesised node. A node's span excludes
+its own parentheses but includes those around its children. A `ref` is the list of `NameStep`s of a compound name; the
+last step decides whether it is a name or an application.
 """
 
 from __future__ import annotations
@@ -20,7 +20,7 @@ from .proofs import Step, check_proof
 from .words import MAX_DIGITS
 
 Children = list[Any]
-"""What the parser hands over: tokens and results of these methods, as the grammar says."""
+"""The children of a grammar rule: tokens and results of other `Builder` methods."""
 
 
 class Header(NamedTuple):
@@ -42,7 +42,7 @@ class NameStep(NamedTuple):
     args: tuple[tree.Argument, ...] = ()
 
     def selector(self) -> tree.Selector:
-        """The step as part of a path."""
+        """Convert this step to an element of a `tree.Name` path."""
         return tree.Selector(self.span, self.name, self.args)
 
 
@@ -55,12 +55,12 @@ class Arm(NamedTuple):
 
 
 def ident(token: Token) -> tree.Ident:
-    """The identifier or operator symbol that a token is."""
+    """Convert an identifier or operator token to an `Ident` node."""
     return tree.Ident(token.span, token.value)
 
 
 def spanned(method: Callable[[Any, Children, Span], Any]) -> Callable[[Any, Children], Any]:
-    """Hand the method its children out of their parentheses, and the span that they had with them."""
+    """Decorate a builder method to receive its children unwrapped, and their span including any parentheses."""
 
     @wraps(method)
     def call(self: Any, children: Children) -> Any:
@@ -70,7 +70,7 @@ def spanned(method: Callable[[Any, Children, Span], Any]) -> Callable[[Any, Chil
 
 
 def across(children: Children) -> Span:
-    """The span from the first child to the last, either of which may be a list."""
+    """Return the span from the first child to the last. Either may be a list."""
     first, last = children[0], children[-1]
     if isinstance(first, list):
         first = first[0]
@@ -80,14 +80,14 @@ def across(children: Children) -> Span:
 
 
 def name_of(steps: list[NameStep]) -> tree.Name:
-    """The name that the steps spell, without the arguments of the last."""
+    """Build the compound name of `steps`, without the arguments of the last step."""
     path = tuple(step.selector() for step in steps[:-1])
     last = steps[-1]
     return tree.Name(steps[0].span.to(last.name_span) if path else last.name_span, path, last.name)
 
 
 class Builder:
-    """The callbacks of `tla.lark`; it has no state."""
+    """The stateless callbacks for the rules of `tla.lark`."""
 
     # --- lists -------------------------------------------------------------------------------------------------------
 
@@ -181,7 +181,7 @@ class Builder:
         header, instance = c[0], c[2]
         if header.bounds or header.is_symbol:
             raise ParseError(
-                "only a name may stand for an instance",
+                "an instance must be defined with a plain name",
                 header.span,
                 expected="`Name == INSTANCE …` or `Name(x, y) == INSTANCE …`",
                 got=f"`{header.span.text}`",
@@ -307,9 +307,9 @@ class Builder:
         if len(steps) > 1 or len(params) < len(label.args):
             span = label.span.to(steps[-1].span)
             raise ParseError(
-                "this is no label",
+                "this is not a valid label",
                 span,
-                expected="`name::` or `name(x, y)::`, whose parameters are bound where it stands",
+                expected="`name::` or `name(x, y)::`, with bound variables as parameters",
                 got=f"`{span.text}`",
             )
         return tree.Label(span, label.name, tuple(params), c[2])
@@ -473,7 +473,7 @@ class Builder:
 
 
 def suffixed(operand: Operand | tree.Expr, node: tree.FunctionApplication | tree.Dot) -> Any:
-    """The node of `operand[…]` or `operand.field`, which still ends in any postfix operator of the operand."""
+    """Wrap the node for `operand[…]` or `operand.field` so that it keeps the operand's postfix operator, if any."""
     postfix = operand.postfix if isinstance(operand, Operand) else None
     return Operand(node, node.span, postfix) if postfix is not None else node
 
@@ -482,7 +482,7 @@ ESCAPES = {"n": "\n", "t": "\t", "r": "\r", "f": "\f"}
 
 
 def unescape(literal: str) -> str:
-    """The value of a string literal, quotes and all."""
+    """Return the value of a string literal: remove the quotes and decode the escapes."""
     body = literal[1:-1]
     if "\\" not in body:
         return body

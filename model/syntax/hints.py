@@ -1,7 +1,7 @@
-r"""Likely mistakes in a text that does not parse, and what is said of each.
+"""Hints for common syntax mistakes.
 
-`HINTS` is a table of functions, from the most specific mistake to the least; the first that recognises the place
-speaks.
+`HINTS` lists functions from the most specific mistake to the least. Each returns a hint or None, and the first hint is
+shown.
 """
 
 from __future__ import annotations
@@ -14,11 +14,11 @@ from .lexer import kinds
 from .place import ENDS, PAIRS, WORDING, Place, adjacent, bracket, is_a
 from .words import KEYWORDS
 
-SPOKEN_WORDS = kinds(
+NON_PROOF_WORDS = kinds(
     "ASSUME ASSUMPTION CASE CHOOSE CONSTANT ELSE EXCEPT EXTENDS IF INSTANCE LAMBDA LET LET_IN LOCAL MODULE OTHER "
     "PREFIX RECURSIVE THEN THEOREM VARIABLE WITH"
 )
-"""The reserved words outside of proofs, as terminals."""
+"""The token types of the reserved words that are used outside proofs."""
 
 UNIT_WORDS = tuple(
     word
@@ -37,7 +37,7 @@ FOREIGN_WORDS: dict[str, str] = {
     "div": r"integer division is written `a \div b`",
     "union": r"the union of two sets is written `S \cup T`",
 }
-"""What other languages say by a word → how TLA+ says it."""
+"""Keywords of other languages, each with a hint that gives the TLA+ spelling."""
 
 
 def negation(place: Place) -> str | None:
@@ -47,8 +47,8 @@ def negation(place: Place) -> str | None:
 
 
 def implication(place: Place) -> str | None:
-    following = place.near(1)
-    if is_a(place.token, "DEFEQ") and following is not None and following.value == ">":
+    after = place.near(1)
+    if is_a(place.token, "DEFEQ") and after is not None and after.value == ">":
         return "implication is written `=>`"
     return None
 
@@ -63,19 +63,19 @@ def foreign_word(place: Place) -> str | None:
 
 
 def foreign_symbol(place: Place) -> str | None:
-    before, following = place.near(-1), place.near(1)
+    before, after = place.near(-1), place.near(1)
     if before is not None and before.value == ":=":
         return "a definition is written with `==`; a next value is determined by `x' = e`"
     if before is not None and before.text == "~" and is_a(place.token, "EQUALS") and adjacent(before, place.token):
         return "not equal is written `#` or `/=`"
     if is_a(place.token, "POSTFIX") and "NUMBER" in place.accepts and place.span.text == "'":
-        return "strings stand in double quotes; `'` is the prime, which follows an expression"
+        return "strings use double quotes; `'` is the prime, which follows an expression"
     if is_a(place.token, "RPAREN") and before is not None and before.text == "*" and adjacent(before, place.token):
         return "there is no open comment for this `*)`"
-    if is_a(place.token, "DEFEQ") and is_a(following, "EQUALS") and adjacent(place.token, following):
+    if is_a(place.token, "DEFEQ") and is_a(after, "EQUALS") and adjacent(place.token, after):
         return "a module ends with a line of four or more `=`"
     if is_a(before, "DOT") and is_a(place.near(-2), "NUMBER"):
-        return "a number with a point has digits after it"
+        return "a decimal point must be followed by digits"
     return None
 
 
@@ -84,8 +84,8 @@ def lower_case_keyword(place: Place) -> str | None:
         if is_a(token, "IDENT"):
             assert token is not None
             word = token.value.upper()
-            if KEYWORDS.get(word, "") in SPOKEN_WORDS and word != token.value:
-                return f"the words of TLA+ are in capitals: {word}"
+            if KEYWORDS.get(word, "") in NON_PROOF_WORDS and word != token.value:
+                return f"TLA+ keywords are upper case: {word}"
     return None
 
 
@@ -105,12 +105,12 @@ def module_header(place: Place) -> str | None:
 
 def reserved_word(place: Place) -> str | None:
     token = place.token
-    is_name_due = "IDENT" in place.accepts and place.accepts.isdisjoint(("NUMBER", "RECURSIVE"))
-    if not is_name_due or token is None or token.type not in WORDS or token.value not in KEYWORDS:
+    expects_name = "IDENT" in place.accepts and place.accepts.isdisjoint(("NUMBER", "RECURSIVE"))
+    if not expects_name or token is None or token.type not in WORDS or token.value not in KEYWORDS:
         return None
     before = place.near(-1)
     if is_a(before, "COMMA") and place.begins_line():
-        return "a name is due after the `,` at the end of the line before"
+        return "a name is missing after the `,` that ends the previous line"
     return f"{token.value} is a reserved word; choose another name"
 
 
@@ -118,37 +118,37 @@ def second_extends(place: Place) -> str | None:
     if is_a(place.token, "EXTENDS"):
         return "a module has one EXTENDS, right after its first line, with all names in it"
     if is_a(place.near(-1), "LOCAL"):
-        return "LOCAL stands before a definition or an INSTANCE"
+        return "LOCAL must be followed by a definition or an INSTANCE"
     return None
 
 
 def value_of_declaration(place: Place) -> str | None:
-    r"""`VARIABLE x = 0`, `CONSTANT N \in Nat`."""
+    """Detect a declaration with a value or type, such as `VARIABLE x = 0` or `CONSTANT N \\in Nat`."""
     declaration = place.declaration()
     if declaration is None or not is_a(place.token, "EQUALS", "MEMBER", "COLON"):
         return None
     if declaration.type == "CONSTANT":
-        return "a constant gets its value in the configuration; what holds of it is said by ASSUME"
-    return "what a variable is at first is said in Init, what values it may have in an invariant"
+        return "a constant gets its value in the configuration; state assumptions about it with ASSUME"
+    return "set a variable's initial value in Init, and state its type in an invariant"
 
 
 def parameters_of_declaration(place: Place) -> str | None:
     if place.accepts == {"UNDERSCORE"}:
-        return "a declaration tells only the number of arguments: `F(_)`, `G(_, _)`"
+        return "a declaration gives only the number of arguments: `F(_)`, `G(_, _)`"
     if "UNDERSCORE" in place.accepts and is_a(place.token, "NUMBER", "STRING"):
-        return "parameters are names; IF or CASE in the definition tells values apart"
+        return "parameters must be names; use IF or CASE in the body to distinguish values"
     return None
 
 
 def definition_inside(place: Place) -> str | None:
-    """`A ==`, a line break, `B == 2`: the name of the next definition has been read as the end of this one."""
+    """Detect an incomplete definition (`A ==`) that has consumed the name of the next one (`B == 2`)."""
     name, before = place.near(-1), place.near(-2)
     if not is_a(place.token, "DEFEQ") or not is_a(name, "IDENT") or before is None or before.type in ENDS_OPERAND:
         return None
     assert name is not None
     if before.span.end_line == name.span.line:
         return None
-    return f"the definition of `{name.text}` begins here, and something is due after the `{before.text}` before it"
+    return f"the definition of `{name.text}` begins here, but something is missing after the previous `{before.text}`"
 
 
 def definition_by_equals(place: Place) -> str | None:
@@ -159,12 +159,12 @@ def definition_by_equals(place: Place) -> str | None:
     bullet = place.layout.ended_lists.get(name) if name is not None else None
     if name is not None and bullet is not None:
         column, line = bullet.span.column, bullet.span.line
-        hint += f"; to go on with the list of line {line}, put a `{bullet.text}` in column {column} before it"
+        hint += f"; to continue the list of line {line}, put a `{bullet.text}` in column {column} before it"
     return hint
 
 
 def half_definition(place: Place) -> str | None:
-    """`x + 1` where no expression can be: `x +` has been taken for the start of `x + y == …`."""
+    """Detect an expression such as `x + 1` at the top level, which is parsed as the start of `x + y == …`."""
     operator, name = place.near(-1), place.near(-2)
     if place.accepts == {"IDENT"} and is_a(operator, "INFIX", "MINUS") and is_a(name, "IDENT"):
         assert operator is not None and name is not None
@@ -192,20 +192,20 @@ def wrong_bracket(place: Place) -> str | None:
     opened = place.open_bracket()
     if opened is None:
         return f"there is no open bracket for this `{place.span.text}`"
-    due = PAIRS[bracket(opened)]
-    if due != kind:
-        return f"`{opened.text}` in line {opened.span.line} is closed by {WORDING[due]}"
+    closing = PAIRS[bracket(opened)]
+    if closing != kind:
+        return f"`{opened.text}` in line {opened.span.line} is closed by {WORDING[closing]}"
     return None
 
 
 def ended_list(place: Place) -> str | None:
-    """A token at or to the left of the bullets, which has ended their list."""
+    """Detect a token that ended a bulleted list because it is not indented past the bullets."""
     token = place.near(0)
     bullet = place.layout.ended_lists.get(token) if token is not None else None
     if bullet is None or not place.begins_line() or place.span.column == 1:
         return None
     column = place.layout.column(bullet)
-    return f"this ends the list of line {bullet.span.line}: its items go on only to the right of column {column}"
+    return f"this ends the list of line {bullet.span.line}: its items must stay to the right of column {column}"
 
 
 def unclosed_bracket(place: Place) -> str | None:
@@ -223,7 +223,7 @@ def empty_item(place: Place) -> str | None:
 
 
 def comma(place: Place) -> str | None:
-    """A comma where one bound, one name or one expression is due."""
+    """Detect a comma where only one bound, name or expression is allowed."""
     if not is_a(place.token, "COMMA"):
         return None
     opened = place.open_bracket()
@@ -244,7 +244,7 @@ def comma(place: Place) -> str | None:
 
 
 def bound(place: Place) -> str | None:
-    """What stands in place of the `\\in` or the `:` of a bound."""
+    """Detect a wrong symbol in place of the `\\in` or `:` of a bound."""
     if "COLON" in place.accepts and any(
         token.value == "|" for token in place.tokens[max(place.index - 6, 0) : place.index]
     ):
@@ -257,13 +257,13 @@ def bound(place: Place) -> str | None:
 
 
 def field(place: Place) -> str | None:
-    before, following = place.near(-1), place.near(1)
-    if is_a(place.token, "STRING") and (is_a(before, "DOT") or is_a(following, "MAPSTO", "COLON")):
+    before, after = place.near(-1), place.near(1)
+    if is_a(place.token, "STRING") and (is_a(before, "DOT") or is_a(after, "MAPSTO", "COLON")):
         return "the name of a field is written without quotes"
     if is_a(place.token, "NUMBER") and is_a(before, "DOT"):
         return "a component of a tuple is written `t[1]`"
     if is_a(place.token, "COLON") and place.wants_bound():
-        return "a set of records has `:` throughout, a record has `|->`"
+        return "use `:` for every field of a set of records, and `|->` for every field of a record"
     if is_a(place.token, "RSQUARE") and place.wants_bound():
         return r"a function is defined with the set of its arguments: `f[x \in S] == e`"
     if is_a(place.token, "RSQUARE") and "RSQUARE_SUB" in place.accepts:
@@ -276,7 +276,7 @@ def misplaced_word(place: Place) -> str | None:
     if is_a(place.token, "OTHER"):
         return "OTHER is the last arm of a CASE, after at least one other"
     if is_a(place.token, "BANG") and is_a(place.near(-2), "INSTANCE"):
-        return "INSTANCE makes a definition, `I == INSTANCE M`, and then there is `I!Name`"
+        return "name the instance first, `I == INSTANCE M`, and then write `I!Name`"
     if is_a(place.token, "RPAREN") and is_a(before, "LPAREN") and is_a(place.near(-2), "IDENT"):
         return "an operator without parameters is used without parentheses"
     return None
@@ -288,11 +288,11 @@ def arrow(place: Place) -> str | None:
     if place.kind == "ARROW" and not place.accepts.isdisjoint(("MAPSTO", "MEMBER")):
         return "functions and records are written with `|->`; `[S -> T]` is a set of functions"
     if place.kind == "MAPSTO":
-        return "`|->` stands in `[x \\in S |-> e]` and in `[field |-> e]`; CASE arms and `[S -> T]` have `->`"
+        return "`|->` is used in `[x \\in S |-> e]` and in `[field |-> e]`; CASE arms and `[S -> T]` have `->`"
     if place.kind == "EQUALS" and "GETS" in place.accepts:
         return "a substitution is written `name <- expression`"
     if place.kind == "GETS":
-        return "`<-` is one symbol, which belongs to WITH; less than a negative number is `< -`"
+        return "`<-` is the substitution symbol of WITH; to compare with a negative number, write `< -`"
     return None
 
 
@@ -304,16 +304,16 @@ def update_without_bang(place: Place) -> str | None:
 
 def missing_else(place: Place) -> str | None:
     if "ELSE" in place.accepts:
-        return "every IF has its THEN and its ELSE"
+        return "every IF needs both THEN and ELSE"
     return None
 
 
 def half_expression(place: Place) -> str | None:
-    """An operator or a word at the end of a line, and in the next what cannot follow it."""
+    """Detect a line that ends in an operator or keyword whose operand is missing."""
     before = place.near(-1)
     if not place.begins_line() or before is None or before.type in ENDS_OPERAND or "NUMBER" not in place.accepts:
         return None
-    return f"something is due after the `{before.text}` in line {before.span.end_line}"
+    return f"something is missing after the `{before.text}` in line {before.span.end_line}"
 
 
 HINTS: tuple[Callable[[Place], str | None], ...] = (

@@ -1,7 +1,7 @@
-"""The LALR(1) parser: tables, which lark makes of `tla.lark`, and what they drive.
+"""The LALR(1) parser: tables that lark generates from `tla.lark`, and the driver that runs them.
 
-The tables take lark half a second, so they are kept in the user's cache; lark itself, which takes longer to load than
-most modules take to parse, is loaded where they have to be made alone.
+Generating the tables takes half a second, so they are cached on disk. lark is imported only to generate them, because
+importing it takes longer than parsing most modules.
 """
 
 from __future__ import annotations
@@ -23,14 +23,15 @@ STARTS = ("module", "expr")
 END = "$END"
 """The terminal at the end of the text."""
 NONE = -(1 << 30)
-"""In place of an action: there is none."""
+"""Marks a missing entry in the action table, which means a syntax error."""
 
 
 class Tables(NamedTuple):
-    """`actions`: by state, by symbol: the state that follows; for a terminal also `~rule`, a rule to reduce by.
+    """The LALR(1) tables.
 
-    `rules`: (symbol that it makes, how many symbols of, name of the method of `Builder`). `starts` and `ends`: the
-    first state and the last by start symbol.
+    `actions[state][symbol]` is the next state or, for a terminal, `~rule` to reduce by that rule. Each of `rules` is
+    (left-hand symbol, length of the right-hand side, name of the `Builder` method). `starts` and `ends` give the
+    initial and the accepting state for each start symbol.
     """
 
     actions: list[dict[str, int]]
@@ -39,8 +40,8 @@ class Tables(NamedTuple):
     ends: dict[str, int]
 
 
-class Refused(Exception):
-    """The token that cannot stand where it stands; None is the end of the text. `accepts`: what can."""
+class UnexpectedToken(Exception):
+    """The parser met an unexpected token (None for the end of the text). `accepts` has the valid terminals."""
 
     def __init__(self, token: Token | None, accepts: frozenset[str]) -> None:
         super().__init__(token)
@@ -49,16 +50,16 @@ class Refused(Exception):
 
 
 class Parser:
-    """What the tables drive."""
+    """The shift-reduce driver."""
 
     def __init__(self, tables: Tables) -> None:
         self.tables = tables
         builder = Builder()
-        # What has no method, parts of a proof, says nothing.
+        # Rules without a method are parts of proofs, which are discarded.
         self._methods = [getattr(builder, method, builder.nothing) for _, _, method in tables.rules]
 
     def parse(self, tokens: Iterable[Token], start: str) -> Any:
-        """What the methods of `Builder` make of the tokens. Raises Refused, and what `tokens` and the methods raise."""
+        """Parse the tokens into a tree. Raises UnexpectedToken, and passes on errors from `tokens` and `Builder`."""
         actions, rules, starts, ends = self.tables
         states, values = [starts[start]], []
         read: list[Token] = []
@@ -66,7 +67,7 @@ class Parser:
             terminal = END if token is None else token.type
             while (action := actions[states[-1]].get(terminal, NONE)) < 0:
                 if action == NONE:
-                    raise Refused(token, self._accepted(read, start))
+                    raise UnexpectedToken(token, self._accepted(read, start))
                 symbol, length, _ = rules[~action]
                 children: list[Any] = []
                 if length:
@@ -80,21 +81,21 @@ class Parser:
             states.append(action)
             values.append(token)
             read.append(token)
-        raise AssertionError("the end is refused, or ends the text")
+        raise AssertionError("the end of the text is either accepted or rejected")
 
     def _accepted(self, tokens: Sequence[Token], start: str) -> frozenset[str]:
-        """The terminals that may follow these tokens.
+        """Return the terminals that may follow `tokens`.
 
-        They are read once more: when a token is refused, reductions have been made that only it asked for.
+        The tokens are parsed again, because the parser may already have reduced on the unexpected token.
         """
         states = [self.tables.starts[start]]
         for token in tokens:
             states = self._shifted(states, token.type, start)
-        following = self.tables.actions[states[-1]]
-        return frozenset(name for name in following if name.isupper() and self._shifted(states, name, start))
+        row = self.tables.actions[states[-1]]
+        return frozenset(name for name in row if name.isupper() and self._shifted(states, name, start))
 
     def _shifted(self, states: Sequence[int], terminal: str, start: str) -> list[int]:
-        """The states after a terminal; none where it is refused."""
+        """Return the state stack after shifting `terminal`, or [] if it is not valid here."""
         actions, rules, _, ends = self.tables
         states = list(states)
         while (action := actions[states[-1]].get(terminal, NONE)) != NONE:
@@ -110,18 +111,20 @@ class Parser:
 
 @cache
 def parser() -> Parser:
-    """That of the grammar."""
+    """Return the TLA+ parser, loading its tables from the cache if possible."""
     text = GRAMMAR.read_text("utf-8")
     name = f"tables-{sys.version_info.major}.{sys.version_info.minor}"
-    return Parser(Tables(*marshal.loads(cached(name, text.encode(), lambda: marshal.dumps(tuple(_made(text)))))))
+    return Parser(
+        Tables(*marshal.loads(cached(name, text.encode(), lambda: marshal.dumps(tuple(_generate_tables(text))))))
+    )
 
 
-def _made(grammar: str) -> Tables:
+def _generate_tables(grammar: str) -> Tables:
     import lark
     from lark.parsers.lalr_analysis import Shift
 
-    made: Any = lark.Lark(grammar, parser="lalr", lexer="basic", start=list(STARTS), maybe_placeholders=False)
-    table = made.parser.parser.parser.parse_table
+    generated: Any = lark.Lark(grammar, parser="lalr", lexer="basic", start=list(STARTS), maybe_placeholders=False)
+    table = generated.parser.parser.parser.parse_table
     numbers: dict[Any, int] = {}
     actions: list[dict[str, int]] = [{} for _ in table.states]
     for state, row in table.states.items():
@@ -134,5 +137,5 @@ def _made(grammar: str) -> Tables:
 
 
 def _plain(name: str) -> str:
-    """The name as a string of which there is one alone; those of lark are of a class of its own."""
+    """Convert one of lark's names, which are instances of a `str` subclass, to an interned plain string."""
     return sys.intern(str(name))

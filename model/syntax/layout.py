@@ -1,13 +1,13 @@
-r"""Gives each token its role in the grammar, and brackets bulleted lists by column, between `lexer` and the parser.
+"""The pass between lexer and parser: resolves ambiguous tokens and delimits bulleted lists by their columns.
 
-A `/\` or `\/` where an operand is due is a bullet and opens a list in its column. A list item ends, as in SANY, at the
-first token at or left of that column, or where its expression cannot go on: at the bracket, THEN, comma … that belongs
-to an enclosing construct. The list goes on if that token is the same bullet in the same column. Every token inside an
-item must stand to the right of its bullet, even within parentheses.
+A `/\\` or `\\/` in operand position is a bullet and opens a list in its column. As in SANY, a list item ends at the
+first token at or left of that column. It also ends at a bracket, THEN, comma or similar token that belongs to an
+enclosing construct. The list continues if that token is the same bullet in the same column. Every token inside an item
+must be to the right of its bullet, even within parentheses.
 
-To tell which construct a closing token belongs to, the open ones are kept on a stack of frames. A *hard* frame has a
-token that closes it (a bracket; IF … THEN … ELSE; LET … IN; the bounds of a quantifier up to `:`; a CASE guard up to
-`->`). A *soft* frame, a list or the body of a CASE arm, ends where anything around it ends.
+Open constructs are tracked on a stack of frames. A *hard* frame has its own closing token (a bracket; IF … THEN … ELSE;
+LET … IN; a quantifier's bounds up to `:`; a CASE guard up to `->`). A *soft* frame (a list, or the body of a CASE arm)
+ends when an enclosing construct does.
 """
 
 from __future__ import annotations
@@ -23,7 +23,7 @@ SOFT = frozenset({LIST, CASE_BODY})
 ENDS_OPERAND = kinds(
     "AT IDENT NUMBER OPERATOR POSTFIX RANGLE RBRACE RPAREN RSQUARE SELECTOR STEP_NAME STRING UNDERSCORE"
 )
-"""After one of these an expression may go on with an infix operator; after any other token an operand is due."""
+"""Token types that can end an operand, so an infix operator may follow. After any other token, an operand must."""
 
 OPENS = {
     "CASE": "CASE_GUARD",
@@ -39,7 +39,7 @@ OPENS = {
     "QUANTIFIER": "BOUND",
     "TEMPORAL_QUANTIFIER": "BOUND",
 }
-"""Token → the hard frame it opens."""
+"""Maps each opening token to the kind of hard frame that it opens."""
 
 CLOSES = {
     "ARROW": ("CASE_GUARD",),
@@ -54,33 +54,33 @@ CLOSES = {
     "RSQUARE_SUB": ("LSQUARE",),
     "THEN": ("IF",),
 }
-"""Token → the hard frames it closes."""
+"""Maps each closing token to the kinds of hard frame that it can close."""
 
 REOPENS = {"ARROW": CASE_BODY, "THEN": "THEN"}
-"""Closing token → the frame that it opens in turn."""
+"""Closing tokens that also open another frame, with that frame's kind."""
 
 ENDS_LISTS = kinds(
     "ASSUME ASSUMPTION BEGIN_MODULE BY COMMA CONSTANT DEF DEFINE END_MODULE EXCEPT HAVE HIDE INSTANCE LOCAL "
     "MAPSTO OBVIOUS OMITTED PICK PROOF PROVE QED RECURSIVE SEPARATOR SUFFICES TAKE THEOREM USE VARIABLE WITH "
     "WITNESS"
 )
-"""Tokens that, besides the closing ones, no list item goes on with, save inside a construct of its own."""
+"""Tokens other than closing ones that end all lists inside the innermost hard frame."""
 
 SYMBOLS = kinds("EQUALS INFIX JUNCTION MEMBER MINUS NEGATIVE POSTFIX PREFIX")
-"""Operator symbols: each may also stand for itself as an argument, as in `F(+, -.)`."""
+"""Operator symbols. Each can also be passed as an argument, as in `F(+, -.)`."""
 
 STARTS_OPERAND = kinds(
     "AT CASE CHOOSE FAIRNESS IDENT IF JUNCTION LANGLE LBRACE LET LPAREN LSQUARE MINUS NEGATIVE NUMBER PREFIX "
     "QUANTIFIER STRING TEMPORAL_QUANTIFIER"
 )
 SELECTORS = SYMBOLS | kinds("AT COLON LANGLE NUMBER RANGLE")
-"""What after `!` selects a part of an expression."""
+"""Tokens that select a subexpression when they follow `!`."""
 
 BEFORE_STEP = ENDS_OPERAND | kinds("OBVIOUS OMITTED PROOF QED")
-"""After these a step name such as `<1>2` begins a step; elsewhere it refers to one."""
+"""After one of these tokens, a step name such as `<1>2` begins a proof step. Elsewhere it refers to one."""
 
 NAME_CONTEXT = kinds("BEGIN_MODULE DOT EXTENDS INSTANCE")
-"""After these, as before `|->`, a reserved word is a name."""
+"""After one of these tokens, a reserved word is an ordinary name, as it is before `|->`."""
 
 SPLIT = frozenset(("(+)", "(-)", "(/)"))
 BRACKETS = kinds("LANGLE LBRACE LPAREN LSQUARE")
@@ -101,7 +101,7 @@ CLOSED_BY = {
 
 
 class Frame:
-    """An open construct: its kind, the token put out that opened it, and where that is among the tokens of the text."""
+    """An open construct: its kind, the output token that opened it, and that token's index in the input."""
 
     __slots__ = ("bullet", "column", "follows_operand", "has_except", "index", "kind", "outer_list", "token")
 
@@ -110,22 +110,22 @@ class Frame:
         self.token = token
         self.index = index
         self.follows_operand = follows_operand
-        """For a bracket: whether it is an argument's or an index's, so that no set or function begins with it."""
+        """For a bracket: true if it holds arguments or an index, and so cannot begin a set or function."""
         self.has_except = False
-        """For a bracket: whether EXCEPT has been read in it."""
+        """For a bracket: true once EXCEPT has been read inside it."""
         self.column = 0
         """For a list: the column of its bullets."""
         self.bullet = token
-        """For a list: the bullet of the item that is being read."""
+        """For a list: the bullet of the current item."""
         self.outer_list: Frame | None = None
 
     def begins_function(self) -> bool:
-        """Whether a `|->` may tell that this is the bracket of a function or record."""
+        """Test whether a `|->` inside this frame would make it a function or record constructor."""
         return self.kind == "LSQUARE" and not self.follows_operand and not self.has_except
 
 
 class Layout:
-    """One pass over the tokens of one text: `output` is what the parser gets, `failure` why the pass stopped short."""
+    """The layout pass over one token list. `output` goes to the parser; `failure` is the error that stopped it."""
 
     def __init__(self, tokens: list[Token]) -> None:
         self.tokens = tokens
@@ -135,13 +135,13 @@ class Layout:
         self.list: Frame | None = None
         """The innermost open list."""
         self.previous = ""
-        """The type of the last token of the text that was put out."""
+        """The output type of the most recent input token."""
         self.ended_lists: dict[Token, Token] = {}
-        """Token that ended lists → the first bullet of the outermost of them, for the sake of messages."""
+        """For error hints: maps each token that ended lists to the first bullet of the outermost one."""
         self.has_tabs = bool(tokens) and "\t" in tokens[0].span.source.text
 
     def run(self) -> None:
-        """Fill `output`."""
+        """Process all tokens into `output`, stopping at the first error."""
         for index, token in enumerate(self.tokens):
             innermost = self.list
             if innermost is not None and self.column(token) <= innermost.column:
@@ -155,19 +155,19 @@ class Layout:
             self.close_soft(self.tokens[-1])
 
     def column(self, token: Token) -> int:
-        """The column by which a token is aligned: tab stops are eight apart, as SANY has them."""
+        """Return a token's column for alignment, with tab stops every eight columns as in SANY."""
         column = token.span.column
         if self.has_tabs:
             column = len(token.span.source.line(token.span.line)[: column - 1].expandtabs(8)) + 1
         return column
 
     def peek(self, index: int, distance: int = 1) -> str:
-        """The type, before any change, of the token `distance` after the one at `index`."""
+        """Return the lexer's type for the token at `index + distance`, or "END" past the last one."""
         index += distance
         return self.tokens[index].type if index < len(self.tokens) else "END"
 
     def put(self, kind: str, token: Token) -> Token:
-        """Put out `token` in the role `kind`."""
+        """Append `token` to the output with type `kind`."""
         if kind != token.type:
             token = Token(kind, token.value, token.span)
         self.output.append(token)
@@ -185,7 +185,7 @@ class Layout:
         self.list = frame
 
     def pop(self, cause: Token) -> None:
-        """Leave the innermost construct; the end of a list is told to the parser."""
+        """Close the innermost frame. If it is a list, emit LIST_END."""
         frame = self.frames.pop()
         if frame.kind == LIST:
             self.list = frame.outer_list
@@ -193,13 +193,13 @@ class Layout:
             self.output.append(Token("LIST_END", "", self.output[-1].span, cause))
 
     def close_soft(self, cause: Token) -> Frame | None:
-        """Leave the lists and CASE arms inside the innermost hard frame, which is returned."""
+        """Close the lists and CASE arms inside the innermost hard frame, and return that frame."""
         while self.frames and self.frames[-1].kind in SOFT:
             self.pop(cause)
         return self.frames[-1] if self.frames else None
 
     def leave_lists(self, token: Token) -> None:
-        """End every list that `token` does not stand to the right of, save one that it is the next bullet of."""
+        """Close every list whose bullets are at or right of `token`, unless `token` is the list's next bullet."""
         while self.list is not None and self.column(token) <= self.list.column:
             frame = self.frames[-1]
             if frame.kind == LIST:
@@ -211,7 +211,7 @@ class Layout:
             self.pop(token)
 
     def misaligned(self, token: Token, innermost: Frame, frame: Frame) -> ParseError:
-        """The error for a token that would end a list item inside a bracket, IF, LET … that the item has opened."""
+        """Build the error for a token whose column ends a list item that still has an open bracket, IF or LET."""
         bullet, opener = innermost.bullet, frame.token.text
         return ParseError(
             f"a list item ends here, and its `{opener}` is still open",
@@ -222,16 +222,16 @@ class Layout:
             notes=[(f"`{opener}` opens here", frame.token.span), (f"the `{bullet.text}` of the item", bullet.span)],
         )
 
-    # --- roles -------------------------------------------------------------------------------------------------------
+    # --- token types --------------------------------------------------------------------------------------------------
 
     def place(self, index: int, token: Token) -> None:
-        """Put one token out in its role, and before it the ends of the lists that it closes."""
+        """Emit one token with its resolved type, after the ends of any lists that it closes."""
         kind, previous = token.type, self.previous
         if previous == "BANG" and kind in SELECTORS:
             self.put("SELECTOR", token)
         elif kind == "IDENT":
             if previous in ENDS_OPERAND:
-                # No expression goes on with an operand: a definition begins.
+                # A name cannot follow an operand in an expression, so it starts a new definition.
                 self.close_soft(token)
             self.put(kind, token)
         elif (
@@ -253,23 +253,18 @@ class Layout:
             if kind in OPENS and not (kind == "CASE" and previous == "STEP"):
                 self.frames.append(Frame(OPENS[kind], output, index, previous in ENDS_OPERAND))
 
-    def is_name(self, index: int) -> bool:
-        """Whether the reserved word at `index` is used as the name of a module or a field."""
-        is_due = self.previous in NAME_CONTEXT or self.peek(index) == "MAPSTO"
-        return is_due and self.tokens[index].value.isidentifier()
-
     def end_lists(self, token: Token) -> None:
-        """Close lists before `token`; a `|->` also tells what its `[` is."""
+        """Close the open lists before `token`. A `|->` also marks its `[` as a record or function constructor."""
         hard = self.close_soft(token)
         if token.type == "EXCEPT" and hard is not None:
             hard.has_except = True
         if token.type == "MAPSTO" and hard is not None and hard.begins_function():
             hard.token.type = "LSQUARE_RECORD" if self.peek(hard.index, 2) == "MAPSTO" else "LSQUARE_FUNCTION"
 
-    def is_mistaken(self, bracket: Frame, end: int) -> bool:
-        r"""Whether SANY, which looks no further than `x \in`, mistakes a bracket that closes at `end` for another.
+    def is_misread(self, bracket: Frame, end: int) -> bool:
+        """Test whether SANY would misread a bracket that closes at `end`, since it looks no further than `x \\in`.
 
-        It takes `[x \in S => P]_v` for a function and `{<<x, y>> \in S}` for a filter, and refuses them.
+        It takes `[x \\in S => P]_v` for a function and `{<<x, y>> \\in S}` for a filter, and rejects both.
         """
         first = bracket.index + 1
         if bracket.token.type == "LBRACE":
@@ -277,8 +272,8 @@ class Layout:
         is_header = bracket.follows_operand and self.peek(end) == "DEFEQ"
         return bracket.token.type == "LSQUARE" and not is_header and self.is_bound(first)
 
-    def mistaken(self, bracket: Frame) -> ParseError:
-        """The error for such a bracket."""
+    def misread_error(self, bracket: Frame) -> ParseError:
+        """Build the error for a bracket that SANY would misread as a function or set filter."""
         kind, sign = ("set filter", "`:`") if bracket.kind == "LBRACE" else ("function", "`|->`")
         opener = bracket.token.text
         return ParseError(
@@ -288,9 +283,9 @@ class Layout:
         )
 
     def close(self, index: int, token: Token) -> None:
-        """Put out a token that closes the innermost hard frame, or one for the parser to refuse.
+        """Emit a closing token, and pop the innermost hard frame if it matches. The parser reports mismatches.
 
-        A `:` or `->` that closes none tells what its bracket is.
+        A `:` or `->` that closes no frame determines the type of the enclosing bracket.
         """
         kind = token.type
         hard = self.close_soft(token)
@@ -298,8 +293,8 @@ class Layout:
         if is_match:
             assert hard is not None
             self.frames.pop()
-            if self.is_mistaken(hard, index):
-                self.failure = self.mistaken(hard)
+            if self.is_misread(hard, index):
+                self.failure = self.misread_error(hard)
                 return
         elif kind == "COLON" and hard is not None and not hard.follows_operand:
             if hard.kind == "LSQUARE":
@@ -307,14 +302,14 @@ class Layout:
             elif hard.kind == "LBRACE":
                 hard.token.type = "LBRACE_FILTER" if self.is_bound(hard.index + 1) else "LBRACE_MAP"
         elif kind == "ARROW" and hard is not None and hard.kind == "LSQUARE" and self.is_bound(hard.index + 1):
-            # `[x \in S -> e]` is refused, as SANY does: it would mean functions from a boolean.
+            # Reject `[x \in S -> e]` as SANY does: it would be the set of functions whose domain is a Boolean.
             hard.token.type = "LSQUARE_FUNCTION"
         output = self.put(kind, token)
         if is_match and kind in REOPENS:
             self.frames.append(Frame(REOPENS[kind], output, hard.index if hard else 0))
 
     def is_bound(self, index: int) -> bool:
-        r"""Whether `x \in`, `x, y \in` or `<<…>> \in` stands at `index`: what SANY takes for the start of a bound."""
+        """Test for `x \\in`, `x, y \\in` or `<<…>> \\in` at `index`, which SANY takes for the start of a bound."""
         if self.peek(index, 0) == "LANGLE":
             return self.peek(self.after_bracket(index), 0) == "MEMBER"
         while self.peek(index, 0) == "IDENT" and self.peek(index) == "COMMA":
@@ -322,7 +317,7 @@ class Layout:
         return self.peek(index, 0) == "IDENT" and self.peek(index) == "MEMBER"
 
     def place_symbol(self, index: int, token: Token) -> None:
-        """Put out an operator symbol: infix, prefix, the operator itself, a bullet, or the separator of CASE arms."""
+        """Emit an operator symbol as an infix or prefix operator, an operator name, a bullet or a CASE separator."""
         kind = token.type
         if kind == "JUNCTION" and self.is_next_bullet(token):
             assert self.list is not None
@@ -346,28 +341,28 @@ class Layout:
             self.put(kind, token)
 
     def is_next_bullet(self, token: Token) -> bool:
-        """Whether `token` is the next bullet of the innermost list."""
+        """Test whether `token` is the next bullet of the innermost list."""
         bullets = self.list
         return bullets is not None and bullets.token.value == token.value and bullets.column == self.column(token)
 
     def is_operator_name(self, index: int, kind: str) -> bool:
-        """Whether the symbol at `index`, where an operand is due, stands for the operator itself."""
-        following = self.peek(index)
-        if following in ("COMMA", "GETS", "RPAREN"):
+        """Test whether the symbol at `index`, in operand position, names the operator instead of applying it."""
+        after = self.peek(index)
+        if after in ("COMMA", "GETS", "RPAREN"):
             return True
         if kind in ("EQUALS", "INFIX", "MEMBER", "NEGATIVE", "POSTFIX"):
-            return following == "LPAREN" or self.previous == "GETS" or self.is_in_def_list()
-        return self.previous == "GETS" and following not in STARTS_OPERAND
+            return after == "LPAREN" or self.previous == "GETS" or self.is_in_def_list()
+        return self.previous == "GETS" and after not in STARTS_OPERAND
 
     def is_in_def_list(self) -> bool:
-        """Whether the names of a DEF are being read, as in `BY DEF F, +`."""
+        """Test whether the pass is inside the name list of a DEF, as in `BY DEF F, +`."""
         for token in reversed(self.output):
             if token.type not in ("COMMA", "IDENT", "OPERATOR", "STEP_NAME"):
                 return token.type == "DEF"
         return False
 
     def place_case_separator(self, index: int, token: Token) -> None:
-        """Put out a `[]` that follows an operand, and so begins the next arm of the innermost CASE."""
+        """Emit a `[]` that follows an operand, and so begins the next arm of the innermost CASE."""
         while self.frames and self.frames[-1].kind == LIST:
             self.pop(token)
         output = self.put("CASE_SEP", token)
@@ -375,7 +370,7 @@ class Layout:
             self.frames[-1] = Frame("CASE_GUARD", output, index)
 
     def is_split_argument(self, index: int, token: Token) -> bool:
-        """Whether `(+)` is no operator but the argument list of `F(+)`, though the longest symbol was read."""
+        """Test whether the token `(+)` is really the argument list in `F(+)` and not an infix operator."""
         before = self.tokens[index - 1]
         return (
             self.previous == "IDENT"
@@ -386,7 +381,7 @@ class Layout:
         )
 
     def place_split(self, token: Token) -> None:
-        """Put out `(+)` as three tokens."""
+        """Emit `(+)` as three tokens."""
         span = token.span
         for offset, (kind, value) in enumerate((("LPAREN", "("), ("OPERATOR", token.value[1]), ("RPAREN", ")"))):
             column = span.column + offset
@@ -395,7 +390,7 @@ class Layout:
     # --- proofs ------------------------------------------------------------------------------------------------------
 
     def place_step(self, index: int, token: Token) -> None:
-        """Put out the name of a proof step: a reference to it, or its beginning."""
+        """Emit the name of a proof step, either as a reference or as the start of a step."""
         named = token.value[-1].isalnum() or token.value[-1] == "_"
         if named and self.previous not in BEFORE_STEP:
             self.put("STEP_NAME", token)
@@ -403,11 +398,11 @@ class Layout:
         self.close_soft(token)
         self.put("STEP", token)
         if self.is_definition(index + 1):
-            # DEFINE may be left out; with it the grammar needs no more than one token to tell what comes.
+            # DEFINE is optional. Insert it so that the grammar needs only one token of lookahead.
             self.output.append(Token("DEFINE", "DEFINE", token.span, token))
 
     def is_definition(self, index: int) -> bool:
-        """Whether what stands at `index` is the left side of a definition and its `==`."""
+        """Test whether the tokens at `index` are the left side of a definition followed by `==`."""
         first, second = self.peek(index, 0), self.peek(index)
         if first in ("NEGATIVE", "PREFIX"):
             index += 2
@@ -424,7 +419,7 @@ class Layout:
         return self.peek(index, 0) == "DEFEQ"
 
     def after_bracket(self, index: int) -> int:
-        """The index after the bracket that closes the one at `index`."""
+        """Return the index just past the bracket that closes the one at `index`."""
         depth = 0
         while index < len(self.tokens):
             kind = self.tokens[index].type

@@ -1,8 +1,7 @@
-r"""Cuts the text of a module into tokens, without what stands outside it, comments (`\*`, nested `(* *)`) and space.
+"""Splits a module into tokens, skipping white space, comments (`\\*`, nested `(* *)`) and text outside the module.
 
-As SANY's lexer does, the longest symbol wins, with no regard to word boundaries after a backslash (`\Ex` is `\E x`).
-PlusCal needs no care: it stands in comments. Which of its several roles a token such as `[]` or `{` has is not decided
-here but in `layout`.
+As in SANY, the longest symbol wins, and word boundaries after a backslash are ignored (`\\Ex` is `\\E x`). PlusCal is
+inside comments, so it is skipped too. `layout` later decides the role of ambiguous tokens such as `[]` and `{`.
 """
 
 from __future__ import annotations
@@ -16,7 +15,7 @@ from .words import KEYWORDS
 
 
 class Token:
-    """A terminal of the grammar: its type, its value (operators in their canonical spelling) and its place."""
+    """A terminal of the grammar: its type, its value (operators in their canonical spelling) and its span."""
 
     __slots__ = ("cause", "span", "type", "value")
 
@@ -25,7 +24,7 @@ class Token:
         self.value = value
         self.span = span
         self.cause = cause
-        """For a token that `layout` has put in: the token of the text that made it do so."""
+        """For a token that `layout` inserted: the source token that caused the insertion."""
 
     def __repr__(self) -> str:
         return f"Token({self.type}, {self.value!r})"
@@ -37,7 +36,7 @@ class Token:
 
 
 def kinds(names: str) -> frozenset[str]:
-    """A set of token types, written with spaces between them."""
+    """Split a space-separated list of token types into a set."""
     return frozenset(names.split())
 
 
@@ -78,7 +77,7 @@ OPERATOR_KINDS = {"=": "EQUALS", "\\in": "MEMBER", "-": "MINUS", "-.": "NEGATIVE
 
 
 def _symbol_kinds() -> dict[str, tuple[str, str]]:
-    """Each symbol, in each spelling → its token type and value."""
+    """Map every spelling of every symbol to its token type and value."""
     kinds = {spelling: (kind, QUANTIFIERS.get(spelling, spelling)) for spelling, kind in PUNCTUATION.items()}
     for table, kind in ((POSTFIX, "POSTFIX"), (PREFIX, "PREFIX"), (INFIX, "INFIX")):
         for symbol in [*table, *(spelling for spelling, name in SPELLINGS.items() if name in table)]:
@@ -101,7 +100,7 @@ TOKEN = re.compile(
     r"|(?P<begin>----+ *MODULE\b)|(?P<separator>----+)|(?P<end>====+)"
     r"|(?P<boxed>\[\](?:ASSUME|PROVE)\b)"
     r"|(?P<fairness>[WS]F_)"
-    # `!=` is no symbol, and nearly always a mistake; yet `F!=(a, b)` applies a part of F.
+    # `!=` is not a TLA+ symbol and is nearly always a mistake, but `F!=(a, b)` is a valid subexpression name.
     rf"|(?P<symbol>{SYMBOL}|!(?!=[\s\w]))"
     r")"
 )
@@ -112,9 +111,9 @@ SPACE = re.compile(r"(?:[ \t\r\n\f]+|\\\*[^\n]*)*+")
 
 
 class Lexer:
-    """One pass over one source, as far as offset `end`: `tokens` holds what was read, `failure` why that stopped short.
+    """Tokenises a source up to offset `end`. `tokens` has the result; `failure` is the error that stopped it.
 
-    The failure is kept rather than raised, so that an error of grammar before it is told first.
+    The error is stored instead of raised, so that an earlier grammar error is reported first.
     """
 
     def __init__(self, source: Source, end: int | None = None) -> None:
@@ -127,7 +126,7 @@ class Lexer:
         self.module_depth = 0
 
     def span(self, start: int, end: int) -> Span:
-        """The place of `text[start:end]`, which is no earlier than any place asked for before, and on one line."""
+        """Return the span of `text[start:end]`. It must be on one line, and `start` must not decrease between calls."""
         newline = self.text.find("\n", self.line_start, start)
         while newline >= 0:
             self.line += 1
@@ -188,7 +187,7 @@ class Lexer:
             self.failure = self.illegal(space.end())
 
     def skip_comment(self, start: int) -> int:
-        """The position after the comment, which may hold others, that opens at `start`."""
+        """Return the position after the possibly nested comment that opens at `start`."""
         depth = 0
         for edge in COMMENT_EDGE.finditer(self.text, start):
             depth += 1 if edge[0] == "(*" else -1
@@ -199,7 +198,7 @@ class Lexer:
         return len(self.text)
 
     def illegal(self, position: int) -> ParseError:
-        """The error for a character that begins no token."""
+        """Build the error for a character that cannot start a token."""
         character = self.text[position]
         if character == '"':
             return self.bad_string(position)
@@ -214,7 +213,7 @@ class Lexer:
         )
 
     def bad_string(self, position: int) -> ParseError:
-        """The error for a `"` that begins no string."""
+        """Build the error for a string with an invalid escape or no closing quote."""
         line_end = self.text.find("\n", position)
         rest = self.text[position : line_end if line_end >= 0 else len(self.text)].rstrip()
         body = re.match(r'"(?:[^"\\]|\\[ntrf\\"])*', rest)
@@ -247,14 +246,14 @@ class Lexer:
         got: str | None = None,
         hint: str | None = None,
     ) -> ParseError:
-        """A ParseError at `text[start:end]`."""
+        """Build a ParseError located at `text[start:end]`."""
         return ParseError(message, self.span(start, end), expected=expected, got=got, hint=hint)
 
 
 MINUS = "minus is written `-`"
 STRAIGHT_QUOTES = "the quotes of a string are straight double quotes"
 CHARACTER_HINTS = {
-    ";": "TLA+ has no `;`: definitions and list items end by themselves",
+    ";": "TLA+ has no `;`: definitions and list items need no terminator",
     "`": STRAIGHT_QUOTES,
     "“": STRAIGHT_QUOTES,
     "”": STRAIGHT_QUOTES,

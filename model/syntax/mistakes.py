@@ -1,4 +1,4 @@
-r"""Turns a refused token into what a reader of TLA+ can act on: what was expected, and the likely mistake."""
+"""Turns an unexpected token into a syntax error that says what was expected and names the likely mistake."""
 
 from __future__ import annotations
 
@@ -36,28 +36,29 @@ GROUPS: tuple[tuple[str, str, str], ...] = (
     ("STEP", "a proof or the next proof step", "BY OBVIOUS OMITTED PROOF"),
     ("SYMBOL_LEVEL", "NEW and a declaration", "CONSTANT VARIABLE NEW"),
 )
-"""Terminal whose acceptance shows what is expected, its words, and the terminals that go without saying then."""
+"""Rows of (indicator terminal, description, terminals covered). If the indicator is expected, a message gives the
+description instead of listing the terminals."""
 
-UNSPOKEN = kinds("LIST_BEGIN LIST_END LIST_ITEM NEGATIVE PREFIX SELECTOR")
+UNLISTED = kinds("LIST_BEGIN LIST_END LIST_ITEM NEGATIVE PREFIX SELECTOR")
 
 
 def expectation(accepts: Iterable[str]) -> str | None:
-    """What a set of terminals means to a reader: `an expression, `)` or `,``."""
+    """Describe a set of expected terminals in words, such as "an expression, `)` or `,`"."""
     left = set(accepts)
     words: list[str] = []
     for sign, wording, members in GROUPS:
         if sign in left:
             words.append(wording)
             left -= {sign, *members.split()}
-    words += sorted(WORDING[kind] for kind in left - UNSPOKEN if kind in WORDING)
+    words += sorted(WORDING[kind] for kind in left - UNLISTED if kind in WORDING)
     if not words:
         return None
     return words[0] if len(words) == 1 else f"{', '.join(words[:-1])} or {words[-1]}"
 
 
-def explain(refused: object, accepts: frozenset[str], lexer: Lexer, layout: Layout) -> ParseError:
-    """The ParseError for a token that the grammar refuses where it would have taken one of `accepts`."""
-    place = Place(refused, accepts, lexer, layout)
+def explain(unexpected: object, accepts: frozenset[str], lexer: Lexer, layout: Layout) -> ParseError:
+    """Build the ParseError for an unexpected token, where the grammar expected one of `accepts`."""
+    place = Place(unexpected, accepts, lexer, layout)
     special = unknown_operator(place)
     if special is not None:
         return special
@@ -76,7 +77,7 @@ def explain(refused: object, accepts: frozenset[str], lexer: Lexer, layout: Layo
 
 
 def unknown_operator(place: Place) -> ParseError | None:
-    r"""`x \foo y`: `\`, or a shorter operator, and a name have been read, and what follows is refused."""
+    """Detect an unknown operator such as `\\foo`, which the lexer splits into a shorter operator and a name."""
     for offset in (0, -1, -2, -3):
         slash, name = place.near(offset), place.near(offset + 1)
         if slash is None or name is None or not adjacent(slash, name) or not is_a(name, "IDENT"):
@@ -94,7 +95,7 @@ def unknown_operator(place: Place) -> ParseError | None:
 
 
 def stray_token(place: Place) -> Token | None:
-    """The token before the refused one, if it was taken for the start of a definition and hardly is one."""
+    """Return the token before the unexpected one if it was probably misparsed as the start of a definition."""
     if place.accepts == {"DEFEQ"} and is_a(place.near(-2), "PREFIX", "NEGATIVE"):
         start, before = place.near(-2), place.near(-3)
     else:
@@ -108,7 +109,7 @@ def stray_token(place: Place) -> Token | None:
 
 
 def stray_expectation(place: Place, stray: Token) -> tuple[str, str]:
-    """What is due where a token stands that begins no definition, and what is there."""
+    """Return the "expected" and "got" texts for a token found by `stray_token`."""
     names = place.near(-1)
     declaration = place.declaration() if stray is names else None
     if declaration is not None:

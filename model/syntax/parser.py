@@ -7,7 +7,7 @@ from typing import Any
 
 from ..source import Source
 from . import tree
-from .lalr import Refused, parser
+from .lalr import UnexpectedToken, parser
 from .layout import Layout
 from .lexer import Lexer, Token
 from .mistakes import explain
@@ -15,7 +15,7 @@ from .precedence import unwrap
 
 
 def parse_module(source: Source) -> tree.Module:
-    """The first module of a text, with the modules nested in it; what stands before and after it is ignored.
+    """Parse the first module of a text, including its inner modules. Text before and after it is ignored.
 
     Raises ParseError.
     """
@@ -25,7 +25,7 @@ def parse_module(source: Source) -> tree.Module:
 
 
 def parse_expression(source: Source, start: int = 0, end: int | None = None) -> tree.Expr:
-    """The expression that a text is, or that part of it from offset `start` to `end`. Raises ParseError."""
+    """Parse the text between offsets `start` and `end` as an expression. Raises ParseError."""
     lexer = Lexer(source, end)
     lexer.scan(start)
     return unwrap(_parse(lexer, "expr"))
@@ -36,12 +36,12 @@ def _parse(lexer: Lexer, start: str) -> Any:
     layout.run()
     try:
         return parser().parse(_until_failure(lexer, layout), start)
-    except Refused as refused:
-        raise explain(refused.token, refused.accepts, lexer, layout) from None
+    except UnexpectedToken as error:
+        raise explain(error.token, error.accepts, lexer, layout) from None
 
 
 def _until_failure(lexer: Lexer, layout: Layout) -> Iterator[Token]:
-    """The tokens; then, if reading stopped short, the reason: an error of grammar before it comes first."""
+    """Yield the tokens, then raise any lexer or layout error. An earlier grammar error is thus reported first."""
     yield from layout.output
     failure = layout.failure or lexer.failure
     if failure is not None:

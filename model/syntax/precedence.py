@@ -1,8 +1,8 @@
-r"""Folds a flat sequence of operands and operators into applications, by the precedence ranges of `symbols`.
+"""Folds a flat sequence of operands and operators into a tree, using the precedence ranges in `symbols`.
 
-The rules are those of SANY's operator stack: of two neighbouring operators the one whose range lies wholly above the
-other's takes the operand between them; the same operator twice groups to the left if it may; anything else is an error
-that only parentheses can settle.
+The rules are those of SANY's operator stack. Of two adjacent operators, the one whose range is entirely above the
+other's binds tighter. A left-associative operator may follow itself. Any other combination is an error and needs
+parentheses.
 """
 
 from __future__ import annotations
@@ -19,10 +19,10 @@ JUNCTIONS = ("/\\", "\\/")
 
 
 class Operand:
-    """An operand that is more than its node: one in parentheses, or one that ends in a postfix operator.
+    """Wraps an expression that is parenthesised or ends in a postfix operator.
 
-    `span` includes the parentheses. `postfix` is the first postfix operator that no parentheses hide: it may be in
-    conflict with a prefix operator.
+    `span` includes the parentheses. `postfix` is the first postfix operator outside parentheses; its precedence may
+    conflict with that of a prefix operator.
     """
 
     __slots__ = ("node", "postfix", "span")
@@ -37,12 +37,12 @@ Item = Token | Operand | tree.Expr
 
 
 def unwrap(child: Any) -> Any:
-    """The node of an operand; anything else is itself."""
+    """Return the node inside an `Operand`, or any other child unchanged."""
     return child.node if isinstance(child, Operand) else child
 
 
 class _Folder:
-    """A shunting yard. Of each operand the n-ary operator that may still take another one is kept beside it."""
+    """The shunting-yard algorithm. Each stacked operand records the n-ary operator, if any, that may extend it."""
 
     def __init__(self) -> None:
         self.operands: list[tuple[tree.Expr, Span, str | None]] = []
@@ -106,7 +106,7 @@ class _Folder:
 
 
 def conflict(first: Token, second: Token, hint: str) -> ParseError:
-    """The error for two operators of which neither takes precedence."""
+    """Build the error for two operators whose precedence ranges overlap."""
     if first.value == second.value:
         message = f"`{first.text}` does not associate: it may not follow itself without parentheses"
     else:
@@ -117,12 +117,12 @@ def conflict(first: Token, second: Token, hint: str) -> ParseError:
         expected="parentheses that say which comes first",
         got=f"`{second.text}` after `{first.text}`",
         hint=hint,
-        notes=[(f"`{first.text}` stands here", first.span)],
+        notes=[(f"`{first.text}` is here", first.span)],
     )
 
 
 def fold(items: list[Item]) -> Operand | tree.Expr:
-    """What a sequence of operators and operands means; the grammar has seen to it that it is an expression."""
+    """Fold operators and operands into one expression. The grammar guarantees that they alternate correctly."""
     if len(items) == 1:
         only = items[0]
         assert not isinstance(only, Token)
@@ -141,13 +141,13 @@ def fold(items: list[Item]) -> Operand | tree.Expr:
 
 
 def _feed(folder: _Folder, items: list[Item]) -> None:
-    operand_due = True
+    expects_operand = True
     for item in items:
         if not isinstance(item, Token):
             folder.operand(item)
-            operand_due = False
-        elif operand_due:
+            expects_operand = False
+        elif expects_operand:
             folder.prefix(item)
         else:
             folder.infix(item)
-            operand_due = True
+            expects_operand = True

@@ -11,7 +11,7 @@ LEVEL = re.compile(r"<([0-9]+|[*+])>")
 
 
 class Step:
-    """A proof step: its name, such as `<1>2.`, and whether it is a QED step."""
+    """A proof step: the token of its name, such as `<1>2.`, and a flag for QED steps."""
 
     __slots__ = ("is_qed", "token")
 
@@ -21,7 +21,7 @@ class Step:
 
 
 class _Level:
-    """A proof that is being read, with its level, and whether its QED step has been seen."""
+    """An open level of a proof. `is_over` is set once its QED step has been seen."""
 
     __slots__ = ("is_over", "number")
 

@@ -1,8 +1,8 @@
-r"""The operator symbols of TLA+: their spellings, their one canonical spelling, fixity, precedence and associativity.
+"""The operator symbols of TLA+, with their spellings, fixity, precedence and associativity.
 
-The figures are Specifying Systems, tables 5, 6 and 8, as `tla2sany.parser.Operators` has them (ten times the book's).
-A symbol's precedence is a range: two operators whose ranges overlap may not stand next to each other without
-parentheses, save that an operator which associates to the left may follow itself.
+The precedences come from tables 5, 6 and 8 of Specifying Systems, multiplied by ten as in `tla2sany.parser.Operators`.
+A precedence is a range. Two operators with overlapping ranges cannot be adjacent without parentheses, except that a
+left-associative operator may follow itself.
 """
 
 from __future__ import annotations
@@ -11,7 +11,7 @@ from typing import NamedTuple
 
 
 class Fixity(NamedTuple):
-    """Precedence range of one operator; the higher binds the tighter."""
+    """The precedence range of an operator. Higher values bind more tightly."""
 
     low: int
     high: int
@@ -22,8 +22,8 @@ def _table(rows: str) -> dict[str, Fixity]:
     """Read rows of `low-high associativity: symbols`."""
     table: dict[str, Fixity] = {}
     for row in rows.strip().splitlines():
-        figures, symbols = row.split(": ", 1)
-        precedence, associativity = figures.split()
+        properties, symbols = row.split(": ", 1)
+        precedence, associativity = properties.split()
         low, high = precedence.split("-")
         for symbol in symbols.split():
             table[symbol] = Fixity(int(low), int(high), associativity == "left")
@@ -138,9 +138,9 @@ SPELLINGS: dict[str, str] = {
     }.items()
     for spelling in spellings.split()
 }
-"""Other spellings, ASCII and unicode (tlaplus/rfcs#5), of an operator symbol → its canonical spelling."""
+"""Maps each alternative ASCII or Unicode (tlaplus/rfcs#5) spelling of an operator to the canonical one."""
 
 
 def canonical(symbol: str) -> str:
-    """The one spelling under which an operator symbol is known."""
+    """Return the canonical spelling of an operator symbol."""
     return SPELLINGS.get(symbol, symbol)

@@ -1,8 +1,8 @@
-"""The syntax tree: what a module says, before any name is resolved. Positions are kept on every node.
+"""The syntax tree of a module, before name resolution. Every node has a source span.
 
-Operators of the language and of the user, prefix, infix and postfix alike, are applications: `a + b` is
-`Apply(Name((), "+"), (a, b))`. Symbols have one spelling, the one of `semantics.operators` (`\\leq`, `=<` and `≤` are
-all `\\leq`). Parentheses are gone, save that `Times` is n-ary only where no parentheses stood.
+Built-in and user-defined prefix, infix and postfix operators all become applications: `a + b` is `Apply(Name((), "+"),
+(a, b))`. Symbols use the canonical spelling of `semantics.operators` (`\\leq`, `=<` and `≤` are all `\\leq`).
+Parentheses leave no node, but a parenthesised product is not flattened into an enclosing `Times`.
 """
 
 from __future__ import annotations
@@ -29,7 +29,7 @@ class Selector(Node):
 
 
 class Name(Node):
-    """A reference: `x`, `+` (an operator as argument), `I!Op`, `I(1)!J!Op`; `path` is what is before the last `!`."""
+    """A reference: `x`, `+` (an operator as argument), `I!Op`, `I(1)!J!Op`. `path` is the part before the last `!`."""
 
     path: tuple[Selector, ...]
     name: str
@@ -41,7 +41,7 @@ class Apply(Node):
 
 
 class Number(Node):
-    """`12`, `\\hFF`, `\\b101`, `\\o17`; a decimal such as `1.5` is kept as its text."""
+    """A number: `12`, `\\hFF`, `\\b101`, `\\o17`. A decimal such as `1.5` is stored as text."""
 
     value: int | str
 
@@ -51,11 +51,11 @@ class String(Node):
 
 
 class At(Node):
-    """`@`."""
+    """The `@` that refers to the old value in an EXCEPT clause."""
 
 
 class Bound(Node):
-    """`x, y \\in S` or `<<x, y>> \\in S` (is_tuple). `set` is None for an unbounded `x, y`."""
+    """Bound variables: `x, y \\in S` or `<<x, y>> \\in S` (`is_tuple`). `set` is None for an unbounded `x, y`."""
 
     names: tuple[Ident, ...]
     set: Expr | None
@@ -67,7 +67,7 @@ class Ident(Node):
 
 
 class Quantifier(Node):
-    """`\\A`, `\\E`, `\\AA`, `\\EE`."""
+    """A quantified formula. `kind` is `\\A`, `\\E`, `\\AA` or `\\EE`."""
 
     kind: str
     bounds: tuple[Bound, ...]
@@ -84,41 +84,41 @@ class SetEnumeration(Node):
 
 
 class SetFilter(Node):
-    """`{x \\in S : P}`."""
+    """A set filter: `{x \\in S : P}`."""
 
     bound: Bound
     predicate: Expr
 
 
 class SetMap(Node):
-    """`{e : x \\in S, y \\in T}`."""
+    """A set map: `{e : x \\in S, y \\in T}`."""
 
     element: Expr
     bounds: tuple[Bound, ...]
 
 
 class FunctionConstructor(Node):
-    """`[x \\in S |-> e]`."""
+    """A function constructor: `[x \\in S |-> e]`."""
 
     bounds: tuple[Bound, ...]
     body: Expr
 
 
 class FunctionSet(Node):
-    """`[S -> T]`."""
+    """A set of functions: `[S -> T]`."""
 
     domain: Expr
     range: Expr
 
 
 class Record(Node):
-    """`[a |-> 1, b |-> 2]`."""
+    """A record constructor: `[a |-> 1, b |-> 2]`."""
 
     fields: tuple[tuple[Ident, Expr], ...]
 
 
 class RecordSet(Node):
-    """`[a : S, b : T]`."""
+    """A set of records: `[a : S, b : T]`."""
 
     fields: tuple[tuple[Ident, Expr], ...]
 
@@ -128,27 +128,27 @@ class Tuple(Node):
 
 
 class Times(Node):
-    """`S \\X T \\X U`, at least two factors."""
+    """A Cartesian product of two or more sets: `S \\X T \\X U`."""
 
     factors: tuple[Expr, ...]
 
 
 class FunctionApplication(Node):
-    """`f[x]`, `f[x, y]`."""
+    """A function application: `f[x]` or `f[x, y]`."""
 
     function: Expr
     args: tuple[Expr, ...]
 
 
 class Dot(Node):
-    """`r.field`."""
+    """A field access: `r.field`."""
 
     record: Expr
     field: Ident
 
 
 class Update(Node):
-    """`![i, j].a = e`: each step of the path is an index (a tuple of expressions) or a field."""
+    """An EXCEPT clause: `![i, j].a = e`. Each step of the path is an index (a tuple of expressions) or a field."""
 
     path: tuple[tuple[Expr, ...] | Ident, ...]
     value: Expr
@@ -176,14 +176,14 @@ class Let(Node):
 
 
 class Junction(Node):
-    """A conjunction (`/\\`) or disjunction (`\\/`) list, or the same infix: n-ary, flattened only as written."""
+    """An n-ary conjunction (`/\\`) or disjunction (`\\/`), bulleted or infix. Nested lists are not flattened."""
 
     operator: str
     items: tuple[Expr, ...]
 
 
 class ActionSubscript(Node):
-    """`[A]_v` (square) or `<<A>>_v` (angle)."""
+    """A subscripted action: `[A]_v`, or `<<A>>_v` if `is_angle`."""
 
     is_angle: bool
     action: Expr
@@ -191,7 +191,7 @@ class ActionSubscript(Node):
 
 
 class Fairness(Node):
-    """`WF_v(A)`, `SF_v(A)`; kind is "WF" or "SF"."""
+    """A fairness condition: `WF_v(A)` or `SF_v(A)`. `kind` is "WF" or "SF"."""
 
     kind: str
     subscript: Expr
@@ -199,14 +199,14 @@ class Fairness(Node):
 
 
 class Lambda(Node):
-    """`LAMBDA x, y : e`."""
+    """An anonymous operator: `LAMBDA x, y : e`."""
 
     params: tuple[Ident, ...]
     body: Expr
 
 
 class Label(Node):
-    """`name(params) :: e`."""
+    """A labelled expression: `name(params) :: e`."""
 
     name: str
     params: tuple[Ident, ...]
@@ -214,7 +214,7 @@ class Label(Node):
 
 
 class AssumeProve(Node):
-    """Only as the statement of a theorem; its contents are skipped."""
+    """An `ASSUME … PROVE …` statement of a theorem. Its contents are discarded."""
 
 
 Expr = (
@@ -272,7 +272,7 @@ class Recursive(Node):
 
 
 class OperatorDefinition(Node):
-    """`Op(a, F(_)) == e`, `a \\prec b == e`, `-. a == e`, `a ^+ == e`."""
+    """An operator definition: `Op(a, F(_)) == e`, `a \\prec b == e`, `-. a == e` or `a ^+ == e`."""
 
     name: Ident
     params: tuple[Parameter, ...]
@@ -281,7 +281,7 @@ class OperatorDefinition(Node):
 
 
 class FunctionDefinition(Node):
-    """`f[x \\in S, y \\in T] == e`."""
+    """A function definition: `f[x \\in S, y \\in T] == e`."""
 
     name: Ident
     bounds: tuple[Bound, ...]
@@ -290,7 +290,7 @@ class FunctionDefinition(Node):
 
 
 class Substitution(Node):
-    """`name <- e` of an INSTANCE."""
+    """One `name <- e` in the WITH clause of an INSTANCE."""
 
     name: Ident
     value: Argument
@@ -307,7 +307,7 @@ class Instance(Node):
 
 
 class Assumption(Node):
-    """ASSUME, ASSUMPTION, or AXIOM, which serves proofs alone."""
+    """An ASSUME, ASSUMPTION or AXIOM. Axioms are used only in proofs."""
 
     name: str | None
     body: Expr
@@ -315,7 +315,7 @@ class Assumption(Node):
 
 
 class Theorem(Node):
-    """THEOREM, LEMMA, PROPOSITION, COROLLARY; the proof is skipped."""
+    """A THEOREM, LEMMA, PROPOSITION or COROLLARY. Its proof is discarded."""
 
     name: str | None
     body: Expr

@@ -1,7 +1,7 @@
-"""Modules that were parsed before: their trees are kept in the user's cache, one file for each path.
+"""Caches the syntax trees of parsed modules on disk, one file per module.
 
-A tree is read back in a fifth of the time that its text takes to parse. It is that of this very text, and of this very
-parser, or it is made anew.
+Loading a tree is five times as fast as parsing its text. An entry is used only if both the text and the parser are
+unchanged.
 """
 
 from __future__ import annotations
@@ -23,16 +23,19 @@ PARSER = Path(__file__).parent
 
 
 def module_of(source: Source, name: str) -> tree.Module:
-    """As `parse_module` of `parser`; `name` tells apart the modules of one file. Raises ParseError."""
+    """Parse a module like `parser.parse_module`, using the cache. Raises ParseError.
+
+    `name` distinguishes the modules of one file.
+    """
     if source.path is None:
         return _parsed(source)
-    place = f"{source.path.absolute()}!{name}".encode(errors="surrogateescape")
-    origin = f"{_version()}\n{source.text}".encode(errors="surrogatepass")
+    location = f"{source.path.absolute()}!{name}".encode(errors="surrogateescape")
+    key = f"{_version()}\n{source.text}".encode(errors="surrogatepass")
     try:
         return _Reader(
-            cached(f"tree-{zlib.crc32(place):08x}", origin, lambda: _written(_parsed(source))), source
+            cached(f"tree-{zlib.crc32(location):08x}", key, lambda: _pickled(_parsed(source))), source
         ).load()
-    except RecursionError:  # too deep to be written
+    except RecursionError:  # the tree is too deep to pickle
         return _parsed(source)
 
 
@@ -44,13 +47,13 @@ def _parsed(source: Source) -> tree.Module:
 
 @cache
 def _version() -> str:
-    """Tells parsers apart: by the files that they are, and the Python that reads them."""
+    """Identify this parser by the Python version and by the times and sizes of its source files."""
     stats = [entry.stat() for folder in (PARSER, PARSER.parent) for entry in os.scandir(folder) if entry.is_file()]
     return f"{sys.version_info[:2]} {sorted((stat.st_mtime_ns, stat.st_size) for stat in stats)}"
 
 
 class _Writer(pickle.Pickler):
-    """Leaves the text out. A persistent id would do that too, but costs a call for each span that is read."""
+    """Pickles a tree without its source text. A persistent id would cost one call per span when loading."""
 
     def reducer_override(self, obj: object) -> Any:
         return (Source, ()) if isinstance(obj, Source) else NotImplemented
@@ -66,7 +69,7 @@ class _Reader(pickle.Unpickler):
         return (lambda: self._source) if found is Source else found
 
 
-def _written(module: tree.Module) -> bytes:
+def _pickled(module: tree.Module) -> bytes:
     data = io.BytesIO()
     _Writer(data, pickle.HIGHEST_PROTOCOL).dump(module)
     return data.getvalue()

@@ -1,4 +1,4 @@
-"""The words and numbers of TLA+. Configurations need them too, without the lexer, which is slow to import."""
+"""TLA+'s reserved words and number limit. The configuration reader needs them without the slow-to-import lexer."""
 
 KEYWORDS: dict[str, str] = {
     word: kind
@@ -46,7 +46,7 @@ KEYWORDS: dict[str, str] = {
     }.items()
     for word in words.split()
 }
-"""The reserved words."""
+"""Maps each reserved word to its token type."""
 
 MAX_DIGITS = 4000
-"""Digits of a number: Python reads no more than 4,300 of them."""
+"""The maximum number of digits in a number. Python refuses to convert more than 4,300."""

@@ -57,7 +57,7 @@ def test_a_search_without_memory_tells_its_figures(folder: Path) -> None:
     assert (ended.returncode, report["verdict"], report["error"]["kind"]) == (255, "error", "memory"), ended.stderr
     assert report["distinct"] > 1_000
     assert f"{report['distinct']:,} distinct" in ended.stdout
-    assert "the memory is exhausted" in ended.stderr and "Traceback" not in ended.stderr
+    assert "out of memory" in ended.stderr and "Traceback" not in ended.stderr
 
 
 @pytest.mark.skipif(not os.path.exists("/dev/full"), reason="there is no full device")

@@ -63,7 +63,7 @@ def test_other_commands(folder: Path) -> None:
 @pytest.mark.parametrize(
     ("options", "code", "message"),
     [
-        ([], 150, "if the file is in another folder, name that with --library"),
+        ([], 150, "if the file is in another folder, pass that folder with --library"),
         (["--library", "lib"], 150, "a file Other.tla beside this one, or in lib"),
         (["--library", "nowhere"], 2, "there is no folder nowhere"),
         (["-DTLA-Library=CommunityModules.jar"], 2, "the community modules need no option"),

@@ -234,8 +234,8 @@ def test_spans() -> None:
 @pytest.mark.parametrize(
     ("text", "place", "message"),
     [
-        ("INIT", (1, 1), "INIT names nothing"),
-        ("INIT NEXT Next", (1, 1), "INIT names nothing"),
+        ("INIT", (1, 1), "INIT is not followed by a name"),
+        ("INIT NEXT Next", (1, 1), "INIT is not followed by a name"),
         ("INIT A INIT B", (1, 8), "INIT is given more than once"),
         ("CHECK_DEADLOCK TRUE\nCHECK_DEADLOCK TRUE", (2, 1), "CHECK_DEADLOCK is given more than once"),
         ("CHECK_DEADLOCK yes", (1, 16), "CHECK_DEADLOCK takes a boolean"),
@@ -253,7 +253,7 @@ def test_spans() -> None:
         ("CONSTANT N = {1 2}", (1, 17), "unexpected `2`"),
         ("CONSTANT N = 1 +", (1, 17), "the value of `N` ends too early"),
         ("CONSTANT N = 1, M = 2", (1, 15), "a value ends before this `,`"),
-        ('CONSTANT N = "a\\b"', (1, 16), "this backslash cannot stand in a string"),
+        ('CONSTANT N = "a\\b"', (1, 16), "this backslash does not start a valid escape"),
         ("CONSTANT F() = 1", (1, 11), "`F()` has no arguments"),
         ("CONSTANT F(1) <- G", (1, 15), "`F` is given neither a value nor a definition"),
         ('CONSTANT N = "abc', (1, 14), "this string is not closed on its line"),
@@ -294,7 +294,7 @@ def test_what_has_no_meaning_here_is_left_out(keyword: str) -> None:
     config = read(f"INIT Init {keyword} P NEXT Next")
     assert config.next is not None and config.next.name == "Next"
     (warning,) = config.warnings
-    assert warning.startswith(f"M.cfg:1:11: {keyword} P is left out")
+    assert warning.startswith(f"M.cfg:1:11: {keyword} P is ignored")
 
 
 @pytest.mark.parametrize("text", ['"a\\\\b"', '{"a\\\\b"}', '<<"a\\\\b">>'])
@@ -328,4 +328,4 @@ def test_a_configuration_in_the_file_of_its_module() -> None:
     with pytest.raises(ConfigError) as caught:
         read_config(Source("N.tla", WITH_MODULES))
     assert caught.value.expected == "a line `---- CONFIG N ----`"
-    assert caught.value.hint == "it holds one of the name M, Other"
+    assert caught.value.hint == "it has a configuration named M, Other"

@@ -43,7 +43,7 @@ def test_bytes_that_are_not_utf_8_are_windows_1252_and_change_no_others() -> Non
 
 
 def test_damaged_utf_16_is_an_error_that_names_the_line() -> None:
-    with pytest.raises(InputError, match=r"line 2 of M.tla is not UTF-16"):
+    with pytest.raises(InputError, match=r"line 2 of M.tla is not valid UTF-16"):
         decode("a\nb".encode("utf-16") + b"\x00\xd8", "M.tla")
 
 

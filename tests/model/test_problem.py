@@ -83,7 +83,7 @@ def test_an_operator_of_a_standard_module_by_an_expression() -> None:
     [
         ("N = M + 1", "unknown name `M`"),
         ("N = {a} \\cup {b}", "unknown name `a`"),
-        ("N = x + 1", "the value of `N` is no constant"),
+        ("N = x + 1", "the value of `N` is not constant"),
         ("N = {x \\in 1..2 : TRUE}", "`x` is already defined"),
         ("N = Len(<<>>)", "unknown name `Len`"),
         ("N = Id(1, 2)", "`Id` takes 1 argument"),
@@ -357,12 +357,12 @@ def test_a_name_that_is_replaced_means_its_replacement() -> None:
 @pytest.mark.parametrize(
     ("config", "constants", "warning"),
     [
-        ("", "CONSTANTS N = 2 Op <- Id N = 3", "`N` is given more than once; `N = 3` counts"),
-        ("", "CONSTANTS N <- Other N = 3 Op <- Id", "`N` is given more than once; `N <- Other` counts"),
+        ("", "CONSTANTS N = 2 Op <- Id N = 3", "`N` is given more than once; `N = 3` is used"),
+        ("", "CONSTANTS N <- Other N = 3 Op <- Id", "`N` is given more than once; `N <- Other` is used"),
         ("", "CONSTANTS N = Other Op <- Id", "`Other` is a model value here, not the definition of that name"),
         ("", "CONSTANTS N = Nat Op <- Id", "not the set of that name; for that, write `N <- Nat`"),
         ("", "CONSTANTS N = {1, {Op}} Op <- Id", "`Op` is a model value here, not the constant of that name"),
-        ("_RL_REWARD Small", CONSTANTS, "_RL_REWARD Small is left out"),
+        ("_RL_REWARD Small", CONSTANTS, "_RL_REWARD Small is ignored"),
     ],
 )
 def test_warnings(config: str, constants: str, warning: str) -> None:
@@ -395,7 +395,7 @@ def test_what_cannot_be(config: str, message: str) -> None:
     ("config", "warning"),
     [
         ("PROPERTY Small", "the property Small is checked in initial states only; write `INVARIANT Small`"),
-        ("PROPERTY Live", "nothing can violate Live, which the specification demands"),
+        ("PROPERTY Live", "Live cannot be violated: it is part of the specification"),
         ("PROPERTY Both", None),
         ("PROPERTY Always", None),
         ("INVARIANT Small", None),
@@ -418,5 +418,5 @@ def test_a_replacement_is_not_read_with_the_substitutions_of_an_instance_in_a_le
     found = built("")
     assert found.module.stand_ins.keys() == {("Base", "Step")}  # `I!Step` itself is not replaced
     assert found.overrides[found.module.stand_ins["Base", "Step"]] is found.module.definitions["Other"]
-    with pytest.raises(UnsupportedError, match="`Other` uses `v`, for which an INSTANCE in a LET substitutes"):
+    with pytest.raises(UnsupportedError, match="`Other` uses `v`, which is substituted by an INSTANCE in a LET"):
         built("WITH v <- <<v>>")

@@ -86,7 +86,7 @@ def test_what_is_refused(name: str) -> None:
         if expected is None:
             continue
         refused += 1
-        with pytest.raises(lalr.Refused) as caught:
+        with pytest.raises(lalr.UnexpectedToken) as caught:
             lalr.parser().parse(spoiled, "module")
         index, accepts = expected
         assert caught.value.token is (spoiled[index] if index < len(spoiled) else None)
