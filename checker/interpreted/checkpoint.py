@@ -56,6 +56,8 @@ AUDITED_STATES = 1_000
 NOT_BEGUN = "no checkpoint was written: the search ended before all initial states were found"
 PACKAGE = __name__.partition(".checker.")[0]
 READABLE = {
+    f"{PACKAGE}.model.values.base": {"TRUE", "FALSE", "model_value"},
+    # Older checkpoints name the atoms by this module too.
     f"{PACKAGE}.model.values.core": {"TRUE", "FALSE", "domain_of", "model_value"},
     f"{PACKAGE}.model.values.sets": {
         *("NAT", "INT", "STRING", "ANY"),

@@ -11,7 +11,8 @@ import operator
 
 from ...model.diagnostics import EvaluationError
 from ...model.values.core import ATOMS, Domain, LazyFunction, Value
-from ...model.values.sets import LazySet, require_comparable
+from ...model.values.order import require_comparable
+from ...model.values.sets import LazySet
 from ...model.values.text import brief
 
 

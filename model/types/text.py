@@ -23,7 +23,7 @@ from collections.abc import Mapping
 from typing import Any, Final
 
 from ..values.core import Domain, Value
-from ..values.text import FIELD
+from ..values.notation import FIELD
 from ..values.text import show as show_value
 from .types import (
     BOOL,

@@ -1,4 +1,4 @@
-"""Immutable TLA+ values: representation (`core`), order, lazy sets, TLC's printing (`text`) and the ITF codec."""
+"""Immutable TLA+ values: their representation, TLC's order and notation, lazy sets, and the ITF encoding."""
 
 from .core import (
     BOOLEANS,
@@ -10,6 +10,7 @@ from .core import (
     LazyFunction,
     ModelValue,
     Value,
+    as_frozenset,
     boolean,
     differ,
     domain_of,
@@ -27,7 +28,6 @@ from .itf import from_itf, to_itf
 from .order import compare, ordered, set_string_order
 from .sets import (
     LazySet,
-    as_frozenset,
     cardinality,
     is_member,
     is_set,

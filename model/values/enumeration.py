@@ -1,4 +1,4 @@
-"""A limit on the size of the sets that an evaluation goes through, for callers that have a faster way."""
+"""Lets a caller abandon an evaluation that would enumerate a large set, when it has a faster alternative."""
 
 from __future__ import annotations
 
@@ -18,7 +18,7 @@ _limit: ContextVar[int | None] = ContextVar("enumeration_limit", default=None)
 
 @contextmanager
 def enumerating_at_most(limit: int) -> Iterator[None]:
-    """Raise LargeEnumeration instead of enumerating a larger set by rule, or making a larger set from loops."""
+    """Inside the block, raise LargeEnumeration instead of expanding or building a set larger than `limit`."""
     token = _limit.set(limit)
     try:
         yield
@@ -27,8 +27,8 @@ def enumerating_at_most(limit: int) -> Iterator[None]:
 
 
 def announce_enumeration(count: Callable[[], int]) -> None:
-    """Call before going through `count()` elements. Raises LargeEnumeration."""
+    """Raise LargeEnumeration if `count()` exceeds the current limit. Call this before enumerating a set."""
     limit = _limit.get()
-    with suppress(EvaluationError):  # the enumeration itself reports it
+    with suppress(EvaluationError):  # the enumeration that follows reports the error
         if limit is not None and count() > limit:
             raise LargeEnumeration

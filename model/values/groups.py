@@ -1,4 +1,4 @@
-"""Elements of a set by the values of their fields, to find those that pass tests such as `m.type = "vote"`."""
+"""Indexes a collection of records by their fields, to find quickly those that pass tests like `m.type = "vote"`."""
 
 from __future__ import annotations
 
@@ -7,25 +7,25 @@ from bisect import bisect_left, bisect_right
 from collections.abc import Iterable, Sequence
 
 from .core import Bool, Value
-from .kinds import Kinds, held_as
+from .kinds import Kinds, python_type
 from .order import display_order
 
 Test = tuple[str, Value, str]
-"""A field of the elements that are wanted, and how it relates to a value: `=`, `\\in`, `<`, `>`, `\\leq` or `\\geq`."""
+"""A test of one field: (field, value, relation). The relation is `=`, `\\in`, `<`, `>`, `\\leq` or `\\geq`."""
 Path = tuple[tuple[str, Value], ...]
-"""The fields whose values were asked for, one after the other, and the values."""
+"""The (field, value) pairs that lead from the whole collection to one of its subgroups."""
 
 
 def field_of(element: Value, field: str) -> Value | None:
-    """The value of a field; None where there is none."""
+    """Return a field of a record, or None if `element` is not a record or lacks the field."""
     if type(element) is not tuple or element[0].is_sequence:
         return None
     position = element[0].get(field)
     return None if position is None else element[position]
 
 
-class Division:
-    """A group by the values of one field, which all its elements have, all of one kind."""
+class Partition:
+    """The partition of a group by the value of one field. All elements have the field, with values of one kind."""
 
     __slots__ = ("groups", "kind", "kinds")
 
@@ -35,57 +35,60 @@ class Division:
         self.groups: dict[Value, Group] = {}
 
     def compares(self, value: Value) -> bool:
-        """Whether a value certainly compares with those that the elements have."""
-        return held_as(value) is self.kind and (self.kind is not tuple or self.kinds.admit(value))
+        """Test whether `value` is certainly comparable with the field values in this partition."""
+        return python_type(value) is self.kind and (self.kind is not tuple or self.kinds.admit(value))
 
 
 class Group:
-    """Elements that have the same values in some fields. It is divided further when that is asked for."""
+    """Records that agree on some fields. Indexes on further fields are built on demand."""
 
-    __slots__ = ("divisions", "elements", "numbered")
+    __slots__ = ("elements", "partitions", "ranges")
 
     def __init__(self, elements: Iterable[Value] = ()) -> None:
         self.elements = list(elements)
-        self.divisions: dict[str, Division | None] = {}
-        """By field; None where some elements lack it, or have values that may not compare."""
-        self.numbered: dict[str, tuple[list[int], list[Value]] | None] = {}
-        """By field: its numbers in their order, and their elements; None where some elements have no number there."""
+        self.partitions: dict[str, Partition | None] = {}
+        """The partition for each field, or None if some element lacks the field or the values may be incomparable."""
+        self.ranges: dict[str, tuple[list[int], list[Value]] | None] = {}
+        """For each field, its sorted integer values and the matching elements, or None if some value is not an
+        integer."""
 
     def add(self, element: Value) -> None:
         self.elements.append(element)
-        for field, division in self.divisions.items():
-            if division is not None and not _divide(division, element, field):
-                self.divisions[field] = None
-        for field, numbered in self.numbered.items():
-            if numbered is not None and not _number(numbered, element, field):
-                self.numbered[field] = None
+        for field, partition in self.partitions.items():
+            if partition is not None and not _add_to_partition(partition, element, field):
+                self.partitions[field] = None
+        for field, ranges in self.ranges.items():
+            if ranges is not None and not _add_to_range(ranges, element, field):
+                self.ranges[field] = None
 
-    def divided(self, field: str) -> Division | None:
-        """The groups of the elements by the values of a field."""
-        if field not in self.divisions:
-            kind = held_as(field_of(self.elements[0], field)) if self.elements else None
-            division = Division(kind) if kind in (int, str, Bool, tuple) else None
-            fits = division is not None and all(_divide(division, element, field) for element in self.elements)
-            self.divisions[field] = division if fits else None
-        return self.divisions[field]
+    def partitioned(self, field: str) -> Partition | None:
+        """Return the partition by `field`, building it on first use, or None if the field cannot be indexed."""
+        if field not in self.partitions:
+            kind = python_type(field_of(self.elements[0], field)) if self.elements else None
+            partition = Partition(kind) if kind in (int, str, Bool, tuple) else None
+            fits = partition is not None and all(
+                _add_to_partition(partition, element, field) for element in self.elements
+            )
+            self.partitions[field] = partition if fits else None
+        return self.partitions[field]
 
     def between(self, field: str, low: int | None, high: int | None) -> list[Value] | None:
-        """The elements with a number from `low` to `high` in a field."""
-        if field not in self.numbered:
-            made: tuple[list[int], list[Value]] = ([], [])
-            fits = all(_number(made, element, field) for element in self.elements)
-            self.numbered[field] = made if fits else None
-        numbered = self.numbered[field]
-        if numbered is None:
+        """Return the elements whose `field` is in `low..high` (None is unbounded), or None if it cannot be indexed."""
+        if field not in self.ranges:
+            index: tuple[list[int], list[Value]] = ([], [])
+            fits = all(_add_to_range(index, element, field) for element in self.elements)
+            self.ranges[field] = index if fits else None
+        ranges = self.ranges[field]
+        if ranges is None:
             return None
-        numbers, elements = numbered
+        numbers, elements = ranges
         first = 0 if low is None else bisect_left(numbers, low)
         return elements[first : len(elements) if high is None else bisect_right(numbers, high)]
 
     def passing(self, tests: Sequence[Test]) -> tuple[list[Value], list[Path]]:
-        """At least all elements for which the tests, one after the other, are TRUE or have no value.
+        """Return a superset of the elements for which the tests, applied in order, are TRUE or raise an error.
 
-        Beside them stand the paths to the groups that were asked for: only elements of these change the answer.
+        Also return the paths of the subgroups that were consulted. Only changes to those can change the answer.
         """
         groups: list[Group] = [self]
         paths: list[Path] = [()]
@@ -96,10 +99,10 @@ class Group:
                     break
                 return found, paths
             options = display_order(wanted) if relation != "=" and type(wanted) is frozenset else (wanted,)
-            divisions = [group.divided(field) for group in groups]
-            if any(division is None or not all(map(division.compares, options)) for division in divisions):
+            partitions = [group.partitioned(field) for group in groups]
+            if any(partition is None or not all(map(partition.compares, options)) for partition in partitions):
                 break
-            groups = [found for one in divisions if one for value in options if (found := one.groups.get(value))]
+            groups = [found for one in partitions if one for value in options if (found := one.groups.get(value))]
             paths = [(*path, (field, value)) for path in paths for value in options]
             if not groups:
                 return [], paths
@@ -108,23 +111,23 @@ class Group:
         return list(itertools.chain.from_iterable(group.elements for group in groups)), paths
 
 
-def _divide(division: Division, element: Value, field: str) -> bool:
+def _add_to_partition(partition: Partition, element: Value, field: str) -> bool:
     value = field_of(element, field)
-    if not division.compares(value):
+    if not partition.compares(value):
         return False
-    group = division.groups.get(value)
+    group = partition.groups.get(value)
     if group is None:
-        division.groups[value] = Group((element,))
+        partition.groups[value] = Group((element,))
     else:
         group.add(element)
     return True
 
 
-def _number(numbered: tuple[list[int], list[Value]], element: Value, field: str) -> bool:
+def _add_to_range(ranges: tuple[list[int], list[Value]], element: Value, field: str) -> bool:
     number = field_of(element, field)
     if type(number) is not int:
         return False
-    numbers, elements = numbered
+    numbers, elements = ranges
     at = bisect_right(numbers, number) if numbers and number < numbers[-1] else len(numbers)
     numbers.insert(at, number)
     elements.insert(at, element)
@@ -132,7 +135,7 @@ def _number(numbered: tuple[list[int], list[Value]], element: Value, field: str)
 
 
 def _in_range(groups: list[Group], field: str, tests: Sequence[Test]) -> list[Value] | None:
-    """The elements that pass the first tests, which compare the field with numbers; None where not all can be."""
+    """Return the elements that pass the leading integer comparisons on `field`, or None if no index applies."""
     low: int | None = None
     high: int | None = None
     for name, limit, relation in tests:

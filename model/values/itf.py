@@ -1,7 +1,8 @@
-"""The Informal Trace Format's encoding of values (Apalache ADR-015), used in JSON results and NDJSON traces.
+"""Encodes values in the Informal Trace Format (Apalache ADR-015), for JSON results and NDJSON traces.
 
-Sets are `{"#set": […]}`, sequences and tuples arrays (`{"#tup": […]}` is read too), records objects, other functions
-`{"#map": [[k, v], …]}`, integers beyond 2^53 `{"#bigint": "…"}`, model values their name as a string.
+A set is `{"#set": […]}`. A sequence or tuple is an array (`{"#tup": […]}` is also read). A record is an object, and any
+other function is `{"#map": [[k, v], …]}`. An integer beyond 2^53 is `{"#bigint": "…"}`. A model value is its name as a
+string.
 """
 
 from __future__ import annotations
@@ -19,7 +20,7 @@ DECIMAL = re.compile(rf"-?[0-9]{{1,{PYTHON_DIGITS}}}")
 
 
 def to_itf(value: Value) -> Any:
-    """`value` as JSON data."""
+    """Convert a TLA+ value to JSON data."""
     kind = type(value)
     if kind is int:
         return value if abs(value) < MAX_EXACT_INTEGER else {"#bigint": decimal(value)}
@@ -49,7 +50,10 @@ def _function_to_itf(value: Value) -> Any:
 
 
 def from_itf(data: Any) -> Value:
-    """The value of JSON data, in which model values may stand; TraceError for `null`, floats and unknown tags."""
+    """Convert JSON data, which may contain model values, to a TLA+ value.
+
+    Raises TraceError for `null`, floats and unknown tags.
+    """
     if isinstance(data, bool):
         return boolean(data)
     if isinstance(data, str):
@@ -61,7 +65,7 @@ def from_itf(data: Any) -> Value:
     if isinstance(data, dict):
         return _tagged_from_itf(data)
     raise TraceError(
-        f"{data!r} is no TLA+ value",
+        f"{data!r} is not a TLA+ value",
         expected="a boolean, integer, string, array, object, or one of #set, #tup, #map, #bigint",
         got="null" if data is None else type(data).__name__,
     )
@@ -82,7 +86,7 @@ def _tagged_from_itf(data: dict[str, Any]) -> Value:
         if tag == "#map" and isinstance(content, list) and all(isinstance(p, list) and len(p) == 2 for p in content):
             return function({from_itf(key): from_itf(item) for key, item in content})
     raise TraceError(
-        f"{tags[0]} is used in a way that ITF does not know",
+        f"{tags[0]} is not used as ITF defines it",
         expected='{"#set": […]}, {"#tup": […]}, {"#map": [[k, v], …]} or {"#bigint": "…"} with decimal digits, '
         f"{PYTHON_DIGITS:,} at most",
     )

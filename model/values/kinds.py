@@ -1,4 +1,4 @@
-"""Of which kinds values are, as far as that tells that they compare."""
+"""Tracks the structure of a collection of values, to prove cheaply that any two of them are comparable."""
 
 from __future__ import annotations
 
@@ -7,16 +7,16 @@ from weakref import WeakKeyDictionary
 from .core import ATOMIC, Bool, Domain, LazyFunction, Value
 
 
-def held_as(value: Value) -> type:
-    """The type of a value, that of a tuple for a sequence that grows."""
+def python_type(value: Value) -> type:
+    """Return the Python type of a value, treating a persistent sequence as a tuple."""
     kind = type(value)
     return tuple if isinstance(value, LazyFunction) and value.is_written_out else kind
 
 
 class Kinds:
-    """What the values met so far are made of, as long as that tells that any two of them compare, whatever they are."""
+    """The structure shared by the values admitted so far. Any two values with this structure are comparable."""
 
-    __slots__ = ("fields", "items", "keys", "kind", "lines", "shapes")
+    __slots__ = ("buffers", "fields", "items", "keys", "kind", "shapes")
 
     def __init__(self) -> None:
         self.kind: type | None = None
@@ -24,13 +24,13 @@ class Kinds:
         self.items: Kinds | None = None
         self.fields: dict[Value, list[Kinds]] = {}
         self.shapes: set[tuple[Value, ...]] = set()
-        """Domains of functions that were admitted, each followed by the types of its values, where these are atoms."""
-        self.lines: WeakKeyDictionary[object, int] = WeakKeyDictionary()
-        """How many entries of sequences that grow were admitted."""
+        """Cache of admitted functions whose values are all atoms: the domain followed by the types of the values."""
+        self.buffers: WeakKeyDictionary[object, int] = WeakKeyDictionary()
+        """For the buffer of each persistent sequence, the number of entries already admitted."""
 
     def admit(self, value: Value) -> bool:
-        """Whether the value certainly compares with all that were admitted."""
-        kind = held_as(value)
+        """Add `value` to the structure. Return True if it is certainly comparable with all values admitted before."""
+        kind = python_type(value)
         if self.kind is not kind:
             if self.kind is not None or kind not in (int, str, Bool, tuple, frozenset):
                 return False
@@ -78,9 +78,9 @@ class Kinds:
     def _admit_entries(self, value: Value) -> bool:
         if type(value) is tuple:
             return all(map(self._inner().admit, value[1:]))
-        known = self.lines.get(value.line, 0)
+        known = self.buffers.get(value.buffer, 0)
         if known < len(value) - 1:
             if not all(map(self._inner().admit, value[known + 1 :])):
                 return False
-            self.lines[value.line] = len(value) - 1
+            self.buffers[value.buffer] = len(value) - 1
         return True

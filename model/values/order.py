@@ -1,9 +1,10 @@
-"""TLC's total order on values: integers ascending; sets by size, then elements; functions by size, then domain, then
-values; FALSE before TRUE; strings and model values by first appearance in the model, not alphabetically.
+"""TLC's total order on values.
 
-A string that is built at run time is ranked when it is first created: every operator that builds one calls `ranked`.
+Integers ascend, and FALSE precedes TRUE. Sets compare by size, then by elements. Functions compare by size, then
+domain, then values. Strings and model values compare by first appearance in the model, not alphabetically. A string
+built at run time is ranked when it is first created: every operator that builds one calls `ranked`.
 
-Source: the `compareTo` methods of tlc2/value/impl, `util/UniqueString`.
+Source: the `compareTo` methods in tlc2/value/impl, and util/UniqueString.
 """
 
 from __future__ import annotations
@@ -13,34 +14,36 @@ from collections.abc import Iterable, Iterator
 from contextlib import contextmanager
 from contextvars import ContextVar
 from functools import cmp_to_key
-from typing import NamedTuple
+from typing import Any, NamedTuple
 
 from ..diagnostics import EvaluationError
-from .core import (
+from .base import (
+    ATOMIC,
     ATOMS,
     Bool,
-    LazyFunction,
+    LazyFunctionBase,
+    LazySetBase,
     ModelValue,
     Value,
     comparison_class,
     expanded,
-    forget_domains,
-    incomparable,
+    kind_of,
 )
+from .notation import render, shortened
 
 
 class Order:
-    """The order of equal sets.
+    """The cached element order shared by all sets that are equal.
 
-    Equal sets may hold equal elements in different forms, which operators tell apart: `[a: {1}, b: {}]` and `{}`. So
-    `places` are remembered for the elements, and each set is given its own elements back.
+    Equal sets may hold equal elements in different representations, such as `[a: {1}, b: {}]` and `{}`, which operators
+    can distinguish. So the cache stores each element's position, and each set gets its own element objects back.
     """
 
     __slots__ = ("_places", "elements", "in_order", "objects")
 
     def __init__(self, elements: frozenset[Value], in_order: tuple[Value, ...] | None = None) -> None:
         self.elements = elements
-        """The set that was asked for last, with its elements `in_order`."""
+        """The most recently requested set. `in_order` holds its element objects."""
         self.in_order = sort(elements) if in_order is None else in_order
         self.objects = frozenset(map(id, self.in_order))
         self._places: dict[Value, int] = {}
@@ -61,26 +64,29 @@ class NewString(BaseException):
 _is_frozen: ContextVar[bool] = ContextVar("strings_are_frozen", default=False)
 _rank: dict[str, int] = {}
 _sorted: dict[frozenset[Value], tuple[Value, ...]] = {}
-"""Of atoms, which have one form."""
+"""The sorted elements of sets of atoms. These need no `Order`, because an atom has only one representation."""
 _orders: dict[frozenset[Value], Order] = {}
 _keys: dict[Value, object] = {}
+interned_domains: dict[frozenset[Value], Any] = {}
+"""The table of `core.domain_of`. Domains store their keys in order, so a new string order must clear it."""
 CACHE_LIMIT = 200_000
-"""Entries a cache may hold before it is emptied."""
+"""A cache is emptied when it reaches this many entries."""
 
 
 def set_string_order(names: Iterable[str]) -> None:
-    """Start a model: strings and model values compare in the order of `names`, further ones after them as met."""
+    """Start a new model: strings and model values compare in the order of `names`, and later ones follow as they
+    appear."""
     _rank.clear()
     _sorted.clear()
     _orders.clear()
     _keys.clear()
-    forget_domains()
+    interned_domains.clear()
     for name in names:
         rank_of(name)
 
 
 def rank_of(name: str) -> int:
-    """The place of a string or model value name in the order of first appearance."""
+    """Return the rank of a string or model value name, assigning the next rank if it is new."""
     rank = _rank.get(name)
     if rank is None:
         if _is_frozen.get():
@@ -97,7 +103,10 @@ def ranked(text: str) -> str:
 
 @contextmanager
 def frozen_strings(is_frozen: bool = True) -> Iterator[None]:
-    """Raise NewString instead of ranking a string. Use it for evaluations that TLC makes at another time, or never."""
+    """Inside the block, raise NewString instead of ranking a new string.
+
+    Use this for evaluations that TLC performs at another time, or never.
+    """
     token = _is_frozen.set(is_frozen)
     try:
         yield
@@ -111,12 +120,12 @@ def string_count() -> int:
 
 
 def has_rank(name: str, below: int) -> bool:
-    """Whether a name has been met, and is one of the first so many."""
+    """Test whether `name` already has a rank, and that rank is less than `below`."""
     return _rank.get(name, below) < below
 
 
 def string_order() -> list[str]:
-    """The strings and names of model values met so far, in their order."""
+    """List all ranked strings and model value names in rank order."""
     return list(_rank)
 
 
@@ -126,9 +135,10 @@ def strings_since(count: int) -> list[str]:
 
 
 def sort_key(value: Value) -> object:
-    """A key under which Python's order is TLC's; keys of values that TLC does not compare raise TypeError.
+    """Return a key that Python sorts in TLC's order. Comparing the keys of incomparable values raises TypeError.
 
-    Integers have int keys, booleans bytes, strings and model values str, functions tuples, sets lists.
+    The key is an int for an integer, bytes for a Boolean, a str for a string or model value, a tuple for a function and
+    a list for a set.
     """
     kind = type(value)
     if kind is int:
@@ -146,14 +156,14 @@ def sort_key(value: Value) -> object:
         return key
     if kind is Bool:
         return b"1" if value.truth else b"0"
-    if isinstance(value, LazyFunction):
+    if isinstance(value, LazyFunctionBase):
         return sort_key(value.expand())
     elements = ordered(value)
     return [len(elements), *map(sort_key, elements)]
 
 
 class _TypedKey(NamedTuple):
-    """The sort key of a typed model value, which compares with those of its own type alone."""
+    """The sort key of a typed model value, which is comparable only with values of the same type."""
 
     type: str
     rank: int
@@ -168,11 +178,11 @@ class _TypedKey(NamedTuple):
 
 
 def ordered(elements: Value) -> tuple[Value, ...]:
-    """The elements of a set in TLC's order; an error where they do not compare or cannot be enumerated."""
+    """Return a set's elements in TLC's order. Raises EvaluationError if they cannot be compared or enumerated."""
     if type(elements) is not frozenset:
-        from .sets import enumerate_set
-
-        return enumerate_set(elements)
+        if not isinstance(elements, LazySetBase):
+            raise not_a_set(elements)
+        return elements.sorted_elements()
     result = _sorted.get(elements)
     if result is not None:
         return result
@@ -187,7 +197,7 @@ def ordered(elements: Value) -> tuple[Value, ...]:
 
 
 def remember_order(order: Order) -> tuple[Value, ...]:
-    """Spare `ordered` the work when it is asked for these elements."""
+    """Cache a known order so that `ordered` need not sort these elements, and return them in order."""
     _make_room()
     _orders[order.elements] = order
     return order.in_order
@@ -200,19 +210,19 @@ def _make_room() -> None:
 
 
 def united(sets: Iterable[Value]) -> tuple[Value, ...]:
-    """The elements of some sets in TLC's order. Where the sets lie one behind the other, nothing is sorted."""
+    """Return the elements of the union of `sets` in TLC's order. If their ranges do not overlap, skip the sort."""
     rows = [row for row in map(ordered, sets) if row]
     try:
         rows.sort(key=cmp_to_key(lambda a, b: compare(a[0], b[0])))
         if all(compare(a[-1], b[0]) < 0 for a, b in itertools.pairwise(rows)):
             return tuple(itertools.chain.from_iterable(rows))
     except EvaluationError:
-        pass  # sorting says which values do not compare
+        pass  # the full sort below reports which values are incomparable
     return sort(frozenset().union(*rows))
 
 
 def display_order(elements: Value) -> tuple[Value, ...]:
-    """The elements of a set in an order to show them in: TLC's, or, where they do not compare, one that is stable."""
+    """Return a set's elements for display: in TLC's order, or in a deterministic one if they are incomparable."""
     try:
         return ordered(elements)
     except EvaluationError:
@@ -222,31 +232,30 @@ def display_order(elements: Value) -> tuple[Value, ...]:
 
 
 def _stable_key(value: Value) -> tuple[str, str]:
-    """What sorts values of all kinds, though not in TLC's order."""
-    from .text import show
-
+    """Return a key that sorts values of any kinds deterministically, though not in TLC's order."""
     kind = comparison_class(value)
-    return kind.__name__ if isinstance(kind, type) else "ModelValue", show(value)
+    return kind.__name__ if isinstance(kind, type) else "ModelValue", render(value, display_order)
 
 
 def sort(elements: Iterable[Value]) -> tuple[Value, ...]:
-    """The values in TLC's order."""
+    """Sort values into TLC's order."""
     items = list(elements)
     if len(items) < 2:
-        return tuple(items)  # it may be a set that has no key, being infinite
+        return tuple(items)  # the only element may be an infinite set, which has no sort key
     try:
         return tuple(sorted(items, key=sort_key))  # type: ignore[type-var, arg-type]
     except TypeError:
-        # Model values beside other values, or values that do not compare: the exact comparison tells which.
+        # Either model values are mixed with other values, which is valid, or some values are incomparable. The exact
+        # comparison decides.
         try:
             return tuple(sorted(items, key=cmp_to_key(compare)))
         except EvaluationError:
-            # Sets have no order of their own: the message is to be the same each time.
+            # Set iteration order varies between runs. Presort so that the error message does not.
             return tuple(sorted(sorted(items, key=_stable_key), key=cmp_to_key(compare)))
 
 
 def compare(a: Value, b: Value) -> int:
-    """TLC's compareTo: negative, zero or positive; an EvaluationError for values that it does not compare."""
+    """Return a negative, zero or positive number like TLC's `compareTo`. Raises EvaluationError if incomparable."""
     if a == b:
         return 0
     if type(a) is ModelValue or type(b) is ModelValue:
@@ -284,3 +293,31 @@ def _compare_each(left: Iterable[Value], right: Iterable[Value]) -> int:
         if order:
             return order
     return 0
+
+
+def require_comparable(values: frozenset[Value]) -> None:
+    """Raise EvaluationError if some elements are incomparable, so that TLC could not normalise the set."""
+    kinds = set(map(type, values))
+    if len(kinds) > 1 or (len(values) > 1 and kinds.isdisjoint(ATOMIC)):
+        ordered(values)
+
+
+def incomparable(a: Value, b: Value) -> EvaluationError:
+    """Build the error for comparing values of different kinds."""
+    expected = "two values of one kind (model values compare with anything)"
+    if type(a) is ModelValue or type(b) is ModelValue:
+        expected = "model values of one type: a name such as `A_x` has the type A"
+    return EvaluationError(
+        f"cannot compare the {kind_of(a)} {_brief(a)} with the {kind_of(b)} {_brief(b)}", expected=expected
+    )
+
+
+def not_a_set(value: Value) -> EvaluationError:
+    """Build the error for using another kind of value as a set."""
+    elements = "{s[i] : i \\in DOMAIN s}"
+    hint = f"the set of the elements of a sequence s is {elements}" if kind_of(value) == "tuple" else None
+    return EvaluationError(f"{_brief(value)} is not a set", expected="a set", got=kind_of(value), hint=hint)
+
+
+def _brief(value: Value) -> str:
+    return shortened(render(value, display_order))

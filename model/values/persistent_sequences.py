@@ -1,8 +1,7 @@
-"""Sequences that grow: the log of a replica, of which each state has all entries of the one before and a new one.
+"""Persistent sequences, for values such as a replica's log that grow by a few entries in each step.
 
-A tuple would be copied at each step, and hashed as a whole wherever a message holds it. A `PersistentSequence` shares
-entries with the sequences that begin like it: each is a beginning of one `Line`. It has the hash of the tuple that it
-equals.
+A tuple would be copied at each step, and rehashed in full wherever a message contains it. A `PersistentSequence` is
+instead a prefix of a `Buffer` that it shares with related sequences. Its hash equals that of the equivalent tuple.
 """
 
 from __future__ import annotations
@@ -19,51 +18,51 @@ _MASK = (1 << 64) - 1
 _PRIME_1 = 11400714785074694791
 _PRIME_2 = 14029467366897019727
 _PRIME_5 = 2870177450012600261
-"""Of xxHash, by which Python hashes tuples (Objects/tupleobject.c)."""
+"""The constants of xxHash, which CPython uses to hash tuples (Objects/tupleobject.c)."""
 
 
-def _continued(mixed: int, item_hash: int) -> int:
-    """What has been made of the hashes of a tuple's first items, and that of the next one."""
+def _mix(mixed: int, item_hash: int) -> int:
+    """Mix the hash of the next item into the running hash state of a tuple."""
     mixed = (mixed + item_hash * _PRIME_2) & _MASK
     return ((mixed << 31 | mixed >> 33) & _MASK) * _PRIME_1 & _MASK
 
 
-def _finished(mixed: int, size: int) -> int:
-    """The hash of a tuple with that many items."""
+def _finish_hash(mixed: int, size: int) -> int:
+    """Turn a running hash state into the hash of a tuple of `size` items."""
     found = (mixed + (size ^ _PRIME_5 ^ 3527539)) & _MASK
     if found == _MASK:
         return 1546275796
     return found - _MASK - 1 if found > _MASK >> 1 else found
 
 
-class Line:
-    """The entries of sequences that begin alike, as far as the longest of them goes."""
+class Buffer:
+    """The append-only storage shared by sequences that are prefixes of one another."""
 
     __slots__ = ("__weakref__", "groups", "items", "mixed", "placed", "places")
 
     def __init__(self, items: Iterable[Value]) -> None:
         self.items: list[Value] = [None, *items]
-        """The entries, from index 1 on."""
-        self.mixed = [_continued(_PRIME_5, LONG_DOMAIN_HASH)]
-        """For each beginning what its hash is made from, as far as that was asked for."""
+        """The entries, starting at index 1."""
+        self.mixed = [_mix(_PRIME_5, LONG_DOMAIN_HASH)]
+        """The running hash state after each prefix, computed on demand."""
         self.places: dict[Value, list[int]] = {}
-        """The indices of each entry, as far as `placed`."""
+        """Maps each of the first `placed` entries to the indices where it occurs."""
         self.groups = Group()
-        """The entries in `places`, for tests of their fields."""
+        """A field index of the entries in `places`."""
         self.placed = 0
 
     def __len__(self) -> int:
         return len(self.items)
 
     def mixed_up_to(self, size: int) -> int:
-        """What the hash of a beginning is made from."""
+        """Return the running hash state of the first `size` entries."""
         mixed = self.mixed
         for item in self.items[len(mixed) : size + 1]:
-            mixed.append(_continued(mixed[-1], hash(item)))
+            mixed.append(_mix(mixed[-1], hash(item)))
         return mixed[size]
 
     def passing(self, tests: Sequence[Test]) -> list[Value]:
-        """At least all entries for which the tests, one after the other, are TRUE or have no value."""
+        """Return a superset of the entries for which the tests, applied in order, are TRUE or raise an error."""
         for place in range(self.placed + 1, len(self.items)):
             item = self.items[place]
             if item not in self.places:
@@ -75,58 +74,59 @@ class Line:
 
 
 class PersistentSequence(LazyFunction):
-    """A long sequence. It has the items of the tuple that it stands for."""
+    """A long sequence that shares its storage. It can be indexed like the tuple that it represents."""
 
-    __slots__ = ("_size", "line")
+    __slots__ = ("_size", "buffer")
 
     is_written_out = True
 
-    def __init__(self, line: Line, size: int) -> None:
-        self.line = line
+    def __init__(self, buffer: Buffer, size: int) -> None:
+        self.buffer = buffer
         self._size = size
 
     @classmethod
     def of(cls, value: Value) -> PersistentSequence:
-        """The sequence that a tuple is, with LONG_SEQUENCE entries or more."""
-        return cls(Line(value[1:]), len(value) - 1)
+        """Convert a sequence in tuple form, which must have at least LONG_SEQUENCE entries."""
+        return cls(Buffer(value[1:]), len(value) - 1)
 
     def with_items(self, items: Iterable[Value]) -> PersistentSequence:
-        """The sequence followed by these entries."""
-        line, size = self.line, self._size
+        """Return this sequence with `items` appended."""
+        buffer, size = self.buffer, self._size
         for item in items:
             size += 1
-            if size == len(line.items):
-                line.items.append(item)
-            elif line.items[size] is not item and line.items[size] != item:
-                line = Line([*line.items[1:size], item])
-        return PersistentSequence(line, size)
+            if size == len(buffer.items):
+                buffer.items.append(item)
+            elif buffer.items[size] is not item and buffer.items[size] != item:
+                buffer = Buffer([*buffer.items[1:size], item])
+        return PersistentSequence(buffer, size)
 
     def up_to(self, size: int) -> Value:
-        """The beginning with that many entries, which are no more than there are."""
+        """Return the prefix of `size` entries. `size` must not exceed the length."""
         if size < LONG_SEQUENCE:
-            return sequence(self.line.items[1 : size + 1])
-        return PersistentSequence(self.line, size)
+            return sequence(self.buffer.items[1 : size + 1])
+        return PersistentSequence(self.buffer, size)
 
     def shared_size(self, other: PersistentSequence) -> int:
-        """How many entries both have that are the same objects, up to the first one that is not."""
+        """Return the length of the longest common prefix, comparing entries by identity."""
         common = min(self._size, other._size)
-        if self.line is other.line:
+        if self.buffer is other.buffer:
             return common
-        pairs = zip(self.line.items[1 : common + 1], other.line.items[1 : common + 1], strict=True)
+        pairs = zip(self.buffer.items[1 : common + 1], other.buffer.items[1 : common + 1], strict=True)
         return next((at for at, (one, two) in enumerate(pairs) if one is not two), common)
 
     def places(self, indices: range, tests: Sequence[Test]) -> Iterable[int]:
-        """Indices in any order: at least all at which the tests of the entry are TRUE or have no value."""
+        """Return, in any order, a superset of the `indices` whose entries pass the tests or make them raise an
+        error."""
         if not tests or len(indices) < LONG_SEQUENCE or indices[0] < 1 or indices[-1] > self._size:
             return indices
-        line = self.line
+        buffer = self.buffer
         found: list[int] = []
-        for item in line.passing(tests):
-            places = line.places[item]
+        for item in buffer.passing(tests):
+            places = buffer.places[item]
             found += places[bisect_left(places, indices.start) : bisect_left(places, indices.stop)]
         return found
 
-    # --- what functions by rule have, and tuples ----------------------------------------------------------------------
+    # --- the interface of lazy functions and tuples -------------------------------------------------------------------
 
     @property
     def domain_set(self) -> Interval:  # type: ignore[override]
@@ -136,38 +136,38 @@ class PersistentSequence(LazyFunction):
         return self[self[0][argument]]
 
     def expand(self) -> Value:
-        """The tuple. It is not kept: those of all states would take much memory."""
+        """Build the equivalent tuple. It is not cached, because one tuple per state would take too much memory."""
         return (sequence_domain(self._size), *self[1:])
 
     def __len__(self) -> int:
         return self._size + 1
 
     def __getitem__(self, index: Any) -> Any:
-        if type(index) is int and 0 < index <= self._size:  # where most time goes
-            return self.line.items[index]
+        if type(index) is int and 0 < index <= self._size:  # the hot path
+            return self.buffer.items[index]
         if index == 0:
             return _Indices(self._size)
         if type(index) is slice and index.start and index.start > 0 and index.step is None:
-            return tuple(self.line.items[index.start : index.indices(len(self))[1]])
+            return tuple(self.buffer.items[index.start : index.indices(len(self))[1]])
         return self.expand()[index]
 
     def __eq__(self, other: object) -> bool:
         if type(other) is not PersistentSequence:
             return self.expand() == expanded(other)
-        if self.line is other.line or self._size != other._size:
+        if self.buffer is other.buffer or self._size != other._size:
             return self._size == other._size
         if hash(self) != hash(other) or self[1:] != other[1:]:
             return False
-        # Equal sequences share their entries from now on, so that the next comparison costs nothing.
-        self.line = other.line = max(self.line, other.line, key=len)
+        # Let equal sequences share one buffer, so that comparing them again takes constant time.
+        self.buffer = other.buffer = max(self.buffer, other.buffer, key=len)
         return True
 
     def __hash__(self) -> int:
-        return _finished(self.line.mixed_up_to(self._size), len(self))
+        return _finish_hash(self.buffer.mixed_up_to(self._size), len(self))
 
 
 class _Indices:
-    """What a sequence has in place of the domain of its tuple."""
+    """A lightweight substitute for the `Domain` at index 0 of a sequence tuple."""
 
     __slots__ = ("size",)
 

@@ -1,7 +1,7 @@
-"""Sets that grow: the network of a specification, of which each state has all messages of the one before and a new one.
+"""Persistent sets, for values such as a message network that change by a few elements in each step.
 
-A frozenset would be copied at each step. A `PersistentSet` shares elements with the sets that it grew out of, and those
-that grew out of it: each is a version of one family. It has the hash of the frozenset that it equals.
+A frozenset would be copied at each step. A `PersistentSet` is instead one version in a family of sets that share their
+storage. Its hash equals that of the equivalent frozenset.
 """
 
 from __future__ import annotations
@@ -17,17 +17,18 @@ from .kinds import Kinds
 from .order import display_order, ordered
 from .persistent_sequences import PersistentSequence
 from .sets import COMPARED_ELEMENTS, LazySet
+from .text import show
 
 _MASK = (1 << 64) - 1
 
 
 def _mixed(element: Value) -> int:
-    """What an element adds to the hash of a set, as in `collections.abc.Set._hash`, which is that of frozensets."""
+    """Return an element's contribution to a frozenset's hash, as in `collections.abc.Set._hash`."""
     found = hash(element)
     return ((found ^ (found << 16) ^ 89869747) * 3644798167) & _MASK
 
 
-def _finished(mixed: int, size: int) -> int:
+def _finish_hash(mixed: int, size: int) -> int:
     found = (1927868237 * (size + 1) & _MASK) ^ mixed
     found ^= (found >> 11) ^ (found >> 25)
     found = (found * 69069 + 907133923) & _MASK
@@ -37,7 +38,7 @@ def _finished(mixed: int, size: int) -> int:
 
 
 class Reads:
-    """What evaluations have asked of sets that grow: what they found may be another value once such elements come."""
+    """The parts of a persistent set that an evaluation read. Its result can change only if one of them changes."""
 
     __slots__ = ("everything", "members", "paths")
 
@@ -45,30 +46,30 @@ class Reads:
         self.everything = False
         self.paths: list[Path] = []
         self.members: list[Value] = []
-        """Values that were looked for."""
+        """The values whose membership was tested."""
 
 
-def _turns(known: int | tuple[int, ...]) -> tuple[int, ...]:
+def _toggles(known: int | tuple[int, ...]) -> tuple[int, ...]:
     return (known,) if isinstance(known, int) else known
 
 
 class _Family:
-    """The sets that grew out of one another, the latest version last."""
+    """The storage shared by a chain of sets, each derived from the previous one. Versions count up from 0."""
 
     __slots__ = ("groups", "kinds", "latest", "members", "reads", "removed")
 
     def __init__(self, elements: Iterable[Value]) -> None:
         self.members: dict[Value, int | tuple[int, ...]] = {}
-        """For each element the version that it came with; or the versions with which it came, went, came… What changed
-        last stands last."""
+        """Maps each element to the version that added it, or to a tuple of the versions that alternately added and
+        removed it. The most recently changed element is last."""
         self.latest = 0
         self.removed = 0
         self.kinds: Kinds | None = Kinds()
-        """None where elements are of kinds that have to be compared one by one."""
+        """The common structure of the elements, or None if they must be compared one by one."""
         self.groups: Group | None = None
-        """All elements, for tests of their fields."""
+        """A field index of all elements, built on demand."""
         self.reads: Reads | None = None
-        """Where to note what is read."""
+        """If not None, reads of any version are recorded here."""
         for element in elements:
             self.add(element, 0)
 
@@ -81,14 +82,14 @@ class _Family:
             if self.groups is not None:
                 self.groups.add(element)
         else:
-            self._turn(element, version)
+            self._toggle(element, version)
 
     def remove(self, element: Value, version: int) -> None:
-        self._turn(element, version)
+        self._toggle(element, version)
         self.removed += 1
 
-    def _turn(self, element: Value, version: int) -> None:
-        self.members[element] = (*_turns(self.members.pop(element)), version)
+    def _toggle(self, element: Value, version: int) -> None:
+        self.members[element] = (*_toggles(self.members.pop(element)), version)
 
     def has(self, element: Value, version: int) -> bool:
         known = self.members.get(element)
@@ -98,9 +99,9 @@ class _Family:
 
 
 class PersistentSet(LazySet):
-    """A finite set that is written out, and shares its elements with others."""
+    """A finite set that shares storage with its other versions. Operators treat it as fully expanded."""
 
-    __slots__ = ("_family", "_following", "_mixed", "_size", "_version")
+    __slots__ = ("_family", "_last_change", "_mixed", "_size", "_version")
 
     is_written_out = True
 
@@ -108,35 +109,35 @@ class PersistentSet(LazySet):
         super().__init__()
         self._family = family
         self._version = version
-        self._following: tuple[list[Value], bool, PersistentSet] | None = None
-        """The last change that was made to it: elements, whether it got them, and what came out."""
+        self._last_change: tuple[list[Value], bool, PersistentSet] | None = None
+        """The last change applied to this set: its elements, whether they were added, and the resulting set."""
         self._size = size
         self._mixed = mixed
 
     @classmethod
     def of(cls, elements: frozenset[Value]) -> PersistentSet:
-        """The set of these elements, which compare with each other."""
+        """Convert a frozenset, whose elements must be comparable."""
         mixed = 0
         for element in elements:
             mixed ^= _mixed(element)
         return cls(_Family(ordered(elements)), 0, len(elements), mixed)
 
     def with_elements(self, elements: Iterable[Value]) -> PersistentSet:
-        """The union. Raises the error where the elements do not compare."""
+        """Return the union with `elements`. Raises EvaluationError if the elements are incomparable."""
         return self._changed([element for element in dict.fromkeys(elements) if not self.has(element)], is_growth=True)
 
     def without(self, elements: Iterable[Value]) -> PersistentSet:
-        """The difference."""
+        """Return this set without `elements`."""
         return self._changed([element for element in dict.fromkeys(elements) if self.has(element)], is_growth=False)
 
     def _changed(self, elements: list[Value], *, is_growth: bool) -> PersistentSet:
-        """The set with these elements, of which it has none, or without them, of which it has all."""
-        self._note_all()
+        """Return a new version with `elements` added (all must be absent) or removed (all must be present)."""
+        self._record_full_read()
         if not elements:
             return self
-        # Several ways to take a step often lead to one set.
-        if self._following is not None and self._following[:2] == (elements, is_growth):
-            return self._following[2]
+        # Different ways to take a step often make the same change, so reuse the last result.
+        if self._last_change is not None and self._last_change[:2] == (elements, is_growth):
+            return self._last_change[2]
         family, version = self._next_version()
         mixed, size = self._mixed, self._size
         for element in elements:
@@ -145,11 +146,11 @@ class PersistentSet(LazySet):
         found = PersistentSet(family, version, size + len(elements) * (1 if is_growth else -1), mixed)
         if family.kinds is None and is_growth:
             ordered(found.expand())
-        self._following = (elements, is_growth, found)
+        self._last_change = (elements, is_growth, found)
         return found
 
     def _next_version(self) -> tuple[_Family, int]:
-        """The family to grow in: a new one where another set grew out of this one, or most elements are gone."""
+        """Allocate a new version. Start a new family if this set is not the latest, or most elements were removed."""
         family = self._family
         if self._version != family.latest or family.removed > self._size + COMPARED_ELEMENTS:
             family = _Family(self._elements())
@@ -163,10 +164,10 @@ class PersistentSet(LazySet):
         return (element for element in family.members if family.has(element, version))
 
     def candidates(self, tests: Sequence[Test]) -> Iterable[Value]:
-        """Elements in any order: at least all for which the tests, one after the other, are TRUE or have no value."""
+        """Return, in any order, a superset of the elements that pass the tests or make them raise an error."""
         family = self._family
         if not tests:
-            self._note_all()
+            self._record_full_read()
             return list(self._elements())
         if family.groups is None:
             family.groups = Group(family.members)
@@ -178,38 +179,38 @@ class PersistentSet(LazySet):
         return [element for element in found if family.has(element, self._version)]
 
     def changed_since(self, earlier: PersistentSet) -> list[Value] | None:
-        """What only one of the two sets has; None where this did not grow out of the earlier one."""
-        self._note_all()
+        """Return the symmetric difference with `earlier`, or None if this set was not derived from it."""
+        self._record_full_read()
         family = self._family
         if earlier._family is not family or earlier._version > self._version:
             return None
         found: list[Value] = []
         for element, known in reversed(family.members.items()):
-            if _turns(known)[-1] <= earlier._version:
+            if _toggles(known)[-1] <= earlier._version:
                 break
             if self.has(element) != earlier.has(element):
                 found.append(element)
         return found
 
     def has(self, element: Value) -> bool:
-        """Whether it is an element, where it compares with the others."""
+        """Test membership without recording the read or checking that the element is comparable."""
         return self._family.has(element, self._version)
 
     def note(self, reads: Reads | None) -> None:
-        """Have what is read of this set noted there, until this is called with None."""
+        """Record all reads of this set's family in `reads`. Pass None to stop recording."""
         self._family.reads = reads
 
-    def _note_all(self) -> None:
+    def _record_full_read(self) -> None:
         if self._family.reads is not None:
             self._family.reads.everything = True
 
-    # --- what every set by rule has -----------------------------------------------------------------------------------
+    # --- the interface of lazy sets -----------------------------------------------------------------------------------
 
     def contains(self, value: Value) -> bool:
         family = self._family
         if family.reads is not None:
             family.reads.members.append(value)
-        known = family.members.get(value)  # what `has` does, without the calls: this is where most time goes
+        known = family.members.get(value)  # `has` is inlined here because this is the hot path
         if known is not None and (known <= self._version if isinstance(known, int) else self.has(value)):
             return True
         if family.kinds is not None and family.kinds.admit(value):
@@ -227,23 +228,21 @@ class PersistentSet(LazySet):
         return iter(ordered(self.expand()))
 
     def size(self) -> int:
-        self._note_all()
+        self._record_full_read()
         return self._size
 
     def describe(self) -> str:
-        from .text import show
-
         return show(self.expand())
 
     def expand(self) -> frozenset[Value]:
-        """The frozenset. It is not kept: those of all versions would take much memory."""
-        self._note_all()
+        """Build the equivalent frozenset. It is not cached, because one per version would take too much memory."""
+        self._record_full_read()
         return frozenset(self._elements())
 
     def __eq__(self, other: object) -> bool:
-        self._note_all()
+        self._record_full_read()
         if type(other) is PersistentSet:
-            other._note_all()
+            other._record_full_read()
             if self._family is other._family and self._version == other._version:
                 return True
             if self._size != other._size or self._mixed != other._mixed:
@@ -252,14 +251,14 @@ class PersistentSet(LazySet):
         return super().__eq__(other)
 
     def __hash__(self) -> int:
-        self._note_all()
-        return _finished(self._mixed, self._size)
+        self._record_full_read()
+        return _finish_hash(self._mixed, self._size)
 
     def __reduce__(self) -> tuple[Callable[..., frozenset[Value]], tuple[Value]]:
-        self._note_all()
+        self._record_full_read()
         return frozenset, (list(self._elements()),)
 
 
 def written_out(value: Value) -> Value:
-    """`value`, a PersistentSet as a frozenset and a PersistentSequence as a tuple."""
+    """Convert a PersistentSet to a frozenset and a PersistentSequence to a tuple. Return other values unchanged."""
     return value.expand() if type(value) in (PersistentSet, PersistentSequence) else value

@@ -1,12 +1,13 @@
-"""`\\cup`, `\\cap`, `\\` and UNION: done at once to sets that are written out, else when elements are asked for.
+"""The operators `\\cup`, `\\cap`, `\\` and UNION: eager on expanded sets, and lazy otherwise.
 
-As in TLC (tlc2/tool/impl/Tool.java, tlc2/value/impl/Reducible.java); so a side that it does not look at may be no set.
+This follows TLC (tlc2/tool/impl/Tool.java, tlc2/value/impl/Reducible.java). In particular, an operand that TLC never
+inspects does not have to be a set.
 """
 
 from __future__ import annotations
 
 from ..diagnostics import EvaluationError
-from .core import Value
+from .core import Value, as_frozenset
 from .order import display_order, ordered
 from .set_errors import no_union
 from .sets import (
@@ -16,7 +17,6 @@ from .sets import (
     RecordSet,
     Subset,
     Union,
-    as_frozenset,
     cardinality,
     is_finite,
     is_member,
@@ -26,12 +26,13 @@ from .sets import (
     not_member,
     require_sets,
 )
+from .text import brief
 
 
 def union(a: Value, b: Value) -> Value:
-    """`a \\cup b`. As in TLC, an empty side that is written out is united with anything: the other is the result.
+    """Evaluate `a \\cup b`. As in TLC, if one operand is an expanded empty set, the other is returned unchecked.
 
-    A side that is no set is an error only once it is asked for elements: `1 \\in {1} \\cup 5` is TRUE.
+    An operand that is not a set is an error only when its elements are needed: `1 \\in {1} \\cup 5` is TRUE.
     """
     if type(a) is frozenset and not a:
         return b
@@ -46,7 +47,7 @@ def union(a: Value, b: Value) -> Value:
 
 
 def intersection(a: Value, b: Value) -> Value:
-    """`a \\cap b`. TLC goes through one side, and looks at the other only to test elements of it."""
+    """Evaluate `a \\cap b`. Like TLC, enumerate one operand and use the other only for membership tests."""
     if type(a) is frozenset and type(b) is frozenset:
         _require_one_kind(a, b)
         return a & b
@@ -62,7 +63,7 @@ def intersection(a: Value, b: Value) -> Value:
 
 
 def difference(a: Value, b: Value) -> Value:
-    """`a \\ b`. TLC looks at the right side only to test elements of the left."""
+    """Evaluate `a \\ b`. Like TLC, use `b` only to test the elements of `a`."""
     if type(a) is frozenset and type(b) is frozenset:
         _require_one_kind(a, b)
         return a - b
@@ -74,7 +75,10 @@ def difference(a: Value, b: Value) -> Value:
 
 
 def _is_vacuous(symbol: str, side: Value, other: Value) -> bool:
-    """Whether a side is empty, and the other no set, at which TLC does not look then; an error where it does."""
+    """Return False if `other` is a set. Otherwise return True if `side` is empty, and raise an error if it is not.
+
+    TLC never inspects the other operand of an empty set.
+    """
     require_sets(symbol, side)
     if is_set(other):
         return False
@@ -84,7 +88,7 @@ def _is_vacuous(symbol: str, side: Value, other: Value) -> bool:
 
 
 def _require_one_kind(a: frozenset[Value], b: frozenset[Value]) -> None:
-    """The error where an element of `a` is of a kind that does not compare with those of `b`."""
+    """Raise EvaluationError if an element of `a` is incomparable with the elements of `b`."""
     if a and b and len({*map(type, a), *map(type, b)}) > 1:
         for element in display_order(a):
             if element not in b:
@@ -92,7 +96,7 @@ def _require_one_kind(a: frozenset[Value], b: frozenset[Value]) -> None:
 
 
 def union_of(sets: Value) -> Value:
-    """`UNION sets`."""
+    """Evaluate `UNION sets`, checking at once that the elements of an expanded operand are sets."""
     if not is_set(sets):
         raise not_enumerable(sets)
     for element in sets if type(sets) is frozenset else ():
@@ -102,7 +106,7 @@ def union_of(sets: Value) -> Value:
 
 
 def united(sets: Value) -> Value:
-    """`UNION sets`, of which it turns out later whether they are sets: TLC unites when elements are asked for."""
+    """Evaluate `UNION sets` lazily, as TLC does: elements that are not sets are reported only when they are used."""
     if isinstance(sets, Subset):
         return sets.base
     if type(sets) is frozenset and all(type(element) is frozenset for element in sets):
@@ -111,7 +115,7 @@ def united(sets: Value) -> Value:
 
 
 def is_finite_set(value: Value) -> bool:
-    """`IsFiniteSet(value)`, TLC's `isFinite`: an error where it does not know how much is left of an infinite set."""
+    """Evaluate `IsFiniteSet(value)` like TLC's `isFinite`, which fails for most subsets of an infinite set."""
     match value:
         case Combined(symbol=":"):
             if not is_finite_set(value.parts[0]):
@@ -141,6 +145,4 @@ def is_finite_set(value: Value) -> bool:
 
 
 def _undecided(value: Value) -> EvaluationError:
-    from .text import brief
-
-    return EvaluationError(f"cannot tell whether a part of an infinite set is finite: {brief(value)}")
+    return EvaluationError(f"cannot tell whether a subset of an infinite set is finite: {brief(value)}")

@@ -1,7 +1,6 @@
-"""Sets that are known by their rule: infinite ones, and those too costly to expand before someone asks.
+"""Lazy sets: infinite sets, and finite ones that are too costly to expand before their elements are needed.
 
-Membership is a test, never an expansion. `enumerate_set` gives the elements in TLC's normalised order; equality and
-hashing expand, so that a lazy set and the frozenset of its elements are one value.
+A membership test never expands a set. Equality and hashing do, so a lazy set equals the frozenset of its elements.
 """
 
 from __future__ import annotations
@@ -11,10 +10,11 @@ from collections.abc import Callable, Iterator
 from typing import Final, TypeGuard
 
 from ..diagnostics import EvaluationError
+from .base import LazySetBase
 from .core import (
-    Bool,
     ModelValue,
     Value,
+    as_frozenset,
     decimal,
     differ,
     domain_of,
@@ -24,13 +24,15 @@ from .core import (
     sequence_domain,
 )
 from .enumeration import announce_enumeration
-from .order import Order, display_order, ordered, ranked, remember_order, united
-from .set_errors import ill_typed_member, no_union, not_a_set, shortened
+from .notation import shortened
+from .order import Order, display_order, not_a_set, ordered, ranked, remember_order, require_comparable, united
+from .set_errors import ill_typed_member, no_union
+from .text import brief, show
 
 SET_LIMIT: Final = 1_000_000
-"""Elements a set may have when it is expanded (TLC's -maxSetSize)."""
-WORTH_REMEMBERING = 1_000
-"""Elements from which on the order of a set by rule is kept, in which they come."""
+"""The largest set that may be expanded (TLC's -maxSetSize)."""
+MIN_CACHED_ORDER = 1_000
+"""When a lazy set of at least this size is expanded, its element order is cached to save a sort."""
 
 
 MAX_SIZE_BITS: Final = 1 << 20
@@ -41,49 +43,50 @@ class TooManyElements(EvaluationError):
 
 
 def power_size(base: int, exponent: int) -> int:
-    """How many functions there are from `exponent` to `base` elements. Raises TooManyElements."""
+    """Return `base ** exponent`, the size of a set of functions. Raises TooManyElements if it is huge."""
     if base > 1 and base.bit_length() * exponent > MAX_SIZE_BITS:
         raise TooManyElements("a set has too many elements to count them", hint="a membership test needs no count")
     return base**exponent
 
 
-class LazySet:
-    """A set by rule. Subclasses give `contains` and, where finite, `elements` and `size`."""
+class LazySet(LazySetBase):
+    """Base class of lazy sets. Subclasses implement `contains` and, if finite, `elements` and `size`."""
 
     __slots__ = ("_expanded",)
 
     is_written_out = False
-    """Whether TLC would have written it out, and so applies operators to it at once."""
+    """True if TLC would hold this set in expanded form, and so applies operators to it eagerly."""
 
     def __init__(self) -> None:
         self._expanded: frozenset[Value] | None = None
 
     def contains(self, value: Value) -> bool:
-        """Whether `value` is an element; an EvaluationError where TLC has no answer."""
+        """Test whether `value` is an element. Raises EvaluationError where TLC would."""
         raise NotImplementedError
 
     def elements(self) -> Iterator[Value]:
-        """The elements in TLC's normalised order."""
+        """Iterate over the elements in TLC's order."""
         raise not_enumerable(self)
 
     def size(self) -> int:
-        """The number of elements, without expanding where arithmetic can tell."""
+        """Return the number of elements. Subclasses override this to compute it without expanding."""
         return len(self.expand())
 
     def known_size(self) -> int:
-        """The number of elements where arithmetic tells it, and else 0."""
+        """Return the number of elements if it can be computed without expanding, else 0."""
         return 0 if type(self).size is LazySet.size else self.size()
 
-    def is_finite(self) -> bool:
-        return True
+    def exceeds(self, limit: int) -> bool:
+        return is_larger(self, limit)
 
-    def describe(self) -> str:
-        """How the set prints where it is not expanded."""
-        raise NotImplementedError
+    def sorted_elements(self) -> tuple[Value, ...]:
+        if not self.is_finite():
+            raise not_enumerable(self)
+        return ordered(self.expand())
 
     def expand(self) -> frozenset[Value]:
         if self._expanded is None:
-            # Where arithmetic tells the size, it does so before the work.
+            # If the size can be computed, check it before enumerating anything.
             too_large = type(self).size is not LazySet.size and is_larger(self, SET_LIMIT)
             if not too_large:
                 announce_enumeration(self.known_size)
@@ -94,7 +97,7 @@ class LazySet:
                     f"cannot expand the set {shortened(self.describe())}: it has more than {SET_LIMIT:,} elements",
                     hint="a membership test or a quantifier over its parts needs no expansion",
                 )
-            if len(in_order) == len(elements) >= WORTH_REMEMBERING:
+            if len(in_order) == len(elements) >= MIN_CACHED_ORDER:
                 remember_order(Order(elements, in_order))
             self._expanded = elements
         return self._expanded
@@ -118,7 +121,7 @@ class LazySet:
         return self.expand() == other if type(other) is frozenset else False
 
     def same_rule(self, other: object) -> bool:
-        """Equality of two infinite sets of one class: that of the rules, for their elements cannot be compared."""
+        """Compare two infinite sets of the same class by their definitions, since their elements cannot be listed."""
         raise NotImplementedError
 
     def __hash__(self) -> int:
@@ -135,7 +138,10 @@ def not_enumerable(value: Value) -> EvaluationError:
 
 
 def _as_function(value: Value, values: LazySet) -> Value | None:
-    """A function that may be an element of `values`; None for a model value, which is none; else TLC's error."""
+    """Return `value` as an expanded function, to test membership in `values`.
+
+    Return None for an untyped model value, which is never a member. For anything else, raise TLC's error.
+    """
     value = expanded(value)
     if type(value) is tuple:
         return value
@@ -145,14 +151,16 @@ def _as_function(value: Value, values: LazySet) -> Value | None:
 
 
 def spelled(value: Value) -> Value:
-    """A string as the sequence of its characters, as which TLC 2.15 has it where it wants a sequence."""
+    """Convert a string to the sequence of its characters, as TLC 2.15 does when it needs a sequence."""
     return sequence(map(ranked, value)) if type(value) is str else value
 
 
 class Infinite(LazySet):
-    """Nat, Int, STRING and TLC's Any."""
+    """A named infinite set: Nat, Int, STRING or TLC's Any."""
 
     __slots__ = ("member", "name")
+
+    is_named = True
 
     def __init__(self, name: str, member: Callable[[Value], bool]) -> None:
         super().__init__()
@@ -160,7 +168,7 @@ class Infinite(LazySet):
         self.member = member
 
     def __reduce__(self) -> str:
-        return self.name.upper()  # of this module
+        return self.name.upper()  # pickle it as the global of that name in this module
 
     def contains(self, value: Value) -> bool:
         return self.member(value)
@@ -194,7 +202,7 @@ ANY: Final = Infinite("Any", lambda value: True)
 
 
 class Interval(LazySet):
-    """`low..high`, expanded only where it must be."""
+    """The lazy set `low..high`."""
 
     __slots__ = ("high", "low")
 
@@ -227,7 +235,7 @@ _intervals: dict[tuple[int, int], frozenset[int]] = {}
 
 
 def interval(low: Value, high: Value) -> Value:
-    """`low..high` as a value: small ones are frozensets made once."""
+    """Evaluate `low..high`. A small interval is a cached frozenset, and a large one is lazy."""
     if type(low) is not int or type(high) is not int:
         bad = high if type(low) is int else low
         raise EvaluationError("`..` needs two integers", expected="an integer", got=kind_of(bad))
@@ -240,7 +248,7 @@ def interval(low: Value, high: Value) -> Value:
 
 
 class Subset(LazySet):
-    """`SUBSET base`."""
+    """The lazy set `SUBSET base`."""
 
     __slots__ = ("base",)
 
@@ -273,13 +281,11 @@ class Subset(LazySet):
         return isinstance(other, Subset) and self.base == other.base
 
     def describe(self) -> str:
-        from .text import show
-
         return f"SUBSET {show(self.base)}"
 
 
 class FunctionSet(LazySet):
-    """`[domain -> range]`."""
+    """The lazy set of functions `[domain -> range]`."""
 
     __slots__ = ("domain", "range")
 
@@ -313,13 +319,11 @@ class FunctionSet(LazySet):
         return isinstance(other, FunctionSet) and self.domain == other.domain and self.range == other.range
 
     def describe(self) -> str:
-        from .text import show
-
         return f"[{show(self.domain)} -> {show(self.range)}]"
 
 
 class RecordSet(LazySet):
-    """`[a : S, b : T]`."""
+    """The lazy set of records `[a : S, b : T]`."""
 
     __slots__ = ("domain", "sets")
 
@@ -352,14 +356,12 @@ class RecordSet(LazySet):
         return isinstance(other, RecordSet) and self.domain is other.domain and self.sets == other.sets
 
     def describe(self) -> str:
-        from .text import show
-
         pairs = zip(self.domain.keys_in_order, self.sets, strict=True)
         return "[" + ", ".join(f"{name}: {show(values)}" for name, values in pairs) + "]"
 
 
 class Product(LazySet):
-    """`S \\X T \\X …`."""
+    """The lazy Cartesian product `S \\X T \\X …`."""
 
     __slots__ = ("sets",)
 
@@ -392,13 +394,11 @@ class Product(LazySet):
         return isinstance(other, Product) and self.sets == other.sets
 
     def describe(self) -> str:
-        from .text import show
-
         return "(" + " \\X ".join(map(show, self.sets)) + ")"
 
 
 class Sequences(LazySet):
-    """`Seq(base)`."""
+    """The infinite set `Seq(base)`."""
 
     __slots__ = ("base",)
 
@@ -421,13 +421,11 @@ class Sequences(LazySet):
         return isinstance(other, Sequences) and self.base == other.base
 
     def describe(self) -> str:
-        from .text import show
-
         return f"Seq({show(self.base)})"
 
 
 class Union(LazySet):
-    """`UNION base`."""
+    """The lazy set `UNION base`."""
 
     __slots__ = ("base",)
 
@@ -436,7 +434,7 @@ class Union(LazySet):
         self.base = base
 
     def _parts(self) -> Iterator[Value]:
-        """The sets that are united."""
+        """Yield the elements of `base` in order, checking that each is a set."""
         for part in ordered(self.base):
             if not is_set(part):
                 raise no_union(part)
@@ -449,7 +447,7 @@ class Union(LazySet):
         return iter(united(self._parts()))
 
     def is_finite(self) -> bool:
-        # Sorting the parts would write them all out. Their order only decides which error is reported.
+        # Avoid sorting the parts, which would expand them all. Their order only decides which error is reported.
         is_plain = type(self.base) is frozenset and all(map(is_set, self.base))
         return all(map(is_finite, self.base if is_plain else self._parts()))
 
@@ -457,13 +455,11 @@ class Union(LazySet):
         return isinstance(other, Union) and self.base == other.base
 
     def describe(self) -> str:
-        from .text import show
-
         return f"UNION {show(self.base)}"
 
 
 class Combined(LazySet):
-    """A union, intersection, difference or filter of which some part is not a frozenset."""
+    """A lazy union, intersection, difference or filter, in which some operand is not a frozenset."""
 
     __slots__ = ("parts", "source", "symbol", "test")
 
@@ -474,7 +470,7 @@ class Combined(LazySet):
         self.symbol = symbol
         self.parts = parts
         self.source = source
-        """The set whose elements that pass `test` are the elements of this one; None for a union of `parts`."""
+        """This set consists of the elements of `source` that pass `test`. None for a union of `parts`."""
         self.test = test
 
     def __reduce__(self) -> tuple[type[frozenset[Value]], tuple[Value]]:
@@ -500,36 +496,32 @@ class Combined(LazySet):
         return self.parts == other.parts
 
     def describe(self) -> str:
-        from .text import show
-
         if self.symbol == ":":
             return f"{{x \\in {show(self.source)} : …}}"
         return f"({f' {self.symbol} '.join(map(show, self.parts))})"
 
 
 def is_reducible(value: Value) -> bool:
-    """Whether TLC applies a set operator to a set at once, rather than when elements are asked for (Reducible.java)."""
+    """Test whether TLC applies set operators to `value` eagerly instead of lazily (Reducible.java)."""
     return type(value) is frozenset or (isinstance(value, LazySet) and value.is_written_out)
 
 
 def is_filter(value: Value) -> TypeGuard[Combined]:
-    """Whether a set is `{x \\in S : p}` with elements that are tested when they are asked for."""
+    """Test whether `value` is a lazy filter `{x \\in S : p}`."""
     return isinstance(value, Combined) and value.symbol == ":"
 
 
 def filtered(source: Value, test: Callable[[Value], bool]) -> Value:
-    """`{x \\in source : test}` where `source` is not written out: its elements are tested when they are asked for."""
-    is_finite(source)  # where it is made of what is no set, the error belongs here
+    """Build the lazy filter `{x \\in source : test}` over a lazy set."""
+    is_finite(source)  # raise here, not on first use, if `source` is built from a value that is not a set
     return Combined(":", (source,), source, test)
 
 
 def require_sets(symbol: str, *values: Value) -> None:
     for value in values:
         if type(value) is not frozenset and not isinstance(value, LazySet):
-            from .text import brief
-
             raise EvaluationError(
-                f"`{symbol}` needs sets, and {brief(value)} is none", expected="a set", got=kind_of(value)
+                f"`{symbol}` needs sets, but {brief(value)} is not a set", expected="a set", got=kind_of(value)
             )
 
 
@@ -538,7 +530,7 @@ def is_set(value: Value) -> bool:
 
 
 def is_finite(value: Value) -> bool:
-    """Whether a set is finite; an error where `value` is no set."""
+    """Test whether a set is finite. Raises EvaluationError if `value` is not a set."""
     if type(value) is frozenset:
         return True
     if isinstance(value, LazySet):
@@ -546,26 +538,8 @@ def is_finite(value: Value) -> bool:
     raise not_enumerable(value)
 
 
-def as_frozenset(value: Value) -> frozenset[Value]:
-    """The set expanded."""
-    if type(value) is frozenset:
-        return value
-    if isinstance(value, LazySet):
-        return value.expand()
-    raise not_enumerable(value)
-
-
-def enumerate_set(value: Value) -> tuple[Value, ...]:
-    """The elements of a lazy set in TLC's order; `order.ordered` is the caller to use."""
-    if not isinstance(value, LazySet):
-        raise not_enumerable(value)
-    if not value.is_finite():
-        raise not_enumerable(value)
-    return ordered(value.expand())
-
-
 def cardinality(value: Value) -> int:
-    """The number of elements of a finite set; an error where TLC could not compare them, to tell how many there are."""
+    """Return the size of a finite set. As in TLC, it is an error if the elements are incomparable."""
     if type(value) is frozenset:
         require_comparable(value)
         return len(value)
@@ -575,40 +549,15 @@ def cardinality(value: Value) -> int:
 
 
 def is_larger(value: Value, limit: int) -> bool:
-    """Whether a finite set has more elements than that, where they are too many to count too."""
+    """Test whether a finite set has more than `limit` elements, even if it is too large to count."""
     try:
         return cardinality(value) > limit
     except TooManyElements:
         return True
 
 
-_ORDERED_KINDS: Final = frozenset({int, str, Bool})
-"""Types each of which TLC compares with itself, whatever the values."""
-
-
-def require_comparable(values: frozenset[Value]) -> None:
-    """The error where TLC could not bring a set into normal form: some elements do not compare."""
-    kinds = set(map(type, values))
-    if len(kinds) > 1 or (len(values) > 1 and kinds.isdisjoint(_ORDERED_KINDS)):
-        ordered(values)
-
-
-def require_decidable(a: Value, b: Value) -> None:
-    """The error for two sets that were not found to be equal, and may be: one is infinite, and not both have names."""
-    if is_finite(a) and is_finite(b):
-        return
-    if isinstance(a, Infinite) and isinstance(b, Infinite):
-        return
-    from .text import brief
-
-    raise EvaluationError(
-        f"cannot tell whether two sets are equal of which one is infinite: {brief(a)} and {brief(b)}",
-        expected="finite sets",
-    )
-
-
 def is_finite_product(sets: tuple[Value, ...]) -> bool:
-    """Whether the combinations of elements can be enumerated. As in TLC, an empty set ends that: `{} \\X Nat = {}`."""
+    """Test whether a product can be enumerated. As in TLC, an earlier empty factor suffices: `{} \\X Nat = {}`."""
     for place, values in enumerate(sets):
         if not is_finite(values):
             return any(not is_larger(earlier, 0) for earlier in sets[:place])
@@ -616,7 +565,7 @@ def is_finite_product(sets: tuple[Value, ...]) -> bool:
 
 
 def combinations_of(sets: tuple[Value, ...]) -> Iterator[tuple[Value, ...]]:
-    """An element of each set, the last varying fastest."""
+    """Iterate over the Cartesian product of `sets`, with the last factor varying fastest."""
     factors: list[tuple[Value, ...]] = []
     for values in sets:
         factors.append(ordered(values))
@@ -640,7 +589,7 @@ def product_size(sets: tuple[Value, ...]) -> int:
 
 
 def is_member(value: Value, values: Value) -> bool:
-    """`value \\in values`, with TLC's error for kinds that do not compare."""
+    """Evaluate `value \\in values`. Raises TLC's error if the value is incomparable with the elements."""
     if type(values) is frozenset:
         return value in values or not_member(value, values)
     if isinstance(values, LazySet):
@@ -649,16 +598,16 @@ def is_member(value: Value, values: Value) -> bool:
 
 
 def not_member(value: Value, values: frozenset[Value]) -> bool:
-    """Called where `value` is not found in a frozenset: False, or the error for kinds that do not compare.
+    """Given that `value` is not in a frozenset, return False, or raise TLC's error if it is incomparable.
 
-    The elements are of one kind, or TLC would not have them in a set, so a few stand for all.
+    TLC only allows sets whose elements are of one kind, so comparing with a few of them is enough.
     """
     if type(values) is frozenset:
         try:
             for element in itertools.islice(values, COMPARED_ELEMENTS):
                 differ(value, element)
         except EvaluationError:
-            # The message is to be the same each time, and so about the first such element.
+            # Report the first incomparable element in display order, so that the message is deterministic.
             for element in display_order(values):
                 differ(value, element)
             raise
@@ -669,7 +618,7 @@ COMPARED_ELEMENTS: Final = 8
 
 
 def is_subset(a: Value, b: Value) -> bool:
-    """`a \\subseteq b`."""
+    """Evaluate `a \\subseteq b`."""
     require_sets("\\subseteq", a)
     if type(a) is frozenset and type(b) is frozenset and a <= b:
         if a:
@@ -678,7 +627,7 @@ def is_subset(a: Value, b: Value) -> bool:
     if isinstance(a, Subset) and isinstance(b, Subset):
         return is_subset(a.base, b.base)
     for value in a.elements() if is_filter(a) and is_finite(a) else ordered(a):
-        require_sets("\\subseteq", b)  # TLC looks at the right side only to test elements of the left
+        require_sets("\\subseteq", b)  # TLC inspects `b` only when there is an element to test
         if not is_member(value, b):
             return False
     return True

@@ -80,10 +80,10 @@ def test_a_trace_and_its_mapping_saved_otherwise(encoding: str, end: str, tmp_pa
         ('{"seq":1,"action":"Opne"}', 19, "no action `Opne`", "did you mean `Open`?"),
         ('{"seq":1,"action":["Shut", "Opne"]}', 28, "no action `Opne`", "did you mean `Open`?"),
         ('{"seq":1,"action":"Parcel"}', 19, "`Parcel` is defined in Courier, but no step", ""),
-        ('{"seq":1,"action":"Open","args":{"c":null}}', 38, "is no TLA+ value", ""),
-        ('{"seq":1,"action":"Open","args":{"c":[1, 2.5]}}', 42, "is no TLA+ value", ""),
-        ('{"seq":1,"action":"Open","args":{"c":{"#set":[1,{"a":null}]}}}', 54, "is no TLA+ value", ""),
-        ('{"seq":1,"action":"Open","args":{"c":{"#sett":[]}}}', 38, "#sett is used in a way", ""),
+        ('{"seq":1,"action":"Open","args":{"c":null}}', 38, "is not a TLA+ value", ""),
+        ('{"seq":1,"action":"Open","args":{"c":[1, 2.5]}}', 42, "is not a TLA+ value", ""),
+        ('{"seq":1,"action":"Open","args":{"c":{"#set":[1,{"a":null}]}}}', 54, "is not a TLA+ value", ""),
+        ('{"seq":1,"action":"Open","args":{"c":{"#sett":[]}}}', 38, "#sett is not used as ITF", ""),
         ('{"seq":1,"action":"Open","args":{"c":"ann","d":1}}', 44, "`Open` takes no argument `d`", "c"),
         ('{"seq":1,"args":{"c":"ann"}}', 17, "arguments without an action", ""),
         ('{"seq":1,"action":"Open","obs":{"doors[ann]":1}}', 33, "no variable `doors`", "did you mean `door`?"),
@@ -93,7 +93,7 @@ def test_a_trace_and_its_mapping_saved_otherwise(encoding: str, end: str, tmp_pa
         ('{"seq":1,"action":"Open","obs":{"door[{]":1}}', 33, "is no path", "a key in JSON"),
         ('{"seq":1,"action":"Open","obs":{"[ann]":1}}', 33, "is no path", "a variable"),
         ('{"seq":1,"action":"Open","obs":{"door[anne]":1}}', 33, "no state has an entry `anne`", "did you mean `ann`?"),
-        ('{"seq":1,"action":"Open","obs":{"door[ann]":null}}', 45, "is no TLA+ value", ""),
+        ('{"seq":1,"action":"Open","obs":{"door[ann]":null}}', 45, "is not a TLA+ value", ""),
     ],
 )
 def test_events(line: str, column: int, message: str, detail: str) -> None:
@@ -123,7 +123,7 @@ def test_headers(changes: dict[str, Any], place: str, message: str, detail: str)
     ("constants", "place", "message"),
     [
         ({"Rom": 1}, '"Rom"', "no constant `Rom`"),
-        ({"Room": None}, "null", "is no TLA+ value"),
+        ({"Room": None}, "null", "is not a TLA+ value"),
         ({"Room": 0}, None, "the constants of the trace violate an assumption"),
     ],
 )

@@ -1,0 +1,161 @@
+"""The atomic TLA+ values, and the interfaces through which `order` and `notation` handle lazy ones.
+
+Functions need TLC's order for their keys, so they are defined above it, in `core`, which re-exports these names.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Callable
+from typing import Any, Final
+
+Value = Any
+"""A TLA+ value. The docstring of `core` lists the Python types that represent one."""
+
+
+class Bool:
+    """The type of the singletons TRUE and FALSE, which also work as Python conditions."""
+
+    __slots__ = ("name", "truth")
+
+    def __init__(self, name: str, truth: bool) -> None:
+        self.name = name
+        self.truth = truth
+
+    def __bool__(self) -> bool:
+        return self.truth
+
+    def __repr__(self) -> str:
+        return self.name
+
+    def __reduce__(self) -> str:
+        return self.name
+
+
+TRUE: Final = Bool("TRUE", True)
+FALSE: Final = Bool("FALSE", False)
+BOOLEANS: Final = frozenset((TRUE, FALSE))
+
+
+def boolean(truth: object) -> Bool:
+    """Convert a Python truth value to TRUE or FALSE."""
+    return TRUE if truth else FALSE
+
+
+class ModelValue:
+    """A model value. A typed one has a letter in `type` (`A_x` has type A) and compares only within that type."""
+
+    __slots__ = ("name", "type")
+
+    def __init__(self, name: str) -> None:
+        self.name = name
+        self.type = name[0] if len(name) > 2 and name[1] == "_" and name[0].isalpha() else None
+
+    def __repr__(self) -> str:
+        return self.name
+
+    def __reduce__(self) -> tuple[Callable[[str], ModelValue], tuple[str]]:
+        return model_value, (self.name,)
+
+
+PYTHON_DIGITS: Final = 4000
+"""The number of digits that is safely below Python's limit for converting integers to text."""
+
+
+def decimal(value: int) -> str:
+    """Format an integer of any size in decimal, bypassing Python's digit limit."""
+    if value.bit_length() < 3 * PYTHON_DIGITS:
+        return str(value)
+    rest, digits = abs(value), []
+    while rest:
+        rest, low = divmod(rest, 10**PYTHON_DIGITS)
+        digits.append(str(low).zfill(PYTHON_DIGITS))
+    return "-" * (value < 0) + "".join(reversed(digits)).lstrip("0")
+
+
+_model_values: dict[str, ModelValue] = {}
+
+
+def model_value(name: str) -> ModelValue:
+    """Return the interned model value with this name."""
+    value = _model_values.get(name)
+    if value is None:
+        value = _model_values[name] = ModelValue(name)
+    return value
+
+
+ATOMS: Final = frozenset({int, str, Bool, ModelValue})
+"""The types of values that contain no other values. Each such value has only one representation."""
+ATOMIC: Final = frozenset({int, str, Bool})
+"""Types whose values are always comparable with each other. Model values are not, because they may be typed."""
+
+
+class LazyFunctionBase:
+    """The interface of `core.LazyFunction`."""
+
+    __slots__ = ()
+
+    is_written_out = False
+    """True if TLC would hold this function in expanded form."""
+
+    def expand(self) -> Value:
+        """Evaluate the function on its whole domain and return it as a flat tuple."""
+        raise NotImplementedError
+
+
+class LazySetBase:
+    """The interface of `sets.LazySet`."""
+
+    __slots__ = ()
+
+    is_named = False
+    """True for Nat, Int, STRING and Any, which are known to differ from each other."""
+
+    def is_finite(self) -> bool:
+        """Test whether the set can be enumerated."""
+        return True
+
+    def exceeds(self, limit: int) -> bool:
+        """Test whether this finite set has more than `limit` elements, even if it is too large to count."""
+        raise NotImplementedError
+
+    def expand(self) -> frozenset[Value]:
+        """Return the frozenset of the elements. Raises EvaluationError if the set is infinite or too large."""
+        raise NotImplementedError
+
+    def sorted_elements(self) -> tuple[Value, ...]:
+        """Return the elements in TLC's order. This implements `order.ordered` for lazy sets."""
+        raise NotImplementedError
+
+    def describe(self) -> str:
+        """Return the text that is printed for the set when it is not expanded."""
+        raise NotImplementedError
+
+
+def expanded(value: Value) -> Value:
+    """Expand `value` if it is a lazy function, and otherwise return it unchanged."""
+    return value.expand() if isinstance(value, LazyFunctionBase) else value
+
+
+def kind_of(value: Value) -> str:
+    """Name the kind of a value for an error message: "integer", "record", "set" and so on."""
+    if isinstance(value, LazyFunctionBase) and value.is_written_out:
+        value = value.expand()
+    if type(value) is tuple:
+        if not len(value[0]):
+            return "empty function"
+        if value[0].is_sequence:
+            return "tuple"
+        return "record" if all(type(key) is str for key in value[0].keys_in_order) else "function"
+    names = {int: "integer", Bool: "boolean", str: "string", ModelValue: "model value", frozenset: "set"}
+    return names.get(type(value), "function" if isinstance(value, LazyFunctionBase) else "set")
+
+
+def comparison_class(value: Value) -> object:
+    """Return the class within which `value` is comparable. None, for an untyped model value, is comparable with all."""
+    if type(value) is ModelValue:
+        return value.type
+    if type(value) is tuple or isinstance(value, LazyFunctionBase):
+        return tuple
+    if type(value) in (int, Bool, str):
+        return type(value)
+    return frozenset

@@ -1,0 +1,60 @@
+"""TLC's notation for values. Most code should use `text.show`.
+
+Printing a set needs the order of values, and errors of that order print values. So the order is a parameter here.
+"""
+
+from __future__ import annotations
+
+import re
+from collections.abc import Callable, Iterable
+
+from .base import LazyFunctionBase, LazySetBase, Value, decimal
+
+SetOrder = Callable[[frozenset[Value]], Iterable[Value]]
+
+FIELD = re.compile(r"[A-Za-z0-9_]+")
+"""Valid field names. A function with any other string key is not printed as a record."""
+BRIEF_LENGTH = 160
+"""The maximum length of a value in an error message."""
+EXPAND_BELOW = 2_000
+"""Lazy sets smaller than this are printed element by element, as with TLC's -expand (tlc2/TLCGlobals.enumBound)."""
+
+
+def render(value: Value, order: SetOrder) -> str:
+    """Format `value` on one line in TLC's notation. `order` lists the elements of each frozenset."""
+    kind = type(value)
+    if kind is str:
+        return f'"{_escaped(value)}"'
+    if kind is frozenset:
+        return "{" + ", ".join([render(item, order) for item in order(value)]) + "}"
+    if kind is tuple:
+        return _render_function(value, order)
+    if isinstance(value, LazyFunctionBase):
+        return render(value.expand(), order)
+    if isinstance(value, LazySetBase):
+        if value.is_finite() and not value.exceeds(EXPAND_BELOW - 1):
+            return render(value.expand(), order)
+        return value.describe()
+    return decimal(value) if kind is int else str(value)
+
+
+def _render_function(value: Value, order: SetOrder) -> str:
+    domain = value[0]
+    if domain.is_sequence:
+        return "<<" + ", ".join([render(item, order) for item in value[1:]]) + ">>"
+    pairs = zip(domain.keys_in_order, value[1:], strict=True)
+    if all(type(key) is str and FIELD.fullmatch(key) for key in domain.keys_in_order):
+        return "[" + ", ".join(f"{key} |-> {render(item, order)}" for key, item in pairs) + "]"
+    return "(" + " @@ ".join(f"{render(key, order)} :> {render(item, order)}" for key, item in pairs) + ")"
+
+
+_ESCAPES = {"\\": "\\\\", '"': '\\"', "\n": "\\n", "\t": "\\t", "\r": "\\r", "\f": "\\f"}
+
+
+def _escaped(text: str) -> str:
+    return "".join(_ESCAPES.get(character, character) for character in text)
+
+
+def shortened(text: str) -> str:
+    """Truncate a text to BRIEF_LENGTH characters for use in a message."""
+    return text if len(text) <= BRIEF_LENGTH else text[: BRIEF_LENGTH - 1] + "…"
