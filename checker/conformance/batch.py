@@ -1,6 +1,6 @@
-"""Many traces against one specification: each is judged, whatever becomes of the others.
+"""Validates many traces against one specification. A failure in one trace does not affect the others.
 
-A `Judgement` is made of texts and JSON data alone, so that it can come from another process.
+A `Judgement` holds only strings and JSON data, so a worker process can send it back.
 """
 
 from __future__ import annotations
@@ -34,35 +34,35 @@ if TYPE_CHECKING:
     from multiprocessing.process import BaseProcess
 
 SPECS = Path(str(files(specs)))
-ENDINGS = (".ndjson", ".jsonl", ".ndjson.gz", ".jsonl.gz")
-"""What the files of a folder end in that are taken for traces."""
+TRACE_EXTENSIONS = (".ndjson", ".jsonl", ".ndjson.gz", ".jsonl.gz")
+"""File extensions that identify the traces in a folder."""
 
 
 @dataclass(frozen=True, slots=True)
 class Judgement:
-    """What became of one trace. `place` is the file and line that a reader should look at first."""
+    """The outcome of validating one trace. `place` is the file and line that the user should look at first."""
 
     name: str
     verdict: Verdict
     exit_code: int
     text: str
-    """The report on it."""
+    """The report text."""
     warnings: tuple[str, ...]
     data: dict[str, Any]
     place: tuple[str, int]
     seconds: float = 0.0
     coverage: dict[str, Any] = field(default_factory=dict)
-    """What the trace covers, if it conforms and that is asked for."""
+    """Coverage data. Empty unless coverage was requested and the trace conforms."""
 
     @property
     def title(self) -> str:
-        """The first line of the report."""
+        """Return the first line of the report."""
         return self.text.partition("\n")[0]
 
 
 @dataclass(slots=True)
 class Judge:
-    """Judges one trace after the other. The specification is loaded once for each module that the traces name."""
+    """Validates traces one at a time. Each module that the traces name is loaded only once."""
 
     target: str
     mapping: Path | None = None
@@ -71,37 +71,39 @@ class Judge:
     is_strict: bool = False
     covering: bool = False
     mutations: int = 0
-    """In how many ways each trace that conforms is changed, to see whether it is refused then."""
+    """Number of mutants to derive from each conforming trace, to test that wrong traces are refused."""
     _validators: dict[Path, Validator] = field(default_factory=dict)
     _errors: dict[Path, SpecError] = field(default_factory=dict)
 
     def __call__(self, path: Path) -> Judgement:
-        """The judgement on the trace in a file. What is wrong with the file or the specification is a judgement too."""
+        """Validate a trace file. An error in the file or the specification is returned as a judgement, not raised."""
         return self._guarded(path, self._judged)
 
     def follow(self, path: Path) -> Judgement:
-        """The judgement on a trace that is still being written: when it ends, or an event decides it."""
+        """Validate a trace that is still being written, until it ends or an event decides the verdict."""
         return self._guarded(path, self._followed)
 
     def log(self) -> Log | None:
-        """How the mapping says that logs are read; None where traces have the format of Comitia."""
+        """Return the mapping's `[log]` settings, or None if the traces are in Comitia's own format."""
         with suppress(SpecError):
             module = None if names_protocol(self.target, SPECS) else find_module(self.target, "", SPECS)
             mapping = self.mapping or (mapping_beside(module) if module is not None else None)
             return None if mapping is None else read_mapping(mapping).log
-        return None  # what is wrong is said of each trace
+        return None  # the error is reported later, for each trace
 
     def _guarded(self, path: Path, judged: Callable[[Path], Judgement]) -> Judgement:
         try:
             if is_folder(path) and self.log() is None:
-                raise InputError(f"there is no trace in the folder {path}", expected=f"files in {', '.join(ENDINGS)}")
+                raise InputError(
+                    f"there is no trace in the folder {path}", expected=f"files in {', '.join(TRACE_EXTENSIONS)}"
+                )
             return judged(path)
         except SpecError as error:
             return _failure(str(path), error)
         except MemoryError:
             return _failure(str(path), MemoryExhausted())
         except OSError:
-            raise  # the command reports it
+            raise  # the command reports I/O errors
         except Exception as error:
             return _failure(str(path), InternalError(error))
 
@@ -139,7 +141,7 @@ class Judge:
         return Judgement(str(path), verdict, exit_code, text, warnings, data, place, result.seconds, result.coverage)
 
     def _validator(self, spec: str) -> Validator:
-        """The validator for the module of that name, or for the one that the target names."""
+        """Return the cached validator for the target. If the target is a protocol, `spec` selects its module."""
         module = find_module(self.target, spec, SPECS)
         if module in self._errors:
             raise self._errors[module]
@@ -153,7 +155,7 @@ class Judge:
 
 
 def _failure(name: str, error: SpecError) -> Judgement:
-    """The judgement on a trace that could not be replayed."""
+    """Return the judgement for a trace that could not be replayed because of `error`."""
     verdict = Verdict.MALFORMED if isinstance(error, TraceError) else Verdict.ERROR
     text = str(error) if error.span else f"{name}: {error}"
     place = (error.span.source.name, error.span.line) if error.span else (name, 1)
@@ -161,14 +163,14 @@ def _failure(name: str, error: SpecError) -> Judgement:
     return Judgement(name, verdict, error.exit_code, text, (), data, place)
 
 
-# --- which traces ----------------------------------------------------------------------------------------------------
+# --- finding trace files ---------------------------------------------------------------------------------------------
 
 
 def traces_of(arguments: Iterable[str], log: Log | None = None) -> Iterator[Path]:
-    """The files that arguments name: files, folders with all traces in them, and patterns such as `runs/**/*.ndjson`.
+    """Expand files, folders and glob patterns such as `runs/**/*.ndjson` into trace paths.
 
-    What matches nothing is passed on as it is, to be judged as a file that does not exist. Of logs, all files in a
-    folder may be one trace: then it is the folder that is passed on. Raises InputError where some of them are missing.
+    An argument that matches nothing is yielded unchanged, so that it is reported as a missing file. If all logs in a
+    folder form one run, the folder is yielded. Raises InputError if only some logs of such a run are named.
     """
     if log is not None:
         paths = [Path(name) for one in arguments for name in sorted(glob.glob(one, recursive=True)) or [one]]
@@ -177,7 +179,9 @@ def traces_of(arguments: Iterable[str], log: Log | None = None) -> Iterator[Path
     for argument in arguments:
         path = Path(argument)
         if _is_folder(path):
-            found = sorted(inner for inner in path.rglob("*") if inner.name.endswith(ENDINGS) and inner.is_file())
+            found = sorted(
+                inner for inner in path.rglob("*") if inner.name.endswith(TRACE_EXTENSIONS) and inner.is_file()
+            )
         elif glob.has_magic(argument) and not os.path.lexists(path):
             found = [Path(name) for name in sorted(glob.glob(argument, recursive=True)) if not os.path.isdir(name)]
         else:
@@ -192,10 +196,10 @@ def _is_folder(path: Path) -> bool:
         return False
 
 
-# --- several at a time -----------------------------------------------------------------------------------------------
+# --- worker processes ------------------------------------------------------------------------------------------------
 
 _judge: Judge | None = None
-"""That of a worker process."""
+"""The Judge of this worker process."""
 
 
 def _start(judge: Judge) -> None:
@@ -210,7 +214,7 @@ def _judged(path: Path) -> Judgement:
 
 
 def judgements(judge: Judge, paths: Sequence[Path], workers: int = 1) -> Iterator[Judgement]:
-    """A judgement on each trace, in their order; with several workers, each has a process of its own."""
+    """Yield a judgement for each trace, in the order of `paths`. Several workers use a process pool."""
     workers = min(workers, len(paths))
     if workers < 2:
         yield from map(judge, paths)
@@ -219,13 +223,13 @@ def judgements(judge: Judge, paths: Sequence[Path], workers: int = 1) -> Iterato
     try:
         futures = [pool.submit(_judged, path) for path in paths]
         for path, future in zip(paths, futures, strict=True):
-            yield _result(future) or _judged_alone(judge, path)
+            yield _result(future) or _retry_alone(judge, path)
     finally:
         pool.shutdown(cancel_futures=True)
 
 
 def _pool(judge: Judge, workers: int) -> ProcessPoolExecutor:
-    # Most runs have one trace, and need none of this.
+    # Imported here to save start-up time: most runs have one trace and need no pool.
     from concurrent.futures import ProcessPoolExecutor
     from multiprocessing import get_context
 
@@ -238,9 +242,9 @@ def _follow(judge: Judge, path: Path, answer: Connection) -> None:
 
 
 def followed(judge: Judge, paths: Sequence[Path]) -> Iterator[Judgement]:
-    """A judgement on each of some runs that are still being written, as soon as it is decided.
+    """Follow traces that are still being written, and yield each judgement as soon as it is decided.
 
-    Where there are several, each has a process of its own, which waits for its file.
+    If there are several traces, each one is followed by a separate process.
     """
     if len(paths) == 1:
         yield judge.follow(paths[0])
@@ -277,7 +281,7 @@ def _killed(path: Path) -> Judgement:
 
 
 def _result(future: Future[Judgement]) -> Judgement | None:
-    """The judgement, or None where the process has ended before."""
+    """Return the future's judgement, or None if a worker process died."""
     from concurrent.futures.process import BrokenProcessPool
 
     try:
@@ -286,8 +290,8 @@ def _result(future: Future[Judgement]) -> Judgement | None:
         return None
 
 
-def _judged_alone(judge: Judge, path: Path) -> Judgement:
-    """The judgement on a trace after a worker was killed, on account of this trace or of another one."""
+def _retry_alone(judge: Judge, path: Path) -> Judgement:
+    """Retry a trace in a new process after a worker was killed, since another trace may have been the cause."""
     with _pool(judge, 1) as pool:
         judgement = _result(pool.submit(_judged, path))
     return judgement or _killed(path)

@@ -1,7 +1,8 @@
-"""Traces that begin in the middle of a run: `init = "observed"` in the mapping.
+"""Supports traces that begin in the middle of a run (`init = "observed"` in the mapping).
 
-The first event says where the trace begins: before it, if it observes something there; otherwise after it, and then
-the event itself is no step. Variables of which it does not observe the whole value have any that the invariants allow.
+The first event defines the start state. If it has `pre` observations, the trace starts before the event. Otherwise the
+trace starts after it, and the event itself is not replayed. A variable that the event does not observe in full may take
+any value that the invariants allow.
 """
 
 from __future__ import annotations
@@ -14,9 +15,9 @@ from .subject import Subject
 
 
 def begun(subject: Subject, events: list[BoundEvent]) -> list[BoundEvent]:
-    """The events to be replayed, once the subject knows in which states the first of them may find it.
+    """Set the subject's initial states from the first event, and return the events to replay.
 
-    Raises TraceError where no event is the first.
+    Raises TraceError if the events are only partially ordered, because then there is no single first event.
     """
     first = events[0]
     if any(bound.event.after is not None for bound in events):
@@ -26,7 +27,7 @@ def begun(subject: Subject, events: list[BoundEvent]) -> list[BoundEvent]:
             hint='`order = "file"` under [log] keeps that of the lines',
         )
     if not first.before:
-        # What compares two states says nothing of the one in which the trace begins.
+        # Drop observations with primes: they relate two states, so they do not describe the start state.
         states = tuple(observation for observation in first.after if not observation.is_of_step)
         first = replace(first, alternatives=((),), before=states, after=states)
     names = list(subject.variables)

@@ -1,7 +1,7 @@
-"""Events bound to a specification: each as the sequences of steps it may stand for, and what it says of the states.
+"""Binds trace events to a specification: each event gets its possible step sequences and its observations.
 
-Everything in a trace that names something is looked up here, before the search: an unknown name is an error of the
-trace, not a run that does not conform.
+Every name in a trace is resolved here, before the search. An unknown name therefore makes the trace malformed rather
+than non-conforming.
 """
 
 from __future__ import annotations
@@ -27,31 +27,31 @@ from .subject import Expression, Given, Steps, Subject
 from .trace import Event, Trace
 
 FREE_NAME = re.compile(r"(?<![\w.!])[A-Za-z_]\w*")
-"""A name in an expression that is no field of a record."""
+"""Matches an identifier in an expression, but not a record field."""
 
 
 @dataclass(frozen=True, slots=True)
 class Observation:
-    """A claim of an event: `text`, a path into a variable or an expression, has `value` in the state."""
+    """An event's claim that `text`, a path into a variable or an expression, has `value` in a state."""
 
     text: str
     variable: int
-    """The variable that the path begins with, or the first that the expression reads."""
+    """Index of the variable that the path starts with, or of the first variable that the expression reads."""
     keys: Keys
     value: Value
     compute: Callable[..., Value] | None = None
-    """The value of an expression."""
+    """Evaluates the observed expression. None if a path is observed."""
     is_of_step: bool = False
-    """Whether that depends on the state before the event too, as in `messages' \\ messages`."""
+    r"""True if the expression also reads the state before the event, as in `messages' \ messages`."""
 
     def since(self, before: State) -> Observation:
-        """The claim about the state after an event that began in the state `before`."""
+        """Fix the previous state to `before`, so that the observation can be checked against the next state alone."""
         if not self.is_of_step:
             return self
         return replace(self, compute=partial(self.compute, before), is_of_step=False)  # type: ignore[arg-type]
 
     def found(self, state: State) -> Value:
-        """What the state has there; MISSING where there is nothing."""
+        """Return the value of the observed path or expression in `state`, or MISSING if it is undefined."""
         if self.compute is None:
             return look_up(state[self.variable], self.keys)
         try:
@@ -65,7 +65,7 @@ class Observation:
 
 @dataclass(frozen=True, slots=True)
 class Step:
-    """One step to be taken: of an action with the values of its given parameters; of any action (None)."""
+    """A step to replay: an action and the values of its known parameters. `action` is None if any action matches."""
 
     action: ir.Definition | None
     given: Given
@@ -75,7 +75,7 @@ class Step:
 
     @property
     def title(self) -> str:
-        """`HandleVoteRequest(i = "n1", m = …)`, without what is not given."""
+        """Format the step as `HandleVoteRequest(i = "n1", m = …)`, omitting unknown parameters."""
         if self.action is None:
             return "any step"
         pairs = zip(self.given, self.values, strict=True)
@@ -85,7 +85,7 @@ class Step:
 
 @dataclass(frozen=True, slots=True)
 class BoundEvent:
-    """An event ready to be replayed. An alternative without steps is stuttering."""
+    """An event that is ready for replay. An alternative with no steps means stuttering."""
 
     event: Event
     alternatives: tuple[tuple[Step, ...], ...]
@@ -93,12 +93,12 @@ class BoundEvent:
     after: tuple[Observation, ...]
 
     def fits(self, state: State, before: State) -> bool:
-        """Whether what the event observed after its steps is so in a state, where it began in the state `before`."""
+        """Return True if the event's post-state observations hold for a transition from `before` to `state`."""
         return all(observation.since(before).holds(state) for observation in self.after)
 
     @property
     def checks_nothing(self) -> bool:
-        """Whether it would fit any run: it observes nothing, and names no step that has to be possible."""
+        """Return True if the event would match any run: it observes nothing and requires no particular action."""
         needs_action = all(
             any(step.action is not None and not step.is_optional for step in steps) for steps in self.alternatives
         )
@@ -107,23 +107,23 @@ class BoundEvent:
 
 @dataclass(slots=True)
 class Binder:
-    """Binds the events of one trace; notes what should be said of the trace as a whole."""
+    """Binds the events of one trace, and collects the data for warnings about the trace as a whole."""
 
     subject: Subject
     trace: Trace
     observed: set[str] = field(default_factory=set)
     """Variables of the specification that some event observes."""
     open: dict[tuple[str, str], Event] = field(default_factory=dict)
-    """Action and parameter that some event leaves open without the mapping saying so → the first such event."""
+    """(action, parameter) → the first event that omits this parameter although the mapping has no `*` for it."""
     warnings: list[str] = field(default_factory=list)
-    """What may be wrong with the nodes and messages that events name."""
+    """Warnings about events whose node disagrees with their arguments."""
     _paths: dict[str, ObservationPath] = field(default_factory=dict)
     _expressions: dict[str, Expression] = field(default_factory=dict)
     _arguments: dict[Value, Value] = field(default_factory=dict)
     _nodes: Nodes = field(init=False)
 
     def events(self) -> list[BoundEvent]:
-        """All events. Raises TraceError and MappingError at the first thing that is unknown or contradicts itself."""
+        """Bind all events. Raises TraceError or MappingError at the first unknown name or contradiction."""
         self._check_header()
         self._check_mapping()
         self._nodes = Nodes(self.subject)
@@ -133,7 +133,7 @@ class Binder:
         return bound
 
     def silent(self) -> list[tuple[Step, Budget]]:
-        """The silent actions of the mapping with their budgets."""
+        """Return the mapping's silent actions with their budgets."""
         mapping = self.subject.mapping
         return [
             (self._step(self._mapped_action(name), (), (), is_optional=False), budget)
@@ -210,7 +210,7 @@ class Binder:
             return
         rules = [self._rule(event, index, name) for index, name in enumerate(event.actions)]
         args = {
-            name: self._one(self.subject.reading.value(data, self._placing(event, "args", name)))
+            name: self._intern(self.subject.reading.value(data, self._value_locator(event, "args", name)))
             for name, data in event.args.items()
         }
         used: set[str] = set()
@@ -223,8 +223,8 @@ class Binder:
             self._nodes.refuse(event, len(found))
         yield from possible
 
-    def _one(self, value: Value) -> Value:
-        """One object for equal arguments, which then compare at once."""
+    def _intern(self, value: Value) -> Value:
+        """Intern an argument, so that equal arguments are one object and compare quickly."""
         return self._arguments.setdefault(value, value)
 
     def _rule(self, event: Event, index: int, name: str) -> Rule:
@@ -264,7 +264,7 @@ class Binder:
     def _bound_alternative(
         self, event: Event, alternative: Alternative, args: dict[str, Value], used: set[str]
     ) -> tuple[Step, ...] | None:
-        """The steps, or None where one that has to be taken is of another node than the event."""
+        """Bind the steps of one alternative. Return None if a required step belongs to a different node."""
         steps = [self._bound_member(event, member, args, used) for member in alternative]
         if any(step is None and not member.is_optional for step, member in zip(steps, alternative, strict=True)):
             return None
@@ -302,18 +302,19 @@ class Binder:
             raise MappingError(message, place, got=condition, hint=error.hint) from error
 
     def _fields_of(self, event: Event, action: ir.Definition, condition: str, used: set[str]) -> dict[str, Value]:
-        """The fields of the event that a condition names, in the order of their names."""
+        """Return the event fields that a `where` condition refers to, sorted by name."""
         parameters = {param.name for param in action.params}
         named = sorted(set(FREE_NAME.findall(condition)) - parameters)
         fields = {**event.args, **event.fields}
         found = {name: fields[name] for name in named if name in fields}
         used.update(found)
         return {
-            name: self.subject.reading.value(data, self._placing(event, "args", name)) for name, data in found.items()
+            name: self.subject.reading.value(data, self._value_locator(event, "args", name))
+            for name, data in found.items()
         }
 
     def _argument(self, event: Event, origin: str, args: dict[str, Value], used: set[str]) -> Value:
-        """The value that an `args` entry of the mapping speaks of: `$node`, `m` or `m.mterm`."""
+        """Resolve an entry of the mapping's `args` table, such as `$node`, `m` or `m.mterm`, for this event."""
         if origin == NODE:
             if event.node is None:
                 raise TraceError("the event names no node", event.place(), expected="`node`")
@@ -346,28 +347,28 @@ class Binder:
             expression = self._expression(event, kind, text)
             if expression is not None:
                 self.observed |= expression.reads
-                read = self.subject.reading.value(value, self._placing(event, kind, text))
+                read = self.subject.reading.value(value, self._value_locator(event, kind, text))
                 first = min(self.subject.variables[name] for name in expression.reads)
                 if expression.is_of_step and kind == "pre":
                     message = f"`{text}` cannot be observed before the event"
-                    raise TraceError(message, self._placing_key(event, kind, text)(), expected="no prime")
+                    raise TraceError(message, self._key_locator(event, kind, text)(), expected="no prime")
                 yield Observation(text, first, (), read, expression.compute, expression.is_of_step)
                 continue
             path = self._path(event, kind, text)
             self.observed.add(path.variable)
-            read = self.subject.reading.observed(path.variable, value, self._placing(event, kind, text))
+            read = self.subject.reading.observed(path.variable, value, self._value_locator(event, kind, text))
             yield Observation(text, self.subject.variables[path.variable], path.keys, read)
 
     def _expression(self, event: Event, kind: str, text: str) -> Expression | None:
-        """The expression that is observed; None where a path is. Raises TraceError where it has no meaning."""
+        """Compile an observed expression. Return None if `text` is a path; raise TraceError if it is invalid."""
         if PATH.fullmatch(text):
             return None
         if text not in self._expressions:
-            place = self._placing_key(event, kind, text)
+            place = self._key_locator(event, kind, text)
             try:
                 self._expressions[text] = self.subject.expression(text)
             except ParseError:
-                return None  # `_path` says what is wrong
+                return None  # `_path` reports the syntax error
             except SpecError as error:
                 raise TraceError(f"`{text}` cannot be observed: {error.message}", place(), hint=error.hint) from error
         return self._expressions[text]
@@ -375,7 +376,7 @@ class Binder:
     def _path(self, event: Event, kind: str, text: str) -> ObservationPath:
         path = self._paths.get(text)
         if path is None:
-            place = self._placing_key(event, kind, text)
+            place = self._key_locator(event, kind, text)
             try:
                 path = self.subject.reading.path(text)
             except TraceError as error:
@@ -395,7 +396,7 @@ class Binder:
                 expected=", ".join(observed) or "none",
             )
         for candidates in path.keys:
-            # Neither the constants nor the text of the modules have the string, so no state can have such an entry.
+            # A string that occurs in neither the constants nor the modules cannot be a key in any state.
             if all(isinstance(key, str) and key not in self.subject.strings for key in candidates):
                 raise TraceError(
                     f"no state has an entry `{candidates[0]}`: neither the constants nor the specification mention it",
@@ -412,8 +413,8 @@ class Binder:
                 hint=did_you_mean(name, known),
             )
 
-    def _placing(self, event: Event, *path: str) -> Callable[[Path], Span]:
+    def _value_locator(self, event: Event, *path: str) -> Callable[[Path], Span]:
         return lambda inner: event.place((*path, *inner))
 
-    def _placing_key(self, event: Event, *path: str) -> Callable[[], Span]:
+    def _key_locator(self, event: Event, *path: str) -> Callable[[], Span]:
         return lambda: event.place(path, key=True)

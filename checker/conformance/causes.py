@@ -1,4 +1,4 @@
-"""What is told of a trace that goes no further: why, since when, and what would mend it."""
+"""Diagnoses a refused trace: why the event fails, where its values came from, and which edits would fix it."""
 
 from __future__ import annotations
 
@@ -8,25 +8,25 @@ from .explanation import Explainer, Location, Refusal
 from .hints import Hint, find_hints
 from .past import Past, Setting
 from .search import Search
-from .shortest import Part, Shortener
+from .shortest import Part, Shrinker
 
 
 @dataclass(frozen=True, slots=True)
 class Causes:
-    """Why the event at which a search ended has no place in any behaviour."""
+    """Explains why the event at which the search stopped fits no behaviour."""
 
     refusals: tuple[Refusal, ...] = ()
-    """Nearest first."""
+    """The reasons for refusing the event, closest match first."""
     settings: dict[Location, Setting] = field(default_factory=dict)
-    """What gave the values their place in the state of the nearest refusal."""
+    """For each value that the closest refusal shows, the event that last set it."""
     hints: tuple[Hint, ...] = ()
-    """Single edits that mend the trace, the most helpful first."""
+    """Single edits that fix the trace, most helpful first."""
     part: Part | None = None
-    """The shortest part of the trace that is still refused, if it is shorter than the trace."""
+    """The smallest subset of events found that is still refused. None if no event could be removed."""
 
 
 def find_causes(search: Search) -> Causes:
-    """The causes behind a search that has failed, or that has met its bound."""
+    """Diagnose a search that failed or reached its step limit."""
     refusals = tuple(Explainer(search).refusals())
     if not refusals:
         return Causes()
@@ -35,4 +35,4 @@ def find_causes(search: Search) -> Causes:
     past = Past(search, nearest, tuple(locations))
     if not past.replay():
         return Causes(refusals)
-    return Causes(refusals, past.settings, find_hints(search, past, nearest), Shortener(search, past).part())
+    return Causes(refusals, past.settings, find_hints(search, past, nearest), Shrinker(search, past).part())

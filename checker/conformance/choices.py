@@ -1,4 +1,4 @@
-"""The steps of an action that are possible in a state, with all their arguments."""
+"""Enumerates the enabled steps of an action in a state, together with their arguments."""
 
 from __future__ import annotations
 
@@ -12,13 +12,13 @@ from ..interpreted.program import Program, State
 from ..interpreted.runtime import EVALUATION_FAILURES
 from .disjuncts import Occurrence, occurrences
 
-ARGUMENTS = 1_000_003
-"""The register of TLCSet in which a step leaves its arguments."""
+ARGUMENTS_REGISTER = 1_000_003
+"""Number of the TLCSet register in which a step records its arguments."""
 
 
 @dataclass(slots=True)
 class Choices:
-    """Lists steps by the arguments that Next chooses for them."""
+    """Lists the steps of an action with the arguments that Next chooses for them."""
 
     problem: Problem
     program: Program
@@ -27,19 +27,19 @@ class Choices:
     def steps(
         self, action: ir.Definition, state: State, failed: Callable[[Exception, Occurrence], None]
     ) -> list[tuple[State, tuple[Value, ...]]]:
-        """The states that an action leads to, each with its arguments; `failed` is told where it has no value."""
+        """Return each successor of `state` under `action` with its arguments. Evaluation errors go to `failed`."""
         if action not in self._functions:
-            ways = occurrences(self.problem, action, (), register=ARGUMENTS)
-            self._functions[action] = [(way, self.program.compile_action(way.expr, way.handed)) for way in ways]
+            calls = occurrences(self.problem, action, (), register=ARGUMENTS_REGISTER)
+            self._functions[action] = [(call, self.program.compile_action(call.expr, call.handed)) for call in calls]
         found: dict[tuple[State, tuple[Value, ...]], None] = {}
         registers = self.program.registers.values
 
-        def add(following: tuple[State, int]) -> None:
-            found[following[0], tuple(expanded(registers[ARGUMENTS])[1:])] = None
+        def add(successor: tuple[State, int]) -> None:
+            found[successor[0], tuple(expanded(registers[ARGUMENTS_REGISTER])[1:])] = None
 
-        for way, function in self._functions[action]:
+        for call, function in self._functions[action]:
             try:
                 function(state, add)
             except EVALUATION_FAILURES as failure:
-                failed(failure, way)
+                failed(failure, call)
         return list(found)

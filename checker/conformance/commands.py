@@ -1,4 +1,4 @@
-"""`comitia validate`: traces against a specification, one verdict each, the gravest as exit code."""
+"""The `comitia validate` command: prints a verdict for each trace and exits with the most severe code."""
 
 from __future__ import annotations
 
@@ -21,9 +21,9 @@ from .logs.files import STANDARD_INPUT
 from .summary import Summary
 from .validation import MAX_STEPS
 
-GRAVEST_FIRST = (1, 2)
+MOST_SEVERE_FIRST = (1, 2)
 INCONCLUSIVE = 3
-"""The exit code that any other but 0 goes before."""
+"""The exit code with the lowest priority: any other non-zero code overrides it."""
 
 
 @click.command()
@@ -95,8 +95,8 @@ def validate(
 
     A TRACE is a file, a folder of traces, or a quoted pattern such as 'runs/**/*.ndjson'.
 
-    The exit code is 0 if every trace conforms, 1 if one does not, 2 if one is malformed, empty or checks nothing, and
-    3 if a limit stopped the search. If several apply, it is the first of 1, 2, 3. Other errors go before 3.
+    The exit code is 0 if every trace conforms, 1 if one does not, 2 if one is malformed, empty or checks nothing, and 3
+    if a limit stopped the search. If several apply, 1 wins, then 2, then other errors, then 3.
     """
     for file in (json_file, junit_file, coverage_file):
         require_output(file)
@@ -137,7 +137,7 @@ def validate(
 
 
 def exit_code_of(codes: list[int]) -> int:
-    """The exit code for several traces: that of the gravest."""
+    """Return the most severe of the traces' exit codes."""
     bad = {code for code in codes if code}
-    grave = next((code for code in GRAVEST_FIRST if code in bad), None)
-    return grave or max(bad - {INCONCLUSIVE}, default=INCONCLUSIVE if bad else 0)
+    severe = next((code for code in MOST_SEVERE_FIRST if code in bad), None)
+    return severe or max(bad - {INCONCLUSIVE}, default=INCONCLUSIVE if bad else 0)

@@ -1,4 +1,4 @@
-"""The constants under which a trace is replayed: its own, those of the mapping, then those of a configuration."""
+"""Finds the constants for replaying a trace: in its header, then in the mapping, then in a `.cfg` file."""
 
 from __future__ import annotations
 
@@ -21,29 +21,29 @@ CONFIG = ".cfg"
 
 @dataclass(slots=True)
 class Constants:
-    """What gives each constant its value: JSON data of trace or mapping, or a line of the configuration."""
+    """The constants' values: JSON data from the trace or the mapping, and lines from the configuration file."""
 
     data: dict[str, Any]
     assignments: list[Assignment] = field(default_factory=list)
     replacements: list[Replacement] = field(default_factory=list)
     config: ModelConfig = field(default_factory=ModelConfig)
-    """The configuration that the lines are from."""
+    """The configuration that `assignments` and `replacements` were taken from."""
 
     @property
     def identifiers(self) -> list[str]:
-        """The strings and model values, in order."""
+        """Return the strings and model value names used in the constants, in order of first appearance."""
         texts = [text for constant in self.data.values() for text in _strings(constant)]
         return list(dict.fromkeys([*texts, *(self.config.identifiers if self.assignments else ())]))
 
     @property
     def model_values(self) -> dict[str, Value]:
-        """The model values of the configuration that are in use, by the names that a trace has for them."""
+        """Return the model values that the configuration's assignments use, keyed by name."""
         words = {word for one in self.assignments for word in re.findall(r"\w+", one.span.text.partition("=")[2])}
         return {name: model_value(name) for name in self.config.model_values if name in words}
 
 
 def constants_of(module: ir.ResolvedModule, mapping: Mapping, trace: Trace) -> Constants:
-    """The values of all constants of the module. Raises TraceError and MappingError."""
+    """Collect a value for every constant of the module. Raises TraceError or MappingError."""
     header = trace.header
     for name in header.constants:
         if name not in module.constants:
@@ -96,7 +96,7 @@ def unused_replacements(module: ir.ResolvedModule, mapping: Mapping) -> list[str
 
 
 def _config_path(module: ir.ResolvedModule, mapping: Mapping) -> Path | None:
-    """The configuration that the mapping names, from its own folder; otherwise the one beside the module, if any."""
+    """Return the configuration that the mapping names (relative to itself), or else the one beside the module."""
     if mapping.constants_from is not None:
         folder = mapping.source.path.parent if mapping.source is not None and mapping.source.path else Path()
         named = folder / mapping.constants_from
@@ -111,7 +111,7 @@ def _config_path(module: ir.ResolvedModule, mapping: Mapping) -> Path | None:
 
 
 def _strings(data: Any) -> Iterator[str]:
-    """The strings of JSON data, names of fields included, in order."""
+    """Yield every string in JSON data in order, including field names."""
     if isinstance(data, str):
         yield data
     elif isinstance(data, list):

@@ -1,8 +1,8 @@
-"""How much of a specification the behaviours of traces cover: actions, branches, and conjuncts that were FALSE.
+"""Measures how much of a specification the traces cover: actions, branches, and guards that were FALSE.
 
-An expression of Next is covered if it was TRUE in a step of a trace. Whether a guard was ever FALSE is asked in every
-state of the behaviour, of all actions: one that never was may be missing from the specification without any trace
-noticing. Coverage is JSON data, so that it can be kept, sent and merged.
+An expression in Next is covered if it was TRUE in a step of a trace. In addition, the guards of all actions are
+evaluated in every state of the behaviour. A guard that was never FALSE could be deleted without any trace noticing.
+Coverage is plain JSON data, so it can be stored, sent between processes and merged.
 """
 
 from __future__ import annotations
@@ -30,34 +30,34 @@ MAX_TEXT = 60
 
 
 class Recorder:
-    """Records what the behaviour of a trace covers, as the observer of its search."""
+    """Observes a search and records the coverage of the behaviour that it finds."""
 
     def __init__(self, subject: Subject) -> None:
         problem = subject.problem
         assert problem.next is not None
         self.subject = subject
-        self.asked = Coverage(everything=True)
-        """What held and failed when all of Next was evaluated in each state."""
+        self.evaluated = Coverage(everything=True)
+        """TRUE and FALSE counts from evaluating all of Next in each state."""
         self.taken = Coverage(everything=True)
-        """The same of the steps taken alone."""
-        self._asked = Program(problem, registers=subject.program.registers, coverage=self.asked)
-        self._next = self._asked.compile_next(problem.next)
+        """TRUE and FALSE counts from evaluating only the steps that the trace took."""
+        self._evaluated = Program(problem, registers=subject.program.registers, coverage=self.evaluated)
+        self._next = self._evaluated.compile_next(problem.next)
         self._taken = Program(problem, registers=subject.program.registers, coverage=self.taken)
         self._steps: dict[tuple[ir.Definition | None, Given], Steps] = {}
         self.actions: Counter[str] = Counter()
         self._state: State | None = None
-        self._following: list[tuple[State, int]] = []
-        """The steps that Next allows in that state, with the labels of their actions."""
+        self._successors: list[tuple[State, int]] = []
+        """The successors of `_state` under Next, each with its action label."""
 
     def begin(self) -> None:
-        """Forget the trace before."""
+        """Reset the counts for a new trace."""
         self.actions.clear()
         self._state = None
-        for coverage in (self.asked, self.taken):
+        for coverage in (self.evaluated, self.taken):
             coverage.hits[:] = [0] * len(coverage.hits)
 
     def observe(self, event: int, steps: list[Taken], state: State) -> None:
-        """Record the steps of an event, which lead to `state`; before the first event (-1), an initial state."""
+        """Record an event's steps, which lead to `state`. If `event` is -1, `state` is the initial state."""
         for taken in steps:
             assert self._state is not None
             self._take(taken, self._state)
@@ -67,11 +67,11 @@ class Recorder:
 
     def _reach(self, state: State) -> None:
         self._state = state
-        self._following = []
+        self._successors = []
         try:
-            self._next(state, self._following.append)
+            self._next(state, self._successors.append)
         except EVALUATION_FAILURES:
-            return  # An action that the trace does not take here has no value in this state.
+            return  # Evaluation failed in an action that the trace does not take from this state.
 
     def _take(self, taken: Taken, before: State) -> None:
         step = taken.step
@@ -79,25 +79,26 @@ class Recorder:
         if key not in self._steps:
             self._steps[key] = self.subject.compiled(self._taken, *key)
         self._steps[key](before, step.values)
-        names = [self._asked.labels[label].name for after, label in self._following if after == taken.state]
-        # Several actions may lead to the same state, and an action may be a part of the one that Next names.
+        names = [self._evaluated.labels[label].name for after, label in self._successors if after == taken.state]
+        # Count one action only. Several may reach the same state, and the step's action may be nested in a labelled
+        # one.
         name = None if step.action is None else step.action.name
         self.actions.update([name] if name in names else names[:1])
 
     def data(self) -> dict[str, Any]:
-        """What was recorded, under the name of the module."""
-        names = [self._asked.labels[index].name for index in self._asked.action_labels]
-        taken = {_place(point): 0 for point in self.asked.points.values()}
+        """Return the recorded coverage as JSON data, keyed by the module name."""
+        names = [self._evaluated.labels[index].name for index in self._evaluated.action_labels]
+        taken = {_place(point): 0 for point in self.evaluated.points.values()}
         for point in self.taken.points.values():
             if _place(point) in taken:
                 taken[_place(point)] += self.taken.true(point)
         expressions: dict[tuple[object, ...], dict[str, Any]] = {}
-        for (_, action, *_), point in self.asked.points.items():
-            is_assignment = (id(point.node), action) in self.asked.assigning
+        for (_, action, *_), point in self.evaluated.points.items():
+            is_assignment = (id(point.node), action) in self.evaluated.assigning
             if not point.is_counted or (is_assignment and action not in names):
-                continue  # On the way to an action, Next only chooses its arguments.
-            if self._asked.constant_value(point.node) is not None:
-                continue  # No trace can change it.
+                continue  # Outside its actions, Next only chooses arguments.
+            if self._evaluated.constant_value(point.node) is not None:
+                continue  # No trace can affect a constant expression.
             place = _place(point)
             is_guard = action is not None and not is_assignment
             entry = expressions.setdefault(
@@ -110,7 +111,7 @@ class Recorder:
                 },
             )
             if is_guard:
-                entry["false"] = (entry["false"] or 0) + self.asked.false(point)
+                entry["false"] = (entry["false"] or 0) + self.evaluated.false(point)
         module = {
             "digest": _digest(self.subject.module),
             "traces": 1,
@@ -121,7 +122,7 @@ class Recorder:
 
 
 def _digest(module: ir.ResolvedModule) -> str:
-    """Of the texts: places mean nothing in others."""
+    """Hash the module sources. Coverage refers to source positions, so it is valid only for the same text."""
     texts = "\0".join(source.text for source in module.sources)
     return sha256(texts.encode(errors="surrogatepass")).hexdigest()
 
@@ -131,11 +132,11 @@ def _place(point: Point) -> tuple[object, ...]:
     return PurePath(span.source.name).name, span.line, span.column, span.end_line, span.end_column
 
 
-# --- merged ----------------------------------------------------------------------------------------------------------
+# --- merging ---------------------------------------------------------------------------------------------------------
 
 
 def merged(parts: Iterable[dict[str, Any]]) -> dict[str, Any]:
-    """The coverage of all traces together, by module. Raises InputError where they are of different texts of it."""
+    """Merge coverage data by module. Raises InputError if the parts come from different versions of a module."""
     modules: dict[str, Any] = {}
     for part in parts:
         for name, module in part.items():
@@ -163,7 +164,7 @@ def _merged_expressions(first: list[dict[str, Any]], second: list[dict[str, Any]
 
 
 def read_coverage(path: Path) -> dict[str, Any]:
-    """The coverage that a file holds. Raises InputError where it is none."""
+    """Read a coverage file. Raises InputError if it is malformed or has another format version."""
     try:
         data = json.loads(read_source(path).text)
         if data["format"] == FORMAT:
@@ -174,22 +175,22 @@ def read_coverage(path: Path) -> dict[str, Any]:
 
 
 def coverage_object(modules: dict[str, Any]) -> dict[str, object]:
-    """What a file of coverage holds."""
+    """Return the JSON content of a coverage file."""
     return {"format": FORMAT, "percent": round(percentage(modules), 2), "modules": modules}
 
 
-# --- figures ---------------------------------------------------------------------------------------------------------
+# --- statistics ------------------------------------------------------------------------------------------------------
 
 
 def percentage(modules: dict[str, Any]) -> float:
-    """The share of actions that were taken, and of expressions in them that were TRUE then."""
+    """Return the percentage of actions that were taken and expressions that were TRUE in a step, counted together."""
     counts = [count for module in modules.values() for count in module["actions"].values()]
     counts += [entry["taken"] for module in modules.values() for entry in module["expressions"]]
     return 100 * sum(count > 0 for count in counts) / len(counts) if counts else 0.0
 
 
 def coverage_lines(modules: dict[str, Any]) -> Iterator[str]:
-    """A report of one screen: figures, and what is not covered."""
+    """Yield a short report for each module: the totals, then the items that are not covered."""
     for name, module in modules.items():
         actions, expressions = module["actions"], module["expressions"]
         idle = [action for action, count in actions.items() if not count]

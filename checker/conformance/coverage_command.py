@@ -1,4 +1,4 @@
-"""`comitia coverage`: what several sets of traces cover of a specification together."""
+"""The `comitia coverage` command: merges the coverage files of several validation runs."""
 
 from __future__ import annotations
 
@@ -10,7 +10,7 @@ from ..commands.output import require_output, write_json
 from .coverage import coverage_lines, coverage_object, merged, percentage, read_coverage
 
 BELOW_MINIMUM = 2
-"""The exit code: together the traces check too little."""
+"""Exit code for a total coverage below `--min-coverage`."""
 
 
 @click.command(short_help="Merge files that `comitia validate --coverage` has written.")
@@ -21,7 +21,7 @@ BELOW_MINIMUM = 2
 )
 @click.pass_context
 def coverage(ctx: click.Context, files: tuple[Path, ...], out: str | None, min_coverage: float | None) -> None:
-    """Show what the traces of several runs cover of a specification together."""
+    """Merge coverage files and show how much of the specification the traces cover."""
     require_output(out)
     modules = merged(read_coverage(file) for file in files)
     if out is not None:
@@ -33,7 +33,7 @@ def coverage(ctx: click.Context, files: tuple[Path, ...], out: str | None, min_c
 
 
 def is_too_low(percent: float, minimum: float | None) -> bool:
-    """Whether less is covered than is asked for; says so."""
+    """Print a message and return True if `percent` is below `minimum`."""
     if minimum is None or percent >= minimum:
         return False
     click.echo(f"the coverage is {percent:.1f} %, less than the {minimum:g} % asked for", err=True)

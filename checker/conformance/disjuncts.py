@@ -1,13 +1,13 @@
-"""One action within Next: the steps of Next that are steps of that action, some of its parameters given.
+r"""Restricts Next to the steps of one action, with some of the action's parameters supplied by the caller.
 
-Next is walked as TLC would walk it, through `\\/`, `\\E`, conjunction, `=>`, LET, IF, CASE, definitions and their
-arguments, to every call of the action; what else has to hold on the way stays. So a step found is a step of Next, never
-one of an action whose arguments Next would not choose.
+Next is traversed as TLC would traverse it, through `\/`, `\E`, conjunction, `=>`, LET, IF, CASE, definitions and their
+arguments, down to every call of the action. The conditions along the way are kept. Every resulting step is therefore a
+step of Next: the action never runs with arguments that Next would not choose.
 
-An `\\E` whose variable is handed to a given parameter becomes a membership test:
+If the variable of an `\E` is passed to a supplied parameter, the `\E` becomes a membership test:
 
-    \\E i \\in Server, m \\in messages : Handle(i, m)               and with m given
-    \\E i \\in Server : m \\in messages /\\ Handle(i, m)
+    \E i \in Server, m \in messages : Handle(i, m)               becomes, with m supplied,
+    \E i \in Server : m \in messages /\ Handle(i, m)
 """
 
 from __future__ import annotations
@@ -30,13 +30,13 @@ _TLC_SET = next(row for row in STANDARD["TLC"] if row.name == "TLCSet")
 
 
 def equality(left: ir.Expr, right: ir.Argument) -> ir.Builtin:
-    """`left = right`"""
+    """Build the expression `left = right`."""
     return ir.Builtin(left.span, _ROWS["="], (left, right))
 
 
 @dataclass(frozen=True, slots=True)
 class Occurrence:
-    """Next restricted to one call of an action. `handed` are what the given parameters are bound to, in their order."""
+    """Next restricted to one call of an action. `inputs` are the free locals that receive the supplied arguments."""
 
     expr: ir.Expr
     handed: tuple[ir.Local, ...]
@@ -46,7 +46,7 @@ class Occurrence:
 class _Found:
     expr: ir.Expr
     handed: dict[int, ir.Local]
-    """Position of a given parameter → the local that takes its value."""
+    """Position of a supplied parameter → the local that receives its value."""
 
 
 def occurrences(
@@ -56,10 +56,10 @@ def occurrences(
     register: int | None = None,
     restricted: ir.Definition | None = None,
 ) -> list[Occurrence]:
-    """The calls of `action` in Next, the parameters at the positions `given` bound from outside.
+    """Return Next restricted to each call of `action`. The caller supplies the parameters at the positions `given`.
 
-    Each step leaves its arguments in that register of TLCSet, if one is named. `restricted` takes the place of the
-    action; what it has more parameters is given.
+    If `register` is set, each step stores its arguments in that TLCSet register. If `restricted` is set, it is called
+    in place of the action, and the caller supplies its extra parameters too.
     """
     assert problem.next is not None
     finder = _Finder(problem, action, given, register, restricted)
@@ -70,7 +70,7 @@ def occurrences(
 
 
 def unfollowed_call(problem: Problem, action: ir.Definition) -> Span | None:
-    """Return a place where Next reaches the action in a way that `occurrences` does not follow, if there is one."""
+    """Return a location where Next calls the action through a construct that `occurrences` does not search, if any."""
     assert problem.next is not None
     finder = _Finder(problem, action, (), None, None)
     list(finder.find(problem.next, {}, frozenset()))
@@ -90,7 +90,10 @@ def unfollowed_call(problem: Problem, action: ir.Definition) -> Span | None:
 
 
 class _Finder:
-    """`names` maps parameters to arguments; `chosen` are the variables of `\\E` around a place."""
+    r"""Searches Next for calls of one action.
+
+    In the methods, `names` maps parameters to their arguments, and `chosen` holds the variables of the enclosing `\E`s.
+    """
 
     def __init__(
         self,
@@ -105,8 +108,8 @@ class _Finder:
         self.register = register
         self.action = action
         self.given = given
-        self.barren: set[ir.Definition] = set()
-        """Definitions known not to lead to the action."""
+        self.dead_ends: set[ir.Definition] = set()
+        """Definitions that are known not to call the action."""
         self.let_bound: set[ir.Definition] = set()
         self.unfollowed: list[ir.Expr] = []
         """The parts of Next that may call an action and are not searched."""
@@ -195,32 +198,33 @@ class _Finder:
         if definition is None or definition.is_recursive:
             self.unfollowed.append(expr)
             return
-        if definition.body is self.action.body:  # an INSTANCE brings a definition under a second identity
+        if definition.body is self.action.body:  # INSTANCE creates a second Definition with the same body
             yield self._action(expr, names, chosen)
             return
         if definition in self.let_bound or any(map(self._may_be_action, expr.args)):
-            # A narrowed copy of a LET definition would lose its scope, and the action may be in an argument.
+            # Inline the call: a restricted copy of a LET definition would lose its scope, and an argument may contain
+            # the action.
             yield from self.find(unfold(expr, definition), names, chosen)
             return
-        if definition in self.barren:
+        if definition in self.dead_ends:
             return
-        is_barren = True
+        is_dead_end = True
         inner = {**names, **dict(zip(definition.params, expr.args, strict=True))}
         for found in self.find(definition.body, inner, chosen):
-            is_barren = False
-            # What is handed over from outside passes through as further parameters.
+            is_dead_end = False
+            # Pass the supplied values down to the action as extra parameters.
             passed = tuple(local for local in dict.fromkeys(found.handed.values()) if local not in definition.params)
             narrowed = replace(definition, params=(*definition.params, *passed), body=found.expr)
             args = (*expr.args, *(ir.LocalRef(expr.span, local) for local in passed))
             yield _Found(ir.Call(expr.span, narrowed, args), found.handed)
-        if is_barren:
-            self.barren.add(definition)
+        if is_dead_end:
+            self.dead_ends.add(definition)
 
     def _may_be_action(self, argument: ir.Argument) -> bool:
         return not isinstance(argument, ir.Expr) or self.problem.levels.level_of(argument) >= ir.Level.ACTION
 
     def _action(self, expr: ir.Call, names: Mapping[ir.Local, ir.Argument], chosen: frozenset[ir.Local]) -> _Found:
-        """The call itself: a given parameter is a variable of an `\\E`, or has to equal its argument."""
+        r"""Rewrite a call of the action. A supplied value replaces an `\E` variable, or must equal the argument."""
         handed: dict[int, ir.Local] = {}
         tests: list[ir.Expr] = []
         if self.restricted is not None:
@@ -245,7 +249,8 @@ class _Finder:
             args = tuple(arg for arg in expr.args if isinstance(arg, ir.Expr))
             tests.append(ir.Builtin(expr.span, _TLC_SET, (number, ir.Tuple(expr.span, args))))
         if any(isinstance(arg, ir.Expr) and self._may_be_action(arg) for arg in expr.args):
-            return _Found(ir.Junction(expr.span, True, (expr, *tests)), handed)  # the action may assign what it reads
+            # Test after the call, because the action may assign a primed variable that an argument reads.
+            return _Found(ir.Junction(expr.span, True, (expr, *tests)), handed)
         return _conjoined(expr, tests, _Found(expr, handed))
 
 

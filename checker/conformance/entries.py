@@ -1,4 +1,7 @@
-"""Which entries of the state an expression reads: of `log`, `\\A i \\in Server : Len(log[i]) < 9` needs that of `i`."""
+r"""Finds which function entries of the state an expression reads.
+
+For example, each instance of `\A i \in Server : Len(log[i]) < 9` reads only `log[i]`, not the rest of `log`.
+"""
 
 from __future__ import annotations
 
@@ -8,16 +11,16 @@ from ...model.semantics import ir
 from ..interpreted.program import Program
 
 MAX_CALLS = 30
-"""Calls within each other that are followed."""
+"""Maximum depth of nested calls to follow."""
 
 Positions = Mapping[int, frozenset[int]]
-"""For variables that are functions, the parameters at which they are applied. The others are read as a whole."""
+"""Variable index → positions of the parameters that index it. Variables that are read as a whole are absent."""
 Sequences = tuple[int, frozenset[int]]
-"""A variable that is a function, and the positions of the parameters at which it is a sequence: `log[i]`, `log[j]`."""
+"""Sequences such as `log[i]` and `log[j]`: the index of the variable, and the positions of the parameters `i`, `j`."""
 
 
 def sequences_of(domain: ir.Argument, parameters: tuple[ir.Local, ...]) -> Sequences | None:
-    """The sequences whose common indices a set is: `DOMAIN log[i]`, or `DOMAIN log[i] \\cap DOMAIN log[j]`."""
+    r"""Match `DOMAIN log[i]` or `DOMAIN log[i] \cap DOMAIN log[j]`, and return the sequences involved, or None."""
     match domain:
         case ir.Builtin(operator=operator, args=[ir.FunctionApplication(function=ir.VariableRef() as of, arg=arg)]):
             if operator.name == "DOMAIN" and isinstance(arg, ir.LocalRef) and arg.local in parameters:
@@ -32,10 +35,10 @@ def sequences_of(domain: ir.Argument, parameters: tuple[ir.Local, ...]) -> Seque
 def entries_read(
     program: Program, node: ir.Expr, parameters: tuple[ir.Local, ...], within: Sequences | None = None
 ) -> Positions:
-    """The variables of which a state predicate reads only entries at its parameters, and these by their positions.
+    """Return the variables that a predicate reads only as `v[parameter]`, with the positions of those parameters.
 
-    The function that has the sequences `within` is among them, without positions, if no more is read of it than the
-    entries of these sequences up to the last parameter.
+    The variable that holds the sequences `within` gets no positions if the predicate reads only their elements, at
+    indices up to its last parameter.
     """
     reader = _Reader(program, within, len(parameters) - 1)
     reader.visit(node, {local: position for position, local in enumerate(parameters)}, 0)
@@ -52,10 +55,10 @@ class _Reader:
         self.entries: dict[int, set[int]] = {}
         self.whole: set[int] = set()
         self.earlier: set[ir.Local] = set()
-        """Bound variables that are no greater than the last parameter."""
+        """Bound variables whose value is at most that of the last parameter."""
 
     def visit(self, node: ir.Node, known: Mapping[ir.Local, int], depth: int) -> None:
-        """`known` has the positions of the parameters by the names that they bear here."""
+        """Record the reads of `node`. `known` maps each local that stands for a parameter to that one's position."""
         match node:
             case ir.FunctionApplication(
                 function=ir.FunctionApplication(function=ir.VariableRef() as of, arg=ir.LocalRef() as first),
@@ -83,18 +86,18 @@ class _Reader:
                 target = self.program.resolve(node.target)
                 if isinstance(target, ir.Definition):
                     self.whole |= self.program.analysis.body(target).reads
-            case ir.Let():  # its definitions are followed where they are called
+            case ir.Let():  # LET definitions are visited at their call sites
                 self.visit(node.body, known, depth)
             case _:
                 for child in ir.children(node):
                     self.visit(child, known, depth)
 
     def _is_within(self, variable: ir.Variable, position: int | None) -> bool:
-        """Whether a variable has one of the sequences at a parameter."""
+        """Return True if `variable`, indexed by the parameter at `position`, is one of the sequences `within`."""
         return self.within is not None and variable.index == self.within[0] and position in self.within[1]
 
     def _is_up_to_last(self, node: ir.Argument, known: Mapping[ir.Local, int]) -> bool:
-        """Whether a number is that of the last parameter, or a smaller one."""
+        """Return True if `node` is known to be at most the last parameter."""
         match node:
             case ir.LocalRef(local=local):
                 return known.get(local) == self.last or local in self.earlier
@@ -103,7 +106,7 @@ class _Reader:
         return False
 
     def _ends_at_last(self, domain: ir.Expr, known: Mapping[ir.Local, int]) -> bool:
-        """Whether a set is `1..k`, or `1..(k - 1)`, for the last parameter `k`."""
+        """Return True if `domain` is a range that ends at or below the last parameter `k`, such as `1..(k - 1)`."""
         match domain:
             case ir.Builtin(operator=operator, args=[_, high]):
                 return operator.name == ".." and self._is_up_to_last(high, known)

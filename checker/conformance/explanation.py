@@ -1,8 +1,8 @@
-"""Why a trace goes no further: what refuses its event in each state in which the longest prefixes end.
+"""Explains why an event is refused, in each state where a longest matching prefix of the trace ends.
 
-Every step that the event may stand for is taken again in checked code, with a probe that is told of each guard that
-fails. A refusal is the nearer the fewer steps of a sequence remained, then the later the guard that failed; nearest are
-those where all steps are possible and only observations differ.
+Every step that the event may stand for is run again in checked code, with a probe that records each failing guard.
+Refusals are ranked by how close they come to a match. Closest are those where all steps are enabled and only an
+observation differs. The rest rank by the fewest steps left in the sequence, then by the latest failing guard.
 """
 
 from __future__ import annotations
@@ -28,54 +28,54 @@ from .subject import Given, Steps
 MEMBERSHIP = next(row for row in LANGUAGE if row.name == r"\in")
 
 MAX_STATES = 100
-"""States in which an event is explained: the first that were reached, and those after the fewest silent steps."""
+"""Maximum number of states in which to explain an event. States reached with fewer silent steps come first."""
 MAX_REFUSALS = 5
 MAX_VALUES = 8
-"""Values shown beside a guard."""
+"""Maximum number of values shown with a failing guard."""
 
 
 class Kind(StrEnum):
-    """What refuses an event."""
+    """The reason for a refusal."""
 
     BEFORE = "before"
-    """An observation before the event differs."""
+    """An observation of the state before the event does not match."""
     CHOICE = "choice"
-    """There is nothing to choose the parameters from."""
+    """A set from which Next chooses the action's arguments is empty."""
     EVALUATION = "evaluation"
-    """The action has no value for these arguments."""
+    """Evaluating the action with these arguments raised an error."""
     GUARD = "guard"
     EFFECT = "effect"
-    """An observation after the event differs."""
+    """An observation of the state after the event does not match."""
 
 
 @dataclass(frozen=True, slots=True)
 class Mismatch:
-    """An observation that differs: the specification has `expected` (MISSING: nothing) where the trace says `got`."""
+    """A failed observation: the specification has `expected` (MISSING if undefined), but the trace says `got`."""
 
     path: str
     expected: Value
     got: Value
     place: Span | None
-    """Where the action decides it, if that is one place."""
+    """Location of the action's assignment to the variable, if there is exactly one."""
     is_unchanged: bool = False
-    """The action leaves the variable as it is."""
+    """True if the action does not assign the variable."""
 
     @property
     def differences(self) -> tuple[Change, ...]:
-        """In which parts the two differ, by the way to them."""
+        """Return the parts in which `expected` and `got` differ, each with its path."""
         return () if self.expected is MISSING else tuple(changes("", self.expected, self.got))
 
 
 @dataclass(frozen=True, slots=True)
 class Nearest:
-    """For `x \\in S`: the element of S that differs least from x, and what x has otherwise."""
+    r"""Details of a failed `x \in S`: the size of S, and how x differs from the most similar element."""
 
     size: int
     differences: tuple[Change, ...]
 
 
 class Location(NamedTuple):
-    """A part of a state: a variable, and the way into its value."""
+    """A part of a state: a variable, and a path of keys into its value."""
 
     variable: int
     keys: Keys
@@ -86,41 +86,41 @@ class Location(NamedTuple):
 
 @dataclass(frozen=True, slots=True)
 class Refusal:
-    """Why one way to take an event is not possible from one state."""
+    """The reason why one interpretation of an event fails in one state."""
 
     kind: Kind
     rank: tuple[float, ...]
     step: Step | None
-    """The step that is refused, or whose effect differs; None for stuttering."""
+    """The step that is disabled or has the wrong effect. None for stuttering."""
     done: tuple[Step, ...] = ()
-    """The steps of a sequence taken before it."""
+    """The earlier steps of the event's sequence, which succeeded."""
     silenced: Taken | None = None
     """The last of the silent steps taken before the event."""
     place: Span | None = None
     values: tuple[tuple[str, Value], ...] = ()
-    """What the failing conjunct compares, by its text."""
+    """The values that the failing conjunct uses, each with its source text."""
     nearest: Nearest | None = None
     mismatches: tuple[Mismatch, ...] = ()
     agreeing: int = 0
     error: SpecError | None = None
     start: State = ()
-    """The state after the event before, in which the silent steps begin."""
+    """The state after the previous event, before any silent steps."""
     locations: tuple[tuple[str, Location], ...] = ()
-    """Where in that state values stand that the event still finds there: by the text of a value, or a path."""
+    """State locations of the shown values that the event has not changed, each with its source text or path."""
 
     @property
     def silent(self) -> tuple[Step, ...]:
-        """The silent steps taken before the event."""
+        """Return the silent steps taken before the event."""
         return tuple(taken.step for taken in steps_of(self.silenced))
 
     @property
     def state(self) -> State:
-        """The state before the event."""
+        """Return the state just before the event, after any silent steps."""
         return self.start if self.silenced is None else self.silenced.state
 
     @property
     def key(self) -> tuple[object, ...]:
-        """Refusals that differ in nothing but the silent steps before them have the same key."""
+        """Return a key for removing duplicates: refusals that differ only in their silent steps share it."""
         differing = tuple(
             show(difference.expected) if difference.expected is not MISSING else "" for difference in self.mismatches
         )
@@ -138,7 +138,7 @@ class _Miss:
 
 
 class _Attempt(NamedTuple):
-    """How far one way to take an event has come."""
+    """The progress of one attempt to replay an event."""
 
     start: State
     silenced: Taken | None
@@ -148,13 +148,13 @@ class _Attempt(NamedTuple):
     done: tuple[Step, ...]
 
     def refusal(self, kind: Kind, rank: tuple[float, ...], step: Step | None, **more: Any) -> Refusal:
-        """A refusal of what comes next."""
+        """Build a refusal of the next step of this attempt."""
         return Refusal(kind, rank, step, self.done, self.silenced, start=self.start, **more)
 
 
 @dataclass(slots=True)
 class Explainer:
-    """Explains the state of a search that has failed."""
+    """Explains why a failed search could not take its next event."""
 
     search: Search
     program: Program = field(init=False)
@@ -170,17 +170,17 @@ class Explainer:
         self._misses.append(_Miss(node, bindings, operands))
 
     def refusals(self) -> list[Refusal]:
-        """What refuses the event at which the search ended, nearest first."""
+        """Return the reasons for refusing the event at which the search stopped, closest match first."""
         event = self.search.events[self.search.figures.refused]
         found: dict[tuple[object, ...], Refusal] = {}
         for start, taken in self._states():
             for refusal in self._refusals_in(event, start, taken):
                 found.setdefault(refusal.key, refusal)
-        # Among equals the first found needs the fewest silent steps: sorting keeps their order.
+        # The sort is stable, so among equal ranks the refusal with the fewest silent steps stays first.
         return sorted(found.values(), key=lambda refusal: refusal.rank, reverse=True)[:MAX_REFUSALS]
 
     def _states(self) -> Iterator[tuple[State, Taken | None]]:
-        """The states before the event, without silent steps first, then with them."""
+        """Yield the possible states before the event: first without silent steps, then with them."""
         frontier = self.search.figures.frontier[:MAX_STATES]
         yield from ((state, None) for state in frontier)
         left = MAX_STATES - len(frontier)
@@ -212,41 +212,41 @@ class Explainer:
             if best is not None:
                 yield best
 
-    # --- one way to take the event ------------------------------------------------------------------------------------
+    # --- one alternative of the event ---------------------------------------------------------------------------------
 
     def _attempts(self, event: BoundEvent, steps: tuple[Step, ...], at: _Attempt) -> Iterator[Refusal]:
-        """Why the event is refused, with each choice of the optional ones among the steps that remain."""
+        """Yield the refusals of the remaining `steps`, trying each optional step both taken and skipped."""
         if not steps:
             refusal = self._effect(event, at)
             if refusal is not None:
                 yield refusal
             return
         step = steps[0]
-        following, refusal = self._take(step, len(steps), at)
+        successors, refusal = self._take(step, len(steps), at)
         if refusal is not None:
             yield refusal
-        for after in following:
+        for after in successors:
             yield from self._attempts(event, steps[1:], at._replace(state=after, done=(*at.done, step)))
         if step.is_optional:
             yield from self._attempts(event, steps[1:], at)
 
     def _take(self, step: Step, remaining: int, at: _Attempt) -> tuple[list[State], Refusal | None]:
-        """The states after a step, or why there are none."""
+        """Return the successors under `step`, or a refusal that says why there are none."""
         self._misses.clear()
         try:
-            following = self._compiled(step)(at.state, step.values)
+            successors = self._compiled(step)(at.state, step.values)
         except (SpecError, RecursionError) as failure:
             place = self.program.locate(failure.__traceback__)
             error = failure if isinstance(failure, SpecError) else EvaluationError("the evaluation recurses too deeply")
             rank = (-remaining, 0.0, self._order(step, place))
             return [], at.refusal(Kind.EVALUATION, rank, step, place=place, error=error.located(place))
-        if following:
-            return following, None
+        if successors:
+            return successors, None
         if not self._misses:
             return [], at.refusal(Kind.CHOICE, (-remaining, -1.0), step)
         miss = self._nearest_miss(step)
-        rank = (-remaining, 0.0, self._order(step, miss.node.span), -_remoteness(miss))
-        miss = self._not_offered(step, miss, at.state) or self._whole(step, miss)
+        rank = (-remaining, 0.0, self._order(step, miss.node.span), -_operand_distance(miss))
+        miss = self._not_offered(step, miss, at.state) or self._enclosing_disjunction(step, miss)
         shown = _values(miss, at.state)
         return [], at.refusal(
             Kind.GUARD,
@@ -263,13 +263,16 @@ class Explainer:
         )
 
     def _nearest_miss(self, step: Step) -> _Miss:
-        """Of the guards that have failed the latest; of its failures, one for each choice, the nearest."""
+        """Among the failures of the latest failing guard, return the one whose operands are closest to a match."""
         latest = max(self._order(step, miss.node.span) for miss in self._misses)
         misses = [miss for miss in self._misses if self._order(step, miss.node.span) == latest]
-        return min(misses, key=_remoteness)
+        return min(misses, key=_operand_distance)
 
     def _not_offered(self, step: Step, miss: _Miss, state: State) -> _Miss | None:
-        """For `range = <<b, e>>`, where Next chooses b and e: the one that it cannot choose so that they are equal."""
+        """Refine a failed guard such as `range = <<b, e>>`, where Next chooses b and e from sets.
+
+        Return a failed membership test for the first component whose required value is not in its set, or None.
+        """
         node = miss.node
         if not (isinstance(node, ir.Builtin) and node.operator.name == "=" and isinstance(node.args[1], ir.Tuple)):
             return None
@@ -279,7 +282,7 @@ class Explainer:
             return None
         bounds = {
             local: inner
-            for expr in self._texts(step)
+            for expr in self._expressions(step)
             for inner in self._nodes(expr, set())
             if isinstance(inner, ir.Bound) and not inner.is_tuple
             for local in inner.locals
@@ -295,7 +298,7 @@ class Explainer:
         return None
 
     def _not_in(self, local: ir.Local, elements: ir.Expr, value: Value, state: State) -> _Miss | None:
-        """The miss of `local \\in elements` for that value, if it is none of them."""
+        r"""Return the failure of `local \in elements` for `value`, or None if the value is in the set."""
         first, last = local.span or elements.span, elements.span
         span = Span(last.source, first.line, first.column, last.end_line, last.end_column)
         test = ir.Builtin(span, MEMBERSHIP, (ir.LocalRef(first, local), elements))
@@ -304,10 +307,10 @@ class Explainer:
         self.program.compile_action(refused, (local,))(state, [].append, value)
         return next((miss for miss in self._misses if miss.node is test), None)
 
-    def _whole(self, step: Step, miss: _Miss) -> _Miss:
-        """The disjunction that a miss is an arm of, where it is a guard as a whole and every arm has failed."""
+    def _enclosing_disjunction(self, step: Step, miss: _Miss) -> _Miss:
+        """Widen a failure to the enclosing disjunction, if that has no primes and all of its disjuncts failed."""
         failed = [other.node for other in self._misses]
-        for expr in self._texts(step):
+        for expr in self._expressions(step):
             for node in self._nodes(expr, set()):
                 if not isinstance(node, ir.Junction) or node.is_and or self.program.analysis.facts(node).primed:
                     continue
@@ -325,14 +328,14 @@ class Explainer:
             return None
         last = at.done[-1] if at.done else None
         agreeing = len(event.after) - len(differing)
-        kept = [one for one in differing if at.before[one.variable] == at.state[one.variable]]
+        unchanged = [one for one in differing if at.before[one.variable] == at.state[one.variable]]
         return at._replace(done=at.done[:-1]).refusal(
             Kind.EFFECT,
             (0, 1.0, agreeing),
             last,
             mismatches=tuple(self._mismatch(observation, at.state, last) for observation in differing),
             agreeing=agreeing,
-            locations=_locations(kept),
+            locations=_locations(unchanged),
         )
 
     def _compiled(self, step: Step) -> Steps:
@@ -342,20 +345,20 @@ class Explainer:
             found = self._steps[key] = self.search.subject.compiled(self.program, *key)
         return found
 
-    # --- places -------------------------------------------------------------------------------------------------------
+    # --- source locations ---------------------------------------------------------------------------------------------
 
     def _order(self, step: Step, place: Span | None) -> float:
-        """How late in an action a place is evaluated."""
+        """Return the position of `place` in the action's evaluation order, or -1 if it is unknown."""
         key = (step.action, step.given)
         order = self._orders.get(key)
         if order is None:
             order = self._orders[key] = {}
-            for expr in self._texts(step):
+            for expr in self._expressions(step):
                 for node in self._nodes(expr, set()):
                     order.setdefault(_start(node.span), len(order))
         return order.get(_start(place), -1) if place is not None else -1
 
-    def _texts(self, step: Step) -> list[ir.Expr]:
+    def _expressions(self, step: Step) -> list[ir.Expr]:
         subject = self.search.subject
         if step.action is None:
             assert subject.problem.next is not None
@@ -363,7 +366,7 @@ class Explainer:
         return [one.expr for one in subject.occurrences(step.action, step.given)]
 
     def _nodes(self, node: ir.Node, entered: set[ir.Definition]) -> Iterator[ir.Node]:
-        """The nodes of an action in the order of evaluation, definitions entered where they are first called."""
+        """Yield the nodes of an action in evaluation order, entering each definition at its first call."""
         yield node
         for child in ir.children(node):
             yield from self._nodes(child, entered)
@@ -380,9 +383,11 @@ class Explainer:
         return Mismatch(observation.text, expected, observation.value, place, step is not None and not places)
 
     def _assignments(self, step: Step, variable: int) -> list[Span]:
-        """Where the action speaks of the next value of a variable, save to say that it stays."""
+        r"""Return the locations of `v' = …` and `v' \in …` for a variable in the step's action. UNCHANGED is
+        ignored.
+        """
         found: dict[object, Span] = {}
-        for expr in self._texts(step):
+        for expr in self._expressions(step):
             for node in self._nodes(expr, set()):
                 if isinstance(node, ir.Builtin) and node.operator.name in ("=", r"\in") and len(node.args) == 2:
                     left = node.args[0]
@@ -393,7 +398,7 @@ class Explainer:
 
 
 def steps_of(taken: Taken | None) -> list[Taken]:
-    """The steps that end with `taken`, first to last."""
+    """Return the chain of steps that ends with `taken`, oldest first."""
     steps: list[Taken] = []
     while taken is not None:
         steps.append(taken)
@@ -410,7 +415,7 @@ def _start(span: Span) -> object:
 
 
 _Shown = tuple[str, Value, Location | None]
-"""A value by its text, and where in the state it stands, if it is a part of it."""
+"""A value to display: its source text, the value, and its location if it is a part of the state."""
 
 
 def _locations(observations: list[Observation]) -> tuple[tuple[str, Location], ...]:
@@ -418,7 +423,7 @@ def _locations(observations: list[Observation]) -> tuple[tuple[str, Location], .
 
 
 def _values(miss: _Miss, state: State) -> list[_Shown]:
-    """What a guard compares, then what it reads of the state and of its parameters, each by its text."""
+    """Return the values to show for a failed guard: its operands, then the variables and parameters that it reads."""
     read = list(_read_by(miss.node, miss.bindings, state, set()))
     located = {text: location for text, _, location in read}
     shown: dict[str, _Shown] = {}
@@ -433,9 +438,9 @@ def _values(miss: _Miss, state: State) -> list[_Shown]:
 
 
 def _read_by(node: ir.Node, bindings: dict[str, Value], state: State, entered: set[ir.Definition]) -> Iterator[_Shown]:
-    """The largest parts of an expression that are a variable or a parameter, perhaps applied.
+    """Yield the largest subexpressions that are a variable, a parameter or an entry of one, such as `log[i]`.
 
-    Definitions without parameters are entered, those of a LET for the most part.
+    The search enters definitions without parameters, which are mostly LET definitions.
     """
     value = _applied(node, bindings, state)
     if value is not MISSING:
@@ -473,7 +478,7 @@ def _key(node: ir.FunctionApplication, bindings: dict[str, Value], state: State)
 
 
 def _location(node: ir.Node, bindings: dict[str, Value], state: State) -> Location | None:
-    """Where in the state the value of a variable stands, or of a variable applied."""
+    """Return the state location of a variable or of an entry such as `log[i]`; None for other expressions."""
     if isinstance(node, ir.VariableRef):
         return Location(node.variable.index, ())
     if isinstance(node, ir.FunctionApplication):
@@ -483,8 +488,8 @@ def _location(node: ir.Node, bindings: dict[str, Value], state: State) -> Locati
     return None
 
 
-def _remoteness(miss: _Miss) -> float:
-    """How much a relation between two values would have to change to hold."""
+def _operand_distance(miss: _Miss) -> float:
+    """Measure how far apart the operands of a failed comparison are: by subtraction, or by differing fields."""
     if len(miss.operands) != 2:
         return 0
     left, right = expanded(miss.operands[0]), expanded(miss.operands[1])
@@ -494,7 +499,7 @@ def _remoteness(miss: _Miss) -> float:
 
 
 def _nearest(miss: _Miss) -> Nearest | None:
-    """The near miss of a failing `x \\in S` where x is a record or another function."""
+    r"""Find the element of S most similar to x for a failed `x \in S`, if x is a record or another function."""
     node = miss.node
     if not (isinstance(node, ir.Builtin) and node.operator.name == r"\in" and len(miss.operands) == 2):
         return None

@@ -1,6 +1,7 @@
-"""Judges the log of a running system while it is written, in bounded memory.
+"""Validates the log of a running system while it is being written, in bounded memory.
 
-Of the past, only the states are kept in which the system may be. If there are too many, the verdict is inconclusive.
+Only the set of states that the system may currently be in is stored. If that set grows too large, the verdict is
+inconclusive.
 """
 
 from __future__ import annotations
@@ -22,22 +23,22 @@ from .validation import Result, Validator, Verdict, refuse_vacuous, trace_warnin
 
 @dataclass(slots=True)
 class Follower:
-    """Told of the events of one run, some at a time."""
+    """Validates one run incrementally, receiving its events in batches."""
 
     validator: Validator
     events: int = 0
-    """How many have a behaviour."""
+    """Number of events matched so far."""
     _binder: Binder | None = None
     _invariants: Invariants | None = None
     _frontier: dict[tuple[State, Left], None] = field(default_factory=dict)
     _last: Event | None = None
     _checks: bool = False
-    """Whether any event checks anything."""
+    """True once an event has constrained the behaviour in any way."""
     _idle: BoundEvent | None = None
     """The first event that checks nothing."""
 
     def take(self, trace: Trace) -> Result | None:
-        """The result, if the events of `trace`, which come after all others, decide it. Raises TraceError."""
+        """Replay the next batch of events. Return a result if they decide the verdict, else None. Raises TraceError."""
         trace = self.validator.prepared(trace, is_beginning=self._last is None)
         with prepared_interpreter():
             binder = self._binder_of(trace)
@@ -51,7 +52,7 @@ class Follower:
         return None
 
     def finished(self, seconds: float) -> Result:
-        """The result if no further event comes. Raises TraceError where none has come that checks anything."""
+        """Return the result at the end of the run. Raises TraceError if no event checked anything."""
         assert self._binder is not None
         trace = self._binder.trace
         if not self._checks and self._idle is not None:
@@ -100,7 +101,7 @@ class Follower:
             )
 
     def _step(self, event: BoundEvent, binder: Binder, trace: Trace) -> Result | None:
-        """Take one event from each state in which the system may be."""
+        """Advance every possible current state by one event. Return a result only if validation ends here."""
         if not self.events:
             violations = {state: self._violation(state, 0) for state, _ in self._frontier}
             self._frontier = {key: None for key in self._frontier if violations[key[0]] is None}
@@ -109,36 +110,36 @@ class Follower:
                 return Result(Verdict.DOES_NOT_CONFORM, trace, 0, violation=violation)
         before = [state for state, _ in self._frontier]
         search = Search(binder.subject, [event], binder.silent(), self.validator.max_steps, initial=before)
-        following: dict[tuple[State, Left], None] = {}
+        successors: dict[tuple[State, Left], None] = {}
         violation: Violation | None = None
         try:
             for candidate in search.outcomes(self._frontier):
                 violated = self._violated(candidate.taken)
                 violation = violation or violated
                 if violated is None:
-                    following[candidate.state, candidate.left] = None
-                if len(following) > MAX_FRONTIER:
+                    successors[candidate.state, candidate.left] = None
+                if len(successors) > MAX_FRONTIER:
                     raise Overflow
         except Overflow:
             return Result(Verdict.INCONCLUSIVE, trace, 0, evaluated=search.figures.evaluated, earlier=self.events)
-        if following:
-            self._frontier = following
+        if successors:
+            self._frontier = successors
             return None
         if violation is not None:
             return Result(Verdict.DOES_NOT_CONFORM, trace, 1, violation=violation, earlier=self.events)
         return self._refusal(trace, before)
 
     def _refusal(self, trace: Trace, before: list[State]) -> Result:
-        """The result for an event that is possible in none of the states."""
+        """Return the result, with an explanation, for an event that is impossible in all states `before`."""
         result = replace(self.validator.validate(trace, initial=before), earlier=self.events, warnings=(), gaps=())
         if result.verdict is Verdict.DOES_NOT_CONFORM:
             return result
-        # It would be possible with silent steps whose total budget has been used up.
+        # The event matches with fresh budgets, so the cause is an exhausted total budget of silent steps.
         spent = "the total budgets of silent steps are used up"
         return Result(Verdict.DOES_NOT_CONFORM, trace, 0, warnings=(spent,), earlier=self.events)
 
     def _violated(self, taken: Taken | None) -> Violation | None:
-        """The invariant that is false in a state on the way of these steps."""
+        """Return an invariant violation in any state along the chain of steps `taken`, or None."""
         while taken is not None:
             violation = self._violation(taken.state, 1)
             if violation is not None:
@@ -154,7 +155,7 @@ class Follower:
 
 
 def follow(validator_of: Callable[[Trace], Validator], traces: Iterable[Trace]) -> Result:
-    """The result for a run whose events come some at a time: that of the first event which decides it."""
+    """Validate a run that arrives in batches of events, stopping at the first event that decides the verdict."""
     started = time.perf_counter()
     follower: Follower | None = None
     for trace in traces:

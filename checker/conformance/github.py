@@ -1,4 +1,4 @@
-"""Workflow commands of GitHub Actions: a failing trace is shown at the line of the event that failed."""
+"""Writes GitHub Actions annotations, which show each failing trace at the line of the failing event."""
 
 from __future__ import annotations
 
@@ -12,7 +12,7 @@ PROPERTY_ESCAPES = {**ESCAPES, ":": "%3A", ",": "%2C"}
 
 
 def workflow_commands(judgements: Iterable[Judgement]) -> Iterator[str]:
-    """One line for each trace that fails."""
+    """Yield an `::error` workflow command for each failing trace."""
     for judgement in judgements:
         if judgement.verdict is not Verdict.CONFORMS:
             file, line = judgement.place

@@ -1,7 +1,7 @@
-"""The specification compiled for traces: states follow one another, and most of each is as it was in the one before.
+"""Compiles a specification for trace replay, where each state shares most of its data with the previous one.
 
-Growing sets and sequences are persistent (`values.persistent_sets`, `values.persistent_sequences`). There is
-no table of all values, as in a search through all states: time and space of a step are those of what it changes.
+Large sets and long sequences use persistent, structurally shared representations. Unlike a full state search, replay
+does not intern every value, so the time and memory of a step depend only on what the step changes.
 """
 
 from __future__ import annotations
@@ -20,35 +20,35 @@ from ..interpreted.interning import InternTable
 from ..interpreted.program import Program
 from ..interpreted.runtime import EVALUATION_FAILURES, Thunk, append, as_sequence, bounded, concatenate, iterate
 
-MANY = 32
-"""Elements from which on a set is kept as one that grows; shorter functions and smaller sets are examined once."""
-GROWING = (PersistentSet, PersistentSequence)
+LARGE_SET = 32
+"""Sets of at least this size become persistent. Smaller sets and functions are normalised once and remembered."""
+PERSISTENT_TYPES = (PersistentSet, PersistentSequence)
 NO_ENTRY = object()
 MAX_RECENT = 100
 MAX_KNOWN = 1_000_000
-"""Values that are known to be examined, before they are forgotten."""
+"""Maximum number of values remembered as normalised. The table is cleared when it is full."""
 
 
 class _States(InternTable):
-    """Gives each value the form that a state may hold. Equal values may be several objects, unlike in its base."""
+    """Normalises values for storage in a state. Unlike in InternTable, equal values may remain distinct objects."""
 
     def __init__(self) -> None:
         super().__init__()
         self._known: dict[int, Value] = {}
-        """Values that have been examined, by their identities."""
+        """Small values that are already normalised, keyed by `id`."""
         self._recent: dict[int, Value] = {}
-        """The same for long ones, of which only a few are kept: each state may have another version."""
+        """Large functions that are already normalised. Few are kept, because each state may have a new version."""
 
     def __getitem__(self, value: Value) -> Value:
         kind = type(value)
-        if kind in ATOMS or kind in GROWING or id(value) in self._known or id(value) in self._recent:
+        if kind in ATOMS or kind in PERSISTENT_TYPES or id(value) in self._known or id(value) in self._recent:
             return value
         found = self.examined(value)
-        if type(found) is frozenset and len(found) >= MANY:
+        if type(found) is frozenset and len(found) >= LARGE_SET:
             return PersistentSet.of(found)
         if type(found) is tuple and found[0].is_sequence and len(found) > LONG_SEQUENCE:
             return PersistentSequence.of(found)
-        if type(found) in (tuple, frozenset) and len(found) <= MANY:
+        if type(found) in (tuple, frozenset) and len(found) <= LARGE_SET:
             self._remember(found)
         elif type(found) is tuple:
             if len(self._recent) >= MAX_RECENT:
@@ -67,7 +67,7 @@ class _States(InternTable):
             self._remember(domain)
 
     def union(self, a: Value, b: Value) -> Value:
-        """`a \\cup b`"""
+        r"""Compute `a \cup b`, sharing structure with a persistent operand."""
         if type(b) is PersistentSet and type(a) is not PersistentSet:
             a, b = b, a
         if type(a) is PersistentSet and is_reducible(b):
@@ -77,42 +77,44 @@ class _States(InternTable):
         return union(a, b)
 
     def append(self, value: Value, item: Value) -> Value:
-        """`Append(value, item)`"""
+        """Compute `Append(value, item)`, sharing structure with a persistent sequence."""
         return value.with_items((self[item],)) if type(value) is PersistentSequence else append(value, item)
 
     def concatenate(self, a: Value, b: Value) -> Value:
-        """`a \\o b`"""
+        r"""Compute `a \o b`, sharing structure with `a` if it is persistent."""
         if type(a) is PersistentSequence:
             return a.with_items(self[item] for item in as_sequence("`\\o`", spelled(b))[1:])
         return concatenate(a, b)
 
     def difference(self, a: Value, b: Value) -> Value:
-        """`a \\ b`"""
+        r"""Compute `a \ b`, using the shared structure if `a` is persistent."""
         if type(a) is PersistentSet:
             changed = a.changed_since(b) if type(b) is PersistentSet else None
             if changed is not None:
                 return frozenset(element for element in changed if a.has(element))
-            if type(b) is frozenset and len(b) < MANY:
+            if type(b) is frozenset and len(b) < LARGE_SET:
                 return a.without(element for element in b if a.contains(element))
         return difference(a, b)
 
 
 def _iterate(values: Value, tests: tuple[Test, ...] | None = None, are_comparable: bool = False) -> Iterable[Value]:
-    """The elements in TLC's order; with `tests` in any order, without those that certainly fail one."""
+    """Iterate over a set in TLC's order. With `tests`, use any order and skip elements known to fail a test."""
     if tests is not None and type(values) is PersistentSet:
         return values.candidates(_evaluated(tests))
     return values if are_comparable and type(values) is frozenset else iterate(values)
 
 
 def _places(sequence: Value, indices: Iterable[int], tests: tuple[Test, ...]) -> Iterable[int]:
-    """The indices, in any order, without those at which the entry of a sequence certainly fails a test."""
+    """Return `indices` in any order, skipping those whose sequence element is known to fail one of `tests`."""
     if type(sequence) is PersistentSequence and type(indices) is range:
         return sequence.places(indices, _evaluated(tests))
     return indices
 
 
 def _remainder(values: Value, refused: tuple[Test, ...], passes: Callable[[Value], bool]) -> Value:
-    """The elements of a set that pass a test, which only those fail that pass the tests `refused`."""
+    """Filter a set by `passes`. Only elements that satisfy all tests in `refused` can fail, so others are not
+    checked.
+    """
     if type(values) is PersistentSet:
         return values.without([one for one in values.candidates(_evaluated(refused)) if not passes(one)])
     found: list[Value] = []
@@ -121,7 +123,7 @@ def _remainder(values: Value, refused: tuple[Test, ...], passes: Callable[[Value
 
 
 def _evaluated(tests: tuple[Test, ...]) -> list[Test]:
-    """The first tests, up to one against what has no value: it may not be needed."""
+    """Evaluate the tests' lazy operands. Stop at the first evaluation error, since that test may never be reached."""
     found: list[Test] = []
     for field, wanted, relation in tests:
         if type(wanted) is Thunk:
@@ -135,12 +137,12 @@ def _evaluated(tests: tuple[Test, ...]) -> list[Test]:
 
 
 def _cardinality(value: Value) -> int:
-    """`Cardinality(value)`. Elements of one simple shape compare, and need not be put in order for that."""
+    """Compute `Cardinality(value)`. Skip the sort that checks comparability if all elements have one simple shape."""
     return len(value) if type(value) is frozenset and _is_uniform(value) else cardinality(value)
 
 
 def _is_uniform(values: frozenset[Value]) -> bool:
-    """Whether all elements are tuples or records with the same fields, each with strings or numbers alone."""
+    """Return True if all elements are tuples or records with one domain, and each field is all strings or all ints."""
     if set(map(type, values)) != {tuple}:
         return False
     domains, *columns = zip(*values, strict=False)
@@ -149,13 +151,13 @@ def _is_uniform(values: frozenset[Value]) -> bool:
 
 
 def entry(function: Value, key: Value) -> Value:
-    """`function[key]`, or what no field of an element is like where that has no value."""
+    """Return `function[key]`, or NO_ENTRY, which equals no TLA+ value, if that is undefined."""
     position = function[0].get(key) if type(function) in (tuple, PersistentSequence) else None
     return NO_ENTRY if position is None else function[position]
 
 
 class TraceProgram(Program):
-    """A Problem compiled to Python functions that run along one behaviour."""
+    """A Program whose runtime functions are tuned for replaying a single behaviour."""
 
     runs_in_any_order = True
 

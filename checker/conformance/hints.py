@@ -1,8 +1,8 @@
-"""Single edits of a refused trace after which it goes on: what may have gone wrong where it was recorded.
+"""Suggests single edits that let a refused trace continue, to point at likely mistakes in recording it.
 
-Each edit is tried near the refused event and somewhat before it, where the true cause often lies: an event that was
-dropped shows only where its effect is missed. A trial replays the events around from a state of the behaviour found;
-the edit that carries the trace furthest comes first.
+Edits are tried at the refused event and at the events shortly before it. The real cause is often earlier: a dropped
+event is noticed only when its effect is needed. Each trial replays the nearby events from a state of the matched
+prefix. The edit that lets the most events match comes first.
 """
 
 from __future__ import annotations
@@ -25,19 +25,19 @@ from .past import Past
 from .reading import MISSING
 from .search import Overflow, Search
 
-REACH = 12
-"""Events before the refused one that are edited."""
-HORIZON = 40
-"""Events after it that a trial replays."""
-MAX_TRIAL = 4_000
-"""Steps that one trial may evaluate, and all of them together."""
+LOOKBACK = 12
+"""Number of events before the refused one that may be edited."""
+LOOKAHEAD = 40
+"""Number of events after the refused one that a trial replays."""
+MAX_TRIAL_STEPS = 4_000
+"""Step limit for one trial. MAX_STEPS is the limit for all trials together."""
 MAX_STEPS = 150_000
 MAX_HINTS = 3
 MAX_CHOICES = 40
 
 
 class Edit(IntEnum):
-    """What an edit says happened. Of two that carry a trace equally far the first is the simpler explanation."""
+    """A kind of recording mistake. If two edits help equally, the lower value wins as the simpler explanation."""
 
     SWAPPED = 0
     TWICE = 1
@@ -49,38 +49,38 @@ class Edit(IntEnum):
 
 @dataclass(frozen=True, slots=True)
 class Hint:
-    """An edit that mends the trace. `carried`: events from the refused one on that then have a behaviour."""
+    """An edit that fixes the trace. `carried` counts the events that then match, starting at the refused one."""
 
     edit: Edit
     text: str
     carried: int
     seq: int
-    """The sequence number of the edited event; that of the event after a missing one."""
+    """Sequence number of the edited event. For a missing step, that of the event after it."""
     step: Step | None = None
-    """The missing step, or the one with the value that fits."""
+    """The missing step, or the step with the corrected argument."""
 
 
 @dataclass(slots=True)
-class Mender:
-    """Tries the edits of one refused trace."""
+class HintFinder:
+    """Tries single edits on one refused trace."""
 
     search: Search
     past: Past
     refusal: Refusal
     events: list[BoundEvent] = field(init=False)
-    """The last events of the behaviour, the refused one, and those after it, in one order."""
+    """The window for trials, totally ordered: the last matched events, the refused event, and the events after it."""
     refused: int = field(init=False)
-    """The index of the refused event among them."""
+    """Index of the refused event in `events`."""
     choices: Choices = field(init=False)
     _spent: int = 0
 
     def __post_init__(self) -> None:
         search, past = self.search, self.past
-        before = past.order[len(past.order) - min(REACH, len(past.order), len(past.states) - 1) :]
+        before = past.order[len(past.order) - min(LOOKBACK, len(past.order), len(past.states) - 1) :]
         taken = {*past.order, search.figures.refused}
-        after = [index for index in range(len(search.events)) if index not in taken][:HORIZON]
+        after = [index for index in range(len(search.events)) if index not in taken][:LOOKAHEAD]
         order = [*before, search.figures.refused, *after]
-        # In a trial the events have one order, whatever the trace leaves open.
+        # Trials use a total order, even if the trace is only partially ordered.
         self.events = [
             replace(one, event=replace(one.event, after=None)) for one in (search.events[index] for index in order)
         ]
@@ -88,10 +88,10 @@ class Mender:
         self.choices = Choices(search.subject.problem, search.subject.program)
 
     def hints(self) -> list[Hint]:
-        """The edits that help, the one that carries the trace furthest first."""
+        """Return the helpful edits, starting with the one that lets the most events match."""
         found: dict[object, Hint] = {}
         for hint in self._edits():
-            # One step may be missing before any of several events: the first one tried is the nearest.
+            # The same step may fit before several events. On a tie keep the first position tried, which is the closest.
             what = hint.step.title if hint.edit is Edit.MISSING and hint.step else (hint.edit, hint.seq)
             known = found.get(what)
             if known is None or known.carried < hint.carried:
@@ -99,11 +99,11 @@ class Mender:
             if self._spent > MAX_STEPS:
                 break
         best = max((hint.carried for hint in found.values()), default=0)
-        # What helps for a moment only is a coincidence, where something else helps for long.
+        # Drop edits that get at most half as far as the best one: they are probably coincidences.
         kept = [hint for hint in found.values() if 2 * hint.carried > best]
         kept.sort(key=lambda hint: (-hint.carried, hint.edit))
         if kept and kept[0].edit is not Edit.EXTRA:
-            # To leave the refused event out nearly always helps, and tells little.
+            # Deleting the refused event almost always helps and explains little, so prefer other hints.
             kept = [hint for hint in kept if hint.edit is not Edit.EXTRA]
         return kept[:MAX_HINTS]
 
@@ -124,19 +124,19 @@ class Mender:
     # --- trials -------------------------------------------------------------------------------------------------------
 
     def _state(self, at: int) -> State:
-        """The state before the event at that index, before any silent step there."""
+        """Return the state before `events[at]` and before any silent steps that precede it."""
         return self.past.states[at - self.refused - 1]
 
-    def _carried(self, at: int, edited: Iterable[BoundEvent], following: int) -> int:
-        """How many events from the refused one on have a behaviour if `edited` stand from the index `at` on.
+    def _count_matched(self, at: int, edited: Iterable[BoundEvent], following: int) -> int:
+        """Replace `events[at:following]` with `edited`, and count the events that match from the refused one on.
 
-        `following` is the index of the first event after them. Nothing counts before the refused event has passed.
+        Return 0 if the replay does not get past both the edit and the refused event.
         """
         events = [*edited]
         first = len(events) + max(0, self.refused + 1 - following)
         events += self.events[following:]
-        trial = Search(self.search.subject, events, self.search.silent, MAX_TRIAL, initial=[self._state(at)])
-        with suppress(Overflow, SpecError):  # the prefix that has been found has its behaviour all the same
+        trial = Search(self.search.subject, events, self.search.silent, MAX_TRIAL_STEPS, initial=[self._state(at)])
+        with suppress(Overflow, SpecError):  # the prefix matched so far still counts
             trial.run()
         self._spent += trial.figures.evaluated
         if trial.figures.deepest < first:
@@ -154,13 +154,13 @@ class Mender:
     # --- events -------------------------------------------------------------------------------------------------------
 
     def _repeated(self, at: int) -> Iterator[Hint]:
-        """The event stands a little earlier already, word for word."""
+        """Try deleting the event if it is an exact duplicate of a recent one."""
         event = self.events[at].event
-        for earlier in range(at - 1, max(-1, at - 1 - REACH), -1):
+        for earlier in range(at - 1, max(-1, at - 1 - LOOKBACK), -1):
             other = self.events[earlier].event
             if replace(other, seq=event.seq, line=event.line) == event:
                 text = f"event {event.seq} is event {other.seq} once more: the trace goes on without it"
-                yield from self._hint(Edit.TWICE, text, at, self._carried(at, (), at + 1))
+                yield from self._hint(Edit.TWICE, text, at, self._count_matched(at, (), at + 1))
                 return
 
     def _swapped(self, at: int) -> Iterator[Hint]:
@@ -168,40 +168,40 @@ class Mender:
             return
         one, other = self.events[at : at + 2]
         text = f"events {one.event.seq} and {other.event.seq} are swapped"
-        yield from self._hint(Edit.SWAPPED, text, at, self._carried(at, (other, one), at + 2))
+        yield from self._hint(Edit.SWAPPED, text, at, self._count_matched(at, (other, one), at + 2))
 
     def _moved(self) -> Iterator[Hint]:
-        """The refused event came earlier or later, or one before it came after it."""
+        """Try moving the refused event earlier or later, and moving an earlier event to just after it."""
         at, refused = self.refused, self.events[self.refused]
         for earlier in range(at - 2, -1, -1):
             text = f"{self._name(at)}, belongs before event {self.events[earlier].event.seq}"
-            carried = self._carried(earlier, (refused, *self.events[earlier:at]), at + 1)
+            carried = self._count_matched(earlier, (refused, *self.events[earlier:at]), at + 1)
             yield from self._hint(Edit.MOVED, text, at, carried)
             text = f"{self._name(earlier)}, belongs after event {refused.event.seq}"
-            carried = self._carried(earlier, (*self.events[earlier + 1 : at + 1], self.events[earlier]), at + 1)
+            carried = self._count_matched(earlier, (*self.events[earlier + 1 : at + 1], self.events[earlier]), at + 1)
             yield from self._hint(Edit.MOVED, text, earlier, carried)
-        for later in range(at + 2, min(len(self.events), at + REACH)):
+        for later in range(at + 2, min(len(self.events), at + LOOKBACK)):
             text = f"{self._name(at)}, belongs after event {self.events[later].event.seq}"
-            carried = self._carried(at, (*self.events[at + 1 : later + 1], refused), later + 1)
+            carried = self._count_matched(at, (*self.events[at + 1 : later + 1], refused), later + 1)
             yield from self._hint(Edit.MOVED, text, at, carried)
 
     def _extra(self) -> Iterator[Hint]:
         text = f"the trace goes on without {self._name(self.refused)}"
-        yield from self._hint(Edit.EXTRA, text, self.refused, self._carried(self.refused, (), self.refused + 1))
+        yield from self._hint(Edit.EXTRA, text, self.refused, self._count_matched(self.refused, (), self.refused + 1))
 
     def _missing(self, at: int) -> Iterator[Hint]:
-        """One more step before the event."""
+        """Try inserting one enabled step before `events[at]`."""
         event = self.events[at]
         for action in self._actions():
-            for step in self._offered(action, at)[:MAX_CHOICES]:
+            for step in self._enabled_steps(action, at)[:MAX_CHOICES]:
                 if self._spent > MAX_STEPS:
                     return
                 extra = BoundEvent(event.event, ((step,),), (), ())
                 text = f"{step.title} is missing before event {event.event.seq}"
-                yield from self._hint(Edit.MISSING, text, at, self._carried(at, (extra,), at), step)
+                yield from self._hint(Edit.MISSING, text, at, self._count_matched(at, (extra,), at), step)
 
     def _actions(self) -> list[ir.Definition]:
-        """The actions that events stand for, the rarely silent ones included."""
+        """Return the actions that the trace's events stand for, excluding silent actions."""
         silent = [step.action for step, _ in self.search.silent]
         steps = (step for event in self.search.events for steps in event.alternatives for step in steps)
         found = dict.fromkeys(step.action for step in steps if step.action is not None)
@@ -209,14 +209,14 @@ class Mender:
 
     def _states(self, at: int) -> list[State]:
         state = self._state(at)
-        scout = Search(self.search.subject, [], self.search.silent, MAX_TRIAL, initial=[])
+        scout = Search(self.search.subject, [], self.search.silent, MAX_TRIAL_STEPS, initial=[])
         states = [state]
         with suppress(Overflow, SpecError):
             states += [after for after, _ in islice(scout.after_silence(state), 8)]
         return states
 
-    def _offered(self, action: ir.Definition, at: int) -> list[Step]:
-        """The steps of an action that are possible there. An action without a value has none."""
+    def _enabled_steps(self, action: ir.Definition, at: int) -> list[Step]:
+        """Return the enabled steps of `action` before `events[at]`. Evaluation errors are ignored."""
         subject, given = self.search.subject, tuple(range(len(action.params)))
         ignore = lambda failure, way: None  # noqa: E731
         found = (values for state in self._states(at) for _, values in self.choices.steps(action, state, ignore))
@@ -225,7 +225,7 @@ class Mender:
     # --- values -------------------------------------------------------------------------------------------------------
 
     def _observations(self) -> Iterator[Hint]:
-        """What the refused event observes differs: it would fit with the values of the specification."""
+        """Try replacing the refused event's failed observations with the values that the specification has."""
         if self.refusal.kind not in (Kind.EFFECT, Kind.BEFORE) or self.refusal.silenced is not None:
             return
         wrong = {mismatch.path: mismatch.expected for mismatch in self.refusal.mismatches}
@@ -238,17 +238,17 @@ class Mender:
         values = " and ".join(f"`{path}` were {show(value)}" for path, value in wrong.items() if value is not MISSING)
         if values:
             text = f"{self._name(self.refused)}, would fit if {values}"
-            carried = self._carried(self.refused, (fitting,), self.refused + 1)
+            carried = self._count_matched(self.refused, (fitting,), self.refused + 1)
             yield from self._hint(Edit.VALUE, text, self.refused, carried)
 
     def _arguments(self, at: int) -> Iterator[Hint]:
-        """The event would fit with another argument, its observations being those of that argument."""
+        """Try changing one argument of the event, dropping the observations whose path mentions the old value."""
         event = self.events[at]
         for steps in event.alternatives:
             if len(steps) != 1 or steps[0].action is None:
                 continue
             (step,) = steps
-            for other in self._offered(steps[0].action, at)[:MAX_CHOICES]:
+            for other in self._enabled_steps(steps[0].action, at)[:MAX_CHOICES]:
                 differing = [
                     (position, value)
                     for position, value in zip(step.given, step.values, strict=True)
@@ -265,10 +265,10 @@ class Mender:
                 said = " and ".join(f"`{one.path}` were {show(one.after)}" for one in found if one.after is not None)
                 if len(found) == 1 and said:
                     text = f"{self._name(at)}, would fit if {said}"
-                    yield from self._hint(Edit.VALUE, text, at, self._carried(at, (fitting,), at + 1), other)
+                    yield from self._hint(Edit.VALUE, text, at, self._count_matched(at, (fitting,), at + 1), other)
 
     def _argument(self, event: BoundEvent, step: Step, position: int) -> str:
-        """What the trace calls a parameter."""
+        """Return the trace's name for the step's parameter at `position`."""
         assert step.action is not None
         name = step.action.params[position].name
         for action in event.event.actions or ():
@@ -280,5 +280,5 @@ class Mender:
 
 
 def find_hints(search: Search, past: Past, refusal: Refusal) -> tuple[Hint, ...]:
-    """The single edits that mend the trace, the most helpful first."""
-    return tuple(Mender(search, past, refusal).hints())
+    """Return the single edits that fix the trace, most helpful first."""
+    return tuple(HintFinder(search, past, refusal).hints())

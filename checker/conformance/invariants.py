@@ -1,9 +1,8 @@
-"""The invariants of the mapping, of which each state needs only the parts that its step may have changed.
+r"""Checks the mapping's invariants incrementally: each state re-evaluates only the parts that its step may affect.
 
-An invariant is taken apart into its conjuncts, and these into instances: for each node of `\\A i \\in Server`, for each
-message of `\\A m \\in messages`. A `PersistentSet` records what an instance has read of it, and an
-instance is evaluated again only where an element that came or went may matter to it, or another variable that it reads
-has changed.
+An invariant is split into conjuncts, and each conjunct into instances: one per node of `\A i \in Server`, one per
+message of `\A m \in messages`. Persistent sets record which elements each instance reads. An instance is evaluated
+again only if an added or removed element may affect it, or if another variable that it reads has changed.
 """
 
 from __future__ import annotations
@@ -16,8 +15,8 @@ from ...model.semantics import ir
 from ...model.structs import replace
 from ...model.values import Value
 from ...model.values.groups import Path, field_of
-from ...model.values.persistent_sequences import PersistentSequence
 from ...model.values.persistent_sets import PersistentSet, Reads
+from ...model.values.persistent_sequences import PersistentSequence
 from ..interpreted.failures import checked_program, reproduced
 from ..interpreted.program import State
 from ..interpreted.runtime import EVALUATION_FAILURES, iterate
@@ -26,39 +25,39 @@ from .growth import entry
 from .subject import Subject
 
 MAX_INSTANCES = 64
-"""Instances that are told apart by elements of constant sets."""
+"""Maximum number of instances into which quantifiers over constant sets are expanded."""
 
 Arguments = tuple[Value, ...]
 Instances = dict[int, Arguments]
-"""Instances by the identities of their arguments."""
+"""Instances, keyed by the `id` of their argument tuples."""
 
 
-class _Concerned:
-    """The instances that have asked for elements with the same values in some fields."""
+class _FieldIndex:
+    """A trie of instances, indexed by the field values by which they looked up elements of a set."""
 
     __slots__ = ("by_field", "instances")
 
     def __init__(self) -> None:
         self.instances: Instances = {}
-        self.by_field: dict[tuple[str, type], dict[Value, _Concerned]] = {}
-        """By the name of a field and the kind of the values that were asked for."""
+        self.by_field: dict[tuple[str, type], dict[Value, _FieldIndex]] = {}
+        """Child nodes, keyed by the field's name and value type, then by its value."""
 
-    def at(self, path: Path) -> _Concerned:
+    def at(self, path: Path) -> _FieldIndex:
         node = self
         for name, value in path:
-            node = node.by_field.setdefault((name, type(value)), {}).setdefault(value, _Concerned())
+            node = node.by_field.setdefault((name, type(value)), {}).setdefault(value, _FieldIndex())
         return node
 
-    def by(self, element: Value) -> Iterator[Instances]:
-        """Those to which it may matter that an element came or went."""
+    def affected_by(self, element: Value) -> Iterator[Instances]:
+        """Yield the groups of instances that adding or removing `element` may affect."""
         yield self.instances
         for (name, kind), nodes in self.by_field.items():
             value = field_of(element, name)
             if type(value) is kind:
                 node = nodes.get(value)
                 if node is not None:
-                    yield from node.by(element)
-            else:  # a test of the field has no value now
+                    yield from node.affected_by(element)
+            else:  # the field is missing or has another type, so any test of it may now fail
                 for node in nodes.values():
                     yield from node.all()
 
@@ -69,91 +68,94 @@ class _Concerned:
                 yield from node.all()
 
 
-class _Known:
-    """The instances to which it may matter which elements there are, by what they have read."""
+class _Dependencies:
+    """Maps a set element to the instances that depend on it, based on what each instance has read."""
 
-    __slots__ = ("concerned", "members")
+    __slots__ = ("by_fields", "members")
 
     def __init__(self) -> None:
-        self.concerned = _Concerned()
+        self.by_fields = _FieldIndex()
         self.members: dict[Value, Instances] = {}
 
     def note(self, instance: Arguments, reads: Reads) -> None:
         for path in [()] if reads.everything else reads.paths:
-            self.concerned.at(path).instances[id(instance)] = instance
+            self.by_fields.at(path).instances[id(instance)] = instance
         for member in () if reads.everything else reads.members:
             self.members.setdefault(member, {})[id(instance)] = instance
 
-    def by(self, element: Value) -> Iterator[Instances]:
-        yield from self.concerned.by(element)
+    def affected_by(self, element: Value) -> Iterator[Instances]:
+        yield from self.by_fields.affected_by(element)
         if self.members:
             yield self.members.get(element, {})
 
 
 @dataclass(slots=True)
 class _Part:
-    """A conjunct: for all arguments `given`, and each element of the variable `domain`, or each common index of
-    `sequences`, if there is one of these."""
+    """One conjunct of an invariant.
+
+    It must hold for each argument tuple in `given`. If `domain` or `sequences` is set, it has one more argument, which
+    ranges over the elements of the variable `domain` or over the common indices of `sequences`.
+    """
 
     test: Callable[..., bool]
     reads: tuple[int, ...] | None
-    """The variables that decide its value; None where something else does too."""
+    """The variables that determine the conjunct's value. None if it depends on anything else."""
     given: list[Arguments]
     domain: int | None = None
     sequences: Sequences | None = None
     entries: Positions = field(default_factory=dict)
     state: State | None = None
-    """The last state, if the part was TRUE there."""
-    known: _Known = field(default_factory=_Known)
+    """The last state checked, if the conjunct was TRUE in it."""
+    dependencies: _Dependencies = field(default_factory=_Dependencies)
 
     def holds(self, state: State) -> bool:
         before, self.state = self.state, None
         instances = self._instances(state, before)
         reads = [] if self.reads is None else [state[at] for at in self.reads]
-        grown = [value for value in reads if type(value) is PersistentSet]
+        persistent = [value for value in reads if type(value) is PersistentSet]
         for instance in instances:
-            noted = Reads() if grown else None
-            for value in grown:
+            noted = Reads() if persistent else None
+            for value in persistent:
                 value.note(noted)
             try:
                 if not self.test(state, *instance):
                     return False
             finally:
-                for value in grown:
+                for value in persistent:
                     value.note(None)
             if noted is not None:
-                self.known.note(instance, noted)
+                self.dependencies.note(instance, noted)
         self.state = state
         return True
 
     def _instances(self, state: State, before: State | None) -> Iterable[Arguments]:
-        """What has to be evaluated in a state; `before` is the last one, if the part was TRUE there."""
+        """Return the instances to evaluate in `state`. `before` is the previous state, if the conjunct held there."""
         if before is None or self.reads is None:
             return self._all(state)
         found: Instances = {}
         for at in self.reads:
             now, earlier = state[at], before[at]
-            if now is earlier:  # values are compared by identity, which costs nothing
+            if now is earlier:  # identity is a cheap, conservative test for "unchanged"
                 continue
             changed = now.changed_since(earlier) if type(now) is type(earlier) is PersistentSet else None
             if changed is not None:
                 for element in changed:
-                    for instances in self.known.by(element):
+                    for instances in self.dependencies.affected_by(element):
                         found |= instances
                 new = self._with(self.given, changed) if at == self.domain else []
             elif at in self.entries and type(now) is type(earlier) is tuple:
-                new = self._concerned(state, at, now, earlier)
+                new = self._affected(state, at, now, earlier)
             else:
                 return self._all(state)
             found |= {id(instance): instance for instance in new}
-        return [instance for instance in found.values() if self._is_there(state, instance)]
+        return [instance for instance in found.values() if self._still_exists(state, instance)]
 
     def _all(self, state: State) -> Iterable[Arguments]:
-        self.known = _Known()
+        self.dependencies = _Dependencies()
         return self._of(state, self.given)
 
     def _of(self, state: State, given: Iterable[Arguments]) -> list[Arguments]:
-        """All instances that begin with some of the given arguments."""
+        """Return all instances whose leading arguments are one of the tuples in `given`."""
         if self.sequences is not None:
             function = state[self.sequences[0]]
             return [one for first in given for one in self._with([first], range(1, self._end(function, first)))]
@@ -165,8 +167,8 @@ class _Part:
     def _with(self, given: Iterable[Arguments], elements: Iterable[Value]) -> list[Arguments]:
         return [(*first, element) for first in given for element in elements]
 
-    def _concerned(self, state: State, variable: int, now: Value, earlier: Value) -> list[Arguments]:
-        """The instances that read other entries of a function than before."""
+    def _affected(self, state: State, variable: int, now: Value, earlier: Value) -> list[Arguments]:
+        """Return the instances that read an entry of `variable` that differs between `earlier` and `now`."""
         positions = self.entries[variable]
         if self.sequences is not None and variable == self.sequences[0]:
             if positions:
@@ -182,24 +184,24 @@ class _Part:
         return self._of(state, changed)
 
     def _new_indices(self, now: Value, earlier: Value, given: Arguments) -> Iterable[int]:
-        """The common indices from the first one on at which a sequence has another entry than before."""
+        """Return the sequences' common indices, starting at the first one where any of them changed."""
         pairs = zip(self._sequences(now, given), self._sequences(earlier, given), strict=True)
         return range(min(_first_change(after, before) for after, before in pairs), self._end(now, given))
 
     def _sequences(self, function: Value, given: Arguments) -> list[Value]:
-        """The sequences that a function has for some of the given arguments; their entries begin at 1."""
+        """Return the sequences in `function` that the arguments `given` select. Their elements start at index 1."""
         assert self.sequences is not None
         found = [entry(function, given[position]) for position in self.sequences[1]]
         if any(type(one) not in (tuple, PersistentSequence) or not one[0].is_sequence for one in found):
-            raise EvaluationError("this is no sequence")  # then the whole invariant is evaluated
+            raise EvaluationError("this is not a sequence")  # `Invariants.holds` then evaluates the whole invariant
         return found
 
     def _end(self, function: Value, given: Arguments) -> int:
-        """The first index that some of these sequences do not have."""
+        """Return the first index beyond the end of the shortest selected sequence."""
         return min(map(len, self._sequences(function, given)))
 
-    def _is_there(self, state: State, instance: Arguments) -> bool:
-        """Whether the last argument is still an element, or an index."""
+    def _still_exists(self, state: State, instance: Arguments) -> bool:
+        """Return True if the instance's last argument is still in its set, or is still a valid sequence index."""
         if self.sequences is not None:
             return instance[-1] < self._end(state[self.sequences[0]], instance)
         elements = None if self.domain is None else state[self.domain]
@@ -207,7 +209,7 @@ class _Part:
 
 
 def _first_change(after: Value, before: Value) -> int:
-    """The first index at which a sequence has another entry than before, or had none."""
+    """Return the first index at which two sequences differ, or at which the shorter one ends."""
     if type(after) is type(before) is PersistentSequence:
         return after.shared_size(before) + 1
     common = min(len(after), len(before))
@@ -222,7 +224,7 @@ class Invariant:
 
 
 class Invariants:
-    """Told of the states of a behaviour in their order."""
+    """Checks the invariants on the states of one behaviour, which must be passed in order."""
 
     def __init__(self, subject: Subject) -> None:
         self.subject = subject
@@ -232,7 +234,7 @@ class Invariants:
         ]
 
     def false_in(self, state: State) -> str | None:
-        """The first invariant that is false in a state. Raises a located error where one has no value."""
+        """Return the name of the first invariant that is false in `state`. Raises SpecError if evaluation fails."""
         return next((one.name for one in self.all if not self.holds(one, state)), None)
 
     def holds(self, invariant: Invariant, state: State) -> bool:
@@ -250,7 +252,7 @@ class Invariants:
     # --- parts --------------------------------------------------------------------------------------------------------
 
     def _parts(self, node: ir.Expr, bound: tuple[ir.Local, ...], given: list[Arguments]) -> Iterator[_Part]:
-        """The conjuncts of an expression in which the variables `bound` have any of the values `given`."""
+        """Split `node` into conjuncts. Its free variables `bound` range over the argument tuples in `given`."""
         program = self.subject.program
         if isinstance(node, ir.Call) and not node.args:
             target = program.resolve(node.target)
@@ -291,7 +293,7 @@ class Invariants:
 
 
 def _without_first(node: ir.Quantifier) -> ir.Expr:
-    """What a quantifier says of each value of its first variable."""
+    """Return the quantified expression with its first bound variable removed."""
     first, *others = node.bounds
     bounds = (replace(first, locals=first.locals[1:]), *others) if len(first.locals) > 1 else tuple(others)
     return replace(node, bounds=bounds) if bounds else node.body

@@ -1,4 +1,4 @@
-"""Where in a line of JSON an element stands: worked out only when something is wrong with it."""
+"""Locates an element in a line of JSON. Positions are computed on demand, only for error messages."""
 
 from __future__ import annotations
 
@@ -6,14 +6,14 @@ import json
 import re
 
 Path = tuple[str | int, ...]
-"""Keys of objects and positions in arrays, outermost first."""
+"""Object keys and array indices, outermost first."""
 
 _SPACE = re.compile(r"[ \t\r\n]*")
 _DECODER = json.JSONDecoder()
 
 
 def stretch(text: str, path: Path, *, key: bool = False) -> tuple[int, int]:
-    """Start and end (exclusive) of the element at `path` in the JSON document `text`; with `key`, of its key."""
+    """Return the start and end (exclusive) of the element at `path` in the JSON `text`; with `key`, of its key."""
     at = _skip_space(text, 0)
     found = (at, _end_of(text, at))
     for step in path:
@@ -23,7 +23,7 @@ def stretch(text: str, path: Path, *, key: bool = False) -> tuple[int, int]:
 
 
 def _child(text: str, at: int, step: str | int) -> tuple[int, int]:
-    """Where the key and the value of a member begin (for an array: twice the element); the last of several."""
+    """Return the offsets of a member's key and value. They are equal in an array; the last duplicate key wins."""
     is_object = text[at] == "{"
     found: tuple[int, int] | None = None
     position = 0

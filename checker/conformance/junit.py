@@ -1,4 +1,4 @@
-"""The results as JUnit XML, which CI servers show as tests: one test for each trace."""
+"""Formats results as JUnit XML with one test case per trace, for display by CI servers."""
 
 from __future__ import annotations
 
@@ -14,17 +14,17 @@ SUITE = "comitia validate"
 
 
 def junit_report(judgements: Sequence[Judgement]) -> str:
-    """The text of the XML file."""
+    """Return the JUnit XML document for the judgements."""
     failed = [judgement for judgement in judgements if judgement.verdict is not Verdict.CONFORMS]
     errors = sum(judgement.verdict is Verdict.ERROR for judgement in failed)
-    figures = {
+    totals = {
         "name": SUITE,
         "tests": str(len(judgements)),
         "failures": str(len(failed) - errors),
         "errors": str(errors),
         "time": f"{sum(judgement.seconds for judgement in judgements):.3f}",
     }
-    suite = ElementTree.Element("testsuite", figures)
+    suite = ElementTree.Element("testsuite", totals)
     for judgement in judgements:
         name, (file, line) = _text(judgement.name), judgement.place
         attributes = {"classname": SUITE, "name": name, "file": _text(file), "line": str(line)}
@@ -42,5 +42,5 @@ def junit_report(judgements: Sequence[Judgement]) -> str:
 
 
 def _text(text: str) -> str:
-    """The text without characters that XML cannot have, however they are written."""
+    """Replace the characters that XML cannot represent, even in escaped form."""
     return NOT_IN_XML.sub("\N{REPLACEMENT CHARACTER}", text)

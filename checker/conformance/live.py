@@ -1,4 +1,4 @@
-"""Reads a trace that is still being written, some lines at a time."""
+"""Reads a trace that is still being written, a few lines at a time."""
 
 from __future__ import annotations
 
@@ -18,14 +18,14 @@ from .logs.runs import read_lines
 from .mapping import Mapping
 from .trace import Trace, parse_trace
 
-PAUSE = 0.2
-"""Seconds between looks at a file that has not grown."""
-CHUNK = 1 << 20
-"""Bytes read at once; lines may be longer."""
+POLL_SECONDS = 0.2
+"""Seconds to wait before polling a file that has not grown."""
+CHUNK_BYTES = 1 << 20
+"""Number of bytes per read. A line may span several reads."""
 
 
 class Chunk(Source):
-    """Some lines of a text that is not kept as a whole. They have the numbers that they have in it."""
+    """An excerpt of a file that is not held in memory as a whole. Its lines keep their numbers from the file."""
 
     def __init__(self, source: Source, skipped: int) -> None:
         super().__init__(source.name, source.text, source.path)
@@ -36,10 +36,10 @@ class Chunk(Source):
 
 
 def live_traces(path: Path) -> Iterator[Trace]:
-    """The events of a trace as they come, each time under its header.
+    """Yield the events of a trace in batches as they arrive, each batch as a Trace with the original header.
 
-    Ends with standard input, with a line `{"kind": "end"}`, and after as many events as the header announces. Raises
-    InputError and TraceError.
+    Stops at the end of standard input, at a `{"kind": "end"}` line, or after the number of events that the header
+    announces. Raises InputError or TraceError.
     """
     header, expected, skipped, events = "", None, 0, 0
     for text in _whole_lines(path):
@@ -58,7 +58,7 @@ def live_traces(path: Path) -> Iterator[Trace]:
             text = text.rstrip().removesuffix(last)
             expected = announced if expected is None else expected
         if text.strip():
-            # The header takes the place of the line before.
+            # The header is prepended to the batch, so line numbers are offset by one less.
             trace = _parsed(Source(str(path), f"{header}\n{text}", path), first - 1)
             events += len(trace.events)
             yield trace
@@ -69,7 +69,7 @@ def live_traces(path: Path) -> Iterator[Trace]:
 
 
 def _without_count(header: str) -> tuple[str, int | None]:
-    """The header without the number of events, which is that of the whole trace, and that number."""
+    """Remove the event count from the header, since it does not apply to a batch. Return the header and the count."""
     try:
         data = json.loads(header)
     except ValueError:
@@ -81,7 +81,7 @@ def _without_count(header: str) -> tuple[str, int | None]:
 
 
 def _end(line: str) -> tuple[bool, int | None]:
-    """Whether a line is the last one of a trace, and the number of events that it gives."""
+    """Return whether `line` is the trace's end marker, and the event count in it."""
     if '"end"' not in line:
         return False, None
     try:
@@ -93,7 +93,7 @@ def _end(line: str) -> tuple[bool, int | None]:
 
 
 def _whole_lines(path: Path) -> Iterator[str]:
-    """The text of a file as it grows, cut between lines; of standard input until it ends."""
+    """Yield complete lines from a file as it grows, or from standard input until it ends."""
     if str(path) == STANDARD_INPUT:
         for line in sys.stdin.buffer:
             yield decode(line, STANDARD_INPUT).text
@@ -106,22 +106,22 @@ def _whole_lines(path: Path) -> Iterator[str]:
 
 
 def _growing(file: BinaryIO, path: Path) -> Iterator[str]:
-    begun = b""
+    partial_line = b""
     while True:
-        data = file.read(CHUNK)
+        data = file.read(CHUNK_BYTES)
         if not data:
             if path.stat().st_size < file.tell():
                 raise InputError(f"{path} has become shorter while it was read")
-            time.sleep(PAUSE)
+            time.sleep(POLL_SECONDS)
             continue
-        whole, end, rest = (begun + data).rpartition(b"\n")
-        begun = rest
+        whole, end, rest = (partial_line + data).rpartition(b"\n")
+        partial_line = rest
         if end:
             yield decode(whole + end, str(path), path).text
 
 
 def live_logs(path: Path, mapping: Mapping, spec: str) -> Iterator[Trace]:
-    """The same for a log, which has no header, and ends with standard input."""
+    """Yield the events of a log in batches as they arrive. A log has no header, and ends only with standard input."""
     events = skipped = 0
     for text in _whole_lines(path):
         source = Source(str(path), text, path)
@@ -134,7 +134,7 @@ def live_logs(path: Path, mapping: Mapping, spec: str) -> Iterator[Trace]:
 
 
 def _parsed(source: Source, skipped: int, parse: Callable[[Source], Trace] = parse_trace) -> Trace:
-    """The trace in a text, its events and errors at the places that they have in the whole file."""
+    """Parse a batch of lines, shifting the line numbers of its events and errors by `skipped`."""
     chunk = Chunk(source, skipped)
     try:
         trace = parse(source)

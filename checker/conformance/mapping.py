@@ -1,38 +1,7 @@
-"""How a trace speaks of a specification, as data: `<Spec>.trace.toml`, beside the module.
+"""Reads a mapping, the TOML file that relates the names in a trace to a specification.
 
-    init = "Init"                      # the names below are these by default;
-    next = "Next"                      # or specification = "Spec"
-    invariants = ["ElectionSafety"]    # checked in the states of the behaviour that is found
-    unobserved = ["messages"]          # variables that no event is expected to observe
-    node_is = "i"                      # the parameter that is the event's node: `i`, ["i", "r.client"]; "*": none is
-
-    [constants]                        # values the trace need not give, and may not give otherwise
-    DroppedGuards = { "#set" = [] }
-
-    [variables]                        # the trace's name of a variable = the specification's
-    term = "currentTerm"
-
-    [values]                           # a string anywhere in the trace = the value it stands for
-    FOLLOWER = "Follower"
-
-    [values_of.role]                   # the same in observations of one variable; integers and booleans too
-    0 = "Follower"
-
-    [events]                           # the trace's name of an event = what it stands for
-    Elected  = "BecomeLeader"
-    Received = { any = ["HandleVoteRequest", { action = "HandleVoteResponse", args = { i = "$node", m = "message" } }] }
-    Appended = { sequence = ["UpdateTerm?", "HandleAppendRequest"], ignore = ["bytes"] }
-    Flushed  = { stutter = true }
-
-    [silent]                           # actions that leave no event = how many of them between two events
-    Lose = 1                           # or { gap = 1, total = 5 }: and so many in the whole trace
-
-    [log]                              # how the lines of logs are read: see `logs.table`
-    node = "host"
-
-An event that is not named stands for the action of its own name. A parameter takes the argument of its own name, or
-what `args` says: an argument, a field of one (`m.mterm`), `$node`, or `*`: any value that Next allows. `?` after a
-member of a sequence means that the step may be left out.
+The default file is `<Spec>.trace.toml`, beside the module. `docs/traces.md` describes its keys, and `logs.table` reads
+its `[log]` table.
 """
 
 from __future__ import annotations
@@ -56,46 +25,46 @@ NODE = "$node"
 OPEN = "*"
 OPTIONAL = "?"
 OBSERVED = "observed"
-"""As `init`: a trace may begin anywhere in its run."""
+"""Value of `init` that lets a trace begin in the middle of a run."""
 EVENT_FORMS = ("action", "sequence", "any", "stutter")
 
 
 class MappingError(TraceError):
-    """A mapping that is malformed or does not fit its specification."""
+    """The mapping is malformed or does not match its specification."""
 
     kind = "mapping"
 
 
 @dataclass(frozen=True, slots=True)
 class Member:
-    """One step of what an event stands for. `args` maps parameters to where their values come from."""
+    """One step of an event's rule. `args` maps each parameter to the source of its value."""
 
     action: str
     args: MappingType[str, str] = field(default_factory=dict)
     is_optional: bool = False
     condition: str | None = None
-    """What has to hold of the arguments, in TLA+: names are those of parameters and of the event's fields."""
+    """The `where` condition: a TLA+ predicate over the action's parameters and the event's fields."""
 
 
 Alternative = tuple[Member, ...]
-"""Steps taken one after the other; none at all is stuttering."""
+"""A sequence of steps. An empty sequence means stuttering."""
 
 
 @dataclass(frozen=True, slots=True)
 class Rule:
-    """What an event stands for. Arguments that are `ignored` may be given and say nothing."""
+    """Describes how to replay one kind of event. Arguments in `ignored` are accepted but not used."""
 
     alternatives: tuple[Alternative, ...]
     ignored: frozenset[str] = frozenset()
     observe: MappingType[str, str] = field(default_factory=dict)
-    """Path to a part of the state after the event → the field that holds its value."""
+    """Path into the state after the event → the event field that holds its value."""
     before: MappingType[str, str] = field(default_factory=dict)
-    """The same for the state before it."""
+    """Path into the state before the event → the event field that holds its value."""
 
 
 @dataclass(frozen=True, slots=True)
 class Budget:
-    """How many silent steps of an action there may be between two events, and in the whole trace."""
+    """Limits on the silent steps of one action: `gap` between two events, and `total` in the whole trace."""
 
     gap: int
     total: int | None = None
@@ -103,7 +72,7 @@ class Budget:
 
 @dataclass(frozen=True, slots=True)
 class Mapping:
-    """A mapping as it was read; names are not looked up yet."""
+    """A parsed mapping. Its names are not yet resolved against the specification."""
 
     source: Source | None = None
     init: str = "Init"
@@ -119,30 +88,30 @@ class Mapping:
     events: dict[str, Rule] = field(default_factory=dict)
     silent: dict[str, Budget] = field(default_factory=dict)
     log: Log | None = None
-    """How the lines of logs are read; None where traces have the format of Comitia."""
+    """Settings for reading logs. None if the traces are in Comitia's own format."""
     constants_from: str | None = None
-    """A configuration, for constants that neither trace nor mapping gives."""
+    """Path of a `.cfg` file that supplies the constants missing from both the trace and the mapping."""
 
     @property
     def begins_anywhere(self) -> bool:
-        """Whether a trace may lack the first events of its run."""
+        """Return True if a trace may begin in the middle of a run."""
         return self.init == OBSERVED
 
     def place(self, name: str) -> Span | None:
-        """The first line that mentions `name`: TOML readers do not tell places."""
+        """Return the first occurrence of `name` in the file. This is a guess, because tomllib reports no positions."""
         return None if self.source is None else _place(self.source, name)
 
     def rule(self, event: str) -> Rule:
-        """What an event of that name stands for."""
+        """Return the rule for an event. By default an event stands for the action of the same name."""
         return self.events.get(event) or Rule(((Member(event),),))
 
 
 def read_mapping(path: Path) -> Mapping:
-    """The mapping in the file at `path`.
+    """Read the mapping file at `path`.
 
     Raises:
         InputError: the file cannot be read.
-        MappingError: it is malformed.
+        MappingError: the mapping is malformed.
     """
     source = read_source(path)
     if source.undecoded:
@@ -151,7 +120,7 @@ def read_mapping(path: Path) -> Mapping:
 
 
 def mapping_beside(module: Path) -> Path | None:
-    """The mapping that is found by itself: `<Module>.trace.toml` in the folder of the module."""
+    """Return the path of the default mapping, `<Module>.trace.toml` beside the module, if it exists."""
     path = module.with_name(module.stem + SUFFIX)
     return path if is_file(path) else None
 
@@ -160,7 +129,7 @@ _TOML_PLACE = re.compile(r"\(at line (\d+), column (\d+)\)$")
 
 
 def parse_mapping(source: Source) -> Mapping:
-    """The mapping that a text holds. Raises MappingError."""
+    """Parse a mapping from TOML text. Raises MappingError."""
     try:
         data = tomllib.loads(source.text)
     except tomllib.TOMLDecodeError as error:
@@ -254,7 +223,7 @@ class _Reader:
                 return [one for item in self._list(form["any"], event) for one in self._alternatives(event, item)]
 
     def _member(self, event: str, form: object, *, may_skip: bool) -> Member:
-        """One step: an action's name, with `?` where it may be left out, or a table."""
+        """Parse one step: a table, or an action name with a trailing `?` if the step is optional."""
         if isinstance(form, str):
             is_optional = may_skip and form.endswith(OPTIONAL)
             return Member(form.removesuffix(OPTIONAL) if is_optional else form, {}, is_optional)
@@ -275,7 +244,7 @@ class _Reader:
     def _node_is(self, form: object) -> tuple[str, ...]:
         return tuple(self._texts(form if isinstance(form, list) else [form], "node_is"))
 
-    # --- shapes -------------------------------------------------------------------------------------------------------
+    # --- type checks --------------------------------------------------------------------------------------------------
 
     def _budget(self, action: str, budget: object) -> Budget:
         if not isinstance(budget, dict):

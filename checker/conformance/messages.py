@@ -1,4 +1,4 @@
-"""Message ids: the events that bear one id speak of one message."""
+"""Checks that events with the same message id carry the same message."""
 
 from __future__ import annotations
 
@@ -9,10 +9,10 @@ from .trace import Event, Trace
 
 
 def check_messages(trace: Trace) -> None:
-    """Raise TraceError where two receipts of one message differ in what was received.
+    """Raise TraceError if two events with the same message id carry different messages.
 
-    Only events of one name are compared, for an answer may bear the id of what it answers. A message to several nodes
-    may have one id: it differs at each of them in the name of that node alone.
+    Only events of the same name are compared, because a reply may reuse the id of its request. A broadcast may use one
+    id for all recipients, so the name of the receiving node is ignored.
     """
     known: dict[tuple[object, ...], tuple[Event, Any]] = {}
     for event in trace.events:
@@ -33,7 +33,7 @@ def check_messages(trace: Trace) -> None:
 
 
 def _without(data: Any, node: str | None) -> Any:
-    """JSON data with the name of the node that received it taken out."""
+    """Return JSON data with every occurrence of the name `node` replaced by None."""
     if isinstance(data, dict):
         return {key: _without(value, node) for key, value in data.items()}
     if isinstance(data, list):

@@ -1,7 +1,7 @@
-"""Would a wrong trace be refused? Accepted traces are changed in small ways, and those still accepted are listed.
+"""Mutation testing for traces: makes small changes to a conforming trace and lists the mutants that still conform.
 
-A change that survives is either one that the specification allows, such as two events in another order that have
-nothing to do with each other, or it shows what the mapping does not check.
+A surviving mutant is either legitimate, such as a swap of two independent events, or reveals something that the mapping
+does not check.
 """
 
 from __future__ import annotations
@@ -25,7 +25,7 @@ MAX_SURVIVORS = 15
 
 
 class Mutant(NamedTuple):
-    """A changed trace, and what was changed: an event, perhaps a field of it."""
+    """A mutated trace, with the event and (if applicable) the field that was changed."""
 
     kind: str
     event: Event
@@ -35,7 +35,7 @@ class Mutant(NamedTuple):
 
 
 def mutation_score(validator: Validator, trace: Trace, count: int, seed: int = 0) -> dict[str, Any]:
-    """How many of about `count` changed traces are refused, and those that are not. The trace itself conforms."""
+    """Validate up to `count` mutants of a conforming trace. Return the counts and the list of survivors."""
     verdicts: Counter[Verdict] = Counter()
     survivors: list[dict[str, Any]] = []
     for mutant in mutants(trace, count, random.Random(seed), validator.mapping):
@@ -56,12 +56,12 @@ def mutation_score(validator: Validator, trace: Trace, count: int, seed: int = 0
     return {"refused": refused, "inconclusive": inconclusive, "survivors": survivors}
 
 
-def mutants(trace: Trace, count: int, chance: random.Random, mapping: Mapping) -> Iterator[Mutant]:
-    """Changed copies of a trace, each kind of change as often as the others where it is possible."""
+def mutants(trace: Trace, count: int, rng: random.Random, mapping: Mapping) -> Iterator[Mutant]:
+    """Yield up to `count` random mutants, spread as evenly as possible over the kinds of mutation."""
     kinds = (_drops(trace), _doubles(trace), _swaps(trace), _nodes(trace), _values(trace, mapping))
     changes = [list(found) for found in kinds]
     for found in changes:
-        chance.shuffle(found)
+        rng.shuffle(found)
     left = count
     while left and any(changes):
         for found in changes:
@@ -77,7 +77,7 @@ class _Change(NamedTuple):
     field: str
     change: str
     events: Any
-    """Makes the events of the changed trace."""
+    """A function that builds the mutant's list of events."""
 
 
 def _drops(trace: Trace) -> Iterator[_Change]:
@@ -110,7 +110,7 @@ def _nodes(trace: Trace) -> Iterator[_Change]:
 
 
 def _values(trace: Trace, mapping: Mapping) -> Iterator[_Change]:
-    """Every value in a field that the mapping may read, changed into another of its kind."""
+    """Yield a mutation for each scalar that the mapping may read, replacing it with another of the same type."""
     seen: dict[object, list[str]] = {}
     for event in trace.events:
         for _, path, value in _leaves_of(event, mapping):
@@ -135,9 +135,9 @@ def _replaced(trace: Trace, index: int, kind: str, field: str, change: str, **pa
 
 
 def _leaves_of(event: Event, mapping: Mapping) -> Iterator[tuple[tuple[str, ...], Path, Any]]:
-    """The strings, numbers and booleans of an event: the tables that hold each, the way to it, and itself.
+    """Yield each scalar in an event as (names of the Event attributes that hold it, path, value).
 
-    Of a line of a log, these are the fields that the mapping speaks of for some event; all else is made of them.
+    For a log line, only fields that the mapping mentions count. Arguments and observations are derived from them.
     """
     log = mapping.log
     if log is not None and log.format != "trace":
@@ -179,7 +179,7 @@ def _other(value: Any, seen: list[str]) -> Any:
 
 
 def _with(data: Any, path: Path, value: Any) -> Any:
-    """A copy of JSON data with another value at a place."""
+    """Return a copy of JSON data with the element at `path` replaced by `value`."""
     if not path:
         return value
     copy: Any = data.copy()
@@ -191,7 +191,7 @@ def _with(data: Any, path: Path, value: Any) -> Any:
 
 
 def _without(events: list[Event], dropped: int) -> list[Event]:
-    """The events but one. What had to come after it comes after what it had to come after."""
+    """Remove one event. The events that depended on it inherit its ordering constraints."""
 
     def moved(after: tuple[int, ...] | None) -> tuple[int, ...] | None:
         if after is None:
@@ -203,7 +203,7 @@ def _without(events: list[Event], dropped: int) -> list[Event]:
 
 
 def _doubled(events: list[Event], doubled: int) -> list[Event]:
-    """The events with one that comes twice. What had to come after it comes after both."""
+    """Duplicate one event. The events that depended on it come after both copies."""
 
     def moved(after: tuple[int, ...] | None) -> tuple[int, ...] | None:
         return None if after is None else tuple(index + (index >= doubled) for index in after)
@@ -223,7 +223,7 @@ def _renumbered(trace: Trace, events: list[Event]) -> Trace:
 
 
 def score_lines(scores: list[dict[str, Any]]) -> Iterator[str]:
-    """The score of several traces together, and the changes that survived, those of one kind in one line."""
+    """Yield the combined mutation score of several traces, then one line for each kind of surviving mutant."""
     refused = sum(score["refused"] for score in scores)
     survivors = [survivor for score in scores for survivor in score["survivors"]]
     total = refused + len(survivors)

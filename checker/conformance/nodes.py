@@ -1,8 +1,8 @@
-"""Compares an event's `node` with the parameter of its action that stands for the node.
+"""Compares an event's `node` with the action parameter that identifies the node.
 
-The mapping names the parameter (`node_is = "i"`); an event that contradicts it is refused. Without that, the parameter
-is guessed from the specification: if all actions index the variables by a parameter of one name (`log[i]`), that is
-most likely the node. A trace is refused for a guess only where no event at all agrees; otherwise there is a warning.
+If the mapping names that parameter (`node_is = "i"`), an event that contradicts it is refused. Otherwise the parameter
+is guessed: if all actions index variables by a parameter of the same name (`log[i]`), that is probably the node. A
+guess refuses a trace only if no event agrees with it; other disagreements give a warning.
 """
 
 from __future__ import annotations
@@ -21,7 +21,7 @@ from .trace import Event
 
 
 class _Claim(NamedTuple):
-    """An event of a node, and the value of the parameter that may stand for the node."""
+    """An event's node, paired with the value of the parameter that is guessed to identify the node."""
 
     event: Event
     node: Value
@@ -33,7 +33,7 @@ class Nodes:
     """Compares the nodes of the events of one trace with the parameters of their actions."""
 
     def __init__(self, subject: Subject) -> None:
-        """Raises MappingError where no action has the parameter that the mapping names."""
+        """Raise MappingError if no action has the parameter that `node_is` names."""
         self.node_of = subject.node
         self.declared = subject.mapping.node_is
         self.guessed = None if self.declared is not None else _guess(subject)
@@ -53,9 +53,9 @@ class Nodes:
     def tied(
         self, event: Event, action: ir.Definition, given: Given, values: tuple[Value, ...], left_open: frozenset[str]
     ) -> tuple[Given, tuple[Value, ...], bool]:
-        """The given parameters of a step, the node among them; and whether they agree with it.
+        """Add the event's node to a step's known arguments. Return (positions, values, True if they match the node).
 
-        `left_open` are the parameters that may have any value because the mapping says so.
+        `left_open` holds the parameters that the mapping marks with `*`; these are not bound to the node.
         """
         if event.node is None:
             return given, values, True
@@ -80,7 +80,7 @@ class Nodes:
         return given, values, True
 
     def refuse(self, event: Event, alternatives: int) -> None:
-        """Raise the error of an event whose node is not the one in its arguments."""
+        """Raise TraceError for an event whose `node` contradicts its arguments."""
         names = " or ".join(f"`{name}`" for name in self.declared or ())
         raise TraceError(
             f"the event is of the node `{event.node}`, and its arguments are of another one",
@@ -90,10 +90,10 @@ class Nodes:
         )
 
     def check_guess(self) -> Iterator[str]:
-        """Warnings where the nodes of events and the guessed parameter differ. Raises TraceError where all differ."""
+        """Yield a warning if some events contradict the guessed parameter. Raises TraceError if none agrees with it."""
         claims = self._claims
         taken = {claim.value for claim in claims}
-        # A node that the parameter never names is none of those that it ranges over.
+        # Ignore nodes that never occur as the parameter's value: they are probably outside its range.
         differing = [claim for claim in claims if claim.node in taken and claim.value != claim.node]
         if not differing:
             return
@@ -121,7 +121,7 @@ def _actions(subject: Subject) -> Iterator[ir.Definition]:
 
 
 def _guess(subject: Subject) -> str | None:
-    """The one name of a parameter by which all actions index variables, if there is one."""
+    """Return the parameter name by which all actions index variables, if there is exactly one."""
     common: set[str] | None = None
     for action in _actions(subject):
         indexing = set(_indexing(action.body, {param: param.name for param in action.params}, set()))
@@ -131,9 +131,9 @@ def _guess(subject: Subject) -> str | None:
 
 
 def _indexing(node: ir.Node, names: Mapping[ir.Local, str], entered: set[object]) -> Iterator[str]:
-    """The parameters that are the first index into a variable somewhere below a node.
+    """Yield the names of the parameters that are used as the first index of a variable within `node`.
 
-    `names` are the locals that stand for a parameter; `entered` the definitions seen, with what they were given.
+    `names` maps locals to the parameters that they stand for. `entered` holds the calls that were already visited.
     """
     match node:
         case ir.FunctionApplication(function=function, arg=index) if _is_variable(function):

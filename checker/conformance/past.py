@@ -1,4 +1,4 @@
-"""The behaviour that leads to a refused event: when each value was last set, and the states on the way there."""
+"""Replays the behaviour up to a refused event, to find its recent states and the event that last set each value."""
 
 from __future__ import annotations
 
@@ -14,37 +14,37 @@ from .search import Overflow, Search, Taken
 from .trace import Event
 
 MAX_KEPT = 64
-"""States before events that are kept, the latest."""
+"""Number of most recent states to keep."""
 
 
 @dataclass(frozen=True, slots=True)
 class Setting:
-    """What gave a part of the state its value. Without an event: the initial state."""
+    """The step that last set a part of the state. `event` is None if the value comes from the initial state."""
 
     event: Event | None = None
-    """The event; for a silent step the one that it came before."""
+    """The event of the step. For a silent step, the event that follows it."""
     step: Step | None = None
     is_silent: bool = False
 
 
 @dataclass(slots=True)
 class Past:
-    """The steps of a behaviour that leads to a refusal."""
+    """The history of the behaviour that leads to a refusal."""
 
     search: Search
-    """The search that has come so far."""
+    """The failed search."""
     refusal: Refusal
     locations: Sequence[Location]
-    """The parts of the state of which it is wanted when they were last set."""
+    """The parts of the state whose last change is to be found."""
     settings: dict[Location, Setting] = field(default_factory=dict)
     order: list[int] = field(default_factory=list)
-    """The events of the behaviour, by their indices, in its order."""
+    """Indices of the matched events, in the order of the behaviour."""
     states: deque[State] = field(default_factory=lambda: deque(maxlen=MAX_KEPT))
-    """The states after the last events, before any silent step there; the last one before the refused event."""
+    """The states after the most recent events, before any silent steps. The last precedes the refused event."""
     _values: dict[Location, Value] = field(default_factory=dict)
 
     def replay(self) -> bool:
-        """Find the behaviour again. False where that takes more steps than a search may."""
+        """Search for the behaviour again and record its history. Return False if that exceeds the step limit."""
         search = self.search
         again = Search(
             search.subject,

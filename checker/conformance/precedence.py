@@ -1,4 +1,4 @@
-"""Which events of a trace may come next, given those that have come."""
+"""Tracks which events of a trace may come next, given the events already taken."""
 
 from __future__ import annotations
 
@@ -8,51 +8,55 @@ from ...model.diagnostics import TraceError
 from .trace import Event
 
 Ready = tuple[int, ...]
-"""The events that may come next, by their indices. All that are neither among these nor behind them have come."""
+"""Indices of the events that may come next. This identifies the progress: all but these and their successors are
+taken.
+"""
 
 
 class Precedence:
-    """The order of the events of a trace, total or partial. Told of each event that comes, and taken back."""
+    """The total or partial order of a trace's events. The search marks events as taken, and undoes that to
+    backtrack.
+    """
 
     def __init__(self, events: Sequence[Event]) -> None:
         self._before = _predecessors(events)
-        self._behind: list[list[int]] = [[] for _ in events]
+        self._successors: list[list[int]] = [[] for _ in events]
         for index, before in enumerate(self._before):
             for earlier in before:
-                self._behind[earlier].append(index)
-        self._has_come = bytearray(len(events))
+                self._successors[earlier].append(index)
+        self._is_taken = bytearray(len(events))
         self.first: Ready = tuple(index for index, before in enumerate(self._before) if not before)
         if any(event.after is not None for event in events):
             self._check(events)
 
     def _check(self, events: Sequence[Event]) -> None:
-        """Raise TraceError where events wait for each other."""
+        """Raise TraceError if the ordering constraints have a cycle."""
         waiting = [len(before) for before in self._before]
-        come = list(self.first)
-        for index in come:
-            for later in self._behind[index]:
+        taken = list(self.first)
+        for index in taken:
+            for later in self._successors[index]:
                 waiting[later] -= 1
                 if not waiting[later]:
-                    come.append(later)
-        if len(come) < len(events):
+                    taken.append(later)
+        if len(taken) < len(events):
             stuck = next(index for index, count in enumerate(waiting) if count)
             raise TraceError("no order of the events has all those before this one that must be", events[stuck].place())
 
     def take(self, ready: Ready, index: int) -> Ready:
-        """What is ready once the event has come."""
-        come = self._has_come
-        come[index] = True
-        freed = [later for later in self._behind[index] if all(come[before] for before in self._before[later])]
+        """Mark event `index` as taken, and return the events that may come next."""
+        taken = self._is_taken
+        taken[index] = True
+        freed = [later for later in self._successors[index] if all(taken[before] for before in self._before[later])]
         if len(ready) == 1:
             return tuple(freed)
         return tuple(sorted([*(other for other in ready if other != index), *freed]))
 
     def take_back(self, index: int) -> None:
-        self._has_come[index] = False
+        self._is_taken[index] = False
 
 
 def _predecessors(events: Sequence[Event]) -> list[tuple[int, ...]]:
-    """For each event those that must come before it. One that comes after all earlier ones stands for them."""
+    """Return each event's direct predecessors. An event that follows all earlier ones represents them from then on."""
     found: list[tuple[int, ...]] = []
     since = 0
     for index, event in enumerate(events):

@@ -1,6 +1,6 @@
-"""The plugin for pytest: recorded runs as tests, and tests whose own run is judged when they end.
+"""The pytest plugin: turns recorded traces into tests, and validates the trace that a test itself records.
 
-Whoever has Comitia installed loads this file with every pytest: what judges is imported when there is something to do.
+Every pytest run loads this file once Comitia is installed, so the validator is imported only when it is needed.
 """
 
 from __future__ import annotations
@@ -19,21 +19,21 @@ if TYPE_CHECKING:
 
 MARKER = "comitia"
 MARKER_HELP = (
-    "comitia(*traces, spec, mapping=None, strict=False): what the fixtures comitia_trace (one test for each of the"
-    " traces) and comitia_run (the run of the test itself) judge by"
+    "comitia(*traces, spec, mapping=None, strict=False): settings for the fixtures comitia_trace (one test per"
+    " trace) and comitia_run (validates the trace that the test records)"
 )
-KEPT = "comitia"
-"""The folder in pytest's cache in which failing runs are kept."""
+CACHE_FOLDER = "comitia"
+"""Folder in pytest's cache where failing runs are saved."""
 UNSAFE = re.compile(r"[^\w.-]+")
 
 
 class DoesNotConform(Exception):
-    """A trace that its specification refuses. The report is the message."""
+    """A trace does not conform to its specification. The message is the full report."""
 
 
 @dataclass(frozen=True)
 class Settings:
-    """By what traces are judged."""
+    """The specification, mapping and strictness to validate traces with."""
 
     spec: str
     mapping: Path | None
@@ -50,13 +50,13 @@ def pytest_addoption(parser: pytest.Parser) -> None:
         action="append",
         default=[],
         metavar="DIR",
-        help="make a test of each trace in DIR, which may be a file or a pattern too",
+        help="run one test per trace in DIR, which may also be a file or a pattern",
     )
     group.addoption("--comitia-spec", metavar="TARGET", help="the specification: a .tla file, or a protocol (raft)")
     group.addoption("--comitia-mapping", metavar="FILE", help="the mapping (default: the one beside the specification)")
     group.addoption("--comitia-strict", action="store_true", help="refuse traces that check too little")
     group.addoption("--comitia-keep", metavar="DIR", help="copy runs that do not conform to DIR (default: the cache)")
-    parser.addini("comitia_spec", "the specification, unless --comitia-spec or a marker names another one")
+    parser.addini("comitia_spec", "the default specification; --comitia-spec and markers override it")
 
 
 def pytest_configure(config: pytest.Config) -> None:
@@ -65,7 +65,7 @@ def pytest_configure(config: pytest.Config) -> None:
 
 
 def _settings(config: pytest.Config, marker: pytest.Mark | None, folder: Path) -> Settings:
-    """What a marker says, and the command line where it does not. Paths in a marker start from the test's folder."""
+    """Read settings from the marker, falling back to the command line. Marker paths are relative to `folder`."""
     given = {} if marker is None else dict(marker.kwargs)
     spec, mapping, strict = given.pop("spec", None), given.pop("mapping", None), given.pop("strict", False)
     if given:
@@ -90,7 +90,7 @@ def _spec_of_configuration(config: pytest.Config) -> str | None:
 
 
 def _judge(config: pytest.Config, settings: Settings) -> Judge:
-    """What judges traces. The specification is loaded once for all tests with the same settings."""
+    """Return the cached Judge for `settings`, so that tests with the same settings load the specification once."""
     from .batch import Judge
 
     judges = config.stash[JUDGES]
@@ -108,14 +108,14 @@ def _require(judgement: Judgement, *more: str) -> None:
 
 
 class TraceFile(pytest.File):
-    """A trace that `--comitia-traces` names."""
+    """A trace file selected by `--comitia-traces`."""
 
     def collect(self) -> Iterator[pytest.Item]:
         yield TraceItem.from_parent(self, name="conforms")
 
 
 class TraceItem(pytest.Item):
-    """The test that a trace conforms."""
+    """A test that passes if its trace conforms."""
 
     def runtest(self) -> None:
         folder = Path.cwd()
@@ -141,7 +141,7 @@ def pytest_collection_modifyitems(session: pytest.Session, config: pytest.Config
 
 
 def pytest_generate_tests(metafunc: pytest.Metafunc) -> None:
-    """A test that takes `comitia_trace` runs once for each trace that its marker names."""
+    """Parametrise a test that uses `comitia_trace` over the traces that its marker names."""
     marker = metafunc.definition.get_closest_marker(MARKER)
     is_asked_for = "comitia_trace" in metafunc.fixturenames
     if is_asked_for:
@@ -161,21 +161,21 @@ def pytest_generate_tests(metafunc: pytest.Metafunc) -> None:
 
 @pytest.fixture
 def comitia_trace(request: pytest.FixtureRequest) -> Judgement:
-    """One of the traces that the marker names. It conforms, or the test fails."""
+    """Validate one of the traces that the marker names, and fail the test if it does not conform."""
     settings = _settings(request.config, request.node.get_closest_marker(MARKER), request.path.parent)
     judgement = _judge(request.config, settings)(request.param)
     _require(judgement)
     return judgement
 
 
-# --- the run of a test -----------------------------------------------------------------------------------------------
+# --- the trace that a test records -----------------------------------------------------------------------------------
 
 
 @dataclass
 class Run:
-    """What a test records. It is judged when the test has passed.
+    """The trace that a test records. It is validated after the test body passes.
 
-    `path` is the file to which the system writes its trace.
+    The system under test must write its trace to `path`.
     """
 
     path: Path
@@ -183,30 +183,30 @@ class Run:
 
 @pytest.fixture
 def comitia_run(request: pytest.FixtureRequest, tmp_path: Path) -> Run:
-    """Records the run of the test, which fails if the run does not conform."""
+    """Provide a file for the test's trace, and fail the test if that trace does not conform."""
     return Run(tmp_path / "run.ndjson")
 
 
 @pytest.hookimpl(wrapper=True)
 def pytest_pyfunc_call(pyfuncitem: pytest.Function) -> Generator[None, object, object]:
-    """Judges the run of a test that has passed, so that the test fails, and not its clearing up."""
+    """Validate the recorded trace right after the test body, so that pytest reports a failure, not a teardown error."""
     outcome = yield
     run = pyfuncitem.funcargs.get("comitia_run")
     if isinstance(run, Run):
         settings = _settings(pyfuncitem.config, pyfuncitem.get_closest_marker(MARKER), pyfuncitem.path.parent)
         judgement = _judge(pyfuncitem.config, settings)(run.path)
         if judgement.exit_code:
-            _require(judgement, "", f"The run is kept in {_kept(pyfuncitem, run.path)}")
+            _require(judgement, "", f"The run is kept in {_save_run(pyfuncitem, run.path)}")
     return outcome
 
 
-def _kept(item: pytest.Item, run: Path) -> Path:
-    """A copy of a failing run, under the name of its test."""
+def _save_run(item: pytest.Item, run: Path) -> Path:
+    """Save a failing trace under the name of its test, and return its path."""
     named = item.config.getoption("comitia_keep")
     cache = item.config.cache
     if named is None and cache is None:
         return run
-    folder = Path(named) if named is not None else cache.mkdir(KEPT)  # pyright: ignore[reportOptionalMemberAccess]
+    folder = Path(named) if named is not None else cache.mkdir(CACHE_FOLDER)  # pyright: ignore[reportOptionalMemberAccess]
     folder.mkdir(parents=True, exist_ok=True)
     copy = folder / f"{UNSAFE.sub('-', item.nodeid)}{run.suffix}"
     if run.exists():

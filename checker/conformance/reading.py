@@ -1,4 +1,4 @@
-"""What JSON data of a trace means: TLA+ values, renamed as the mapping says, and paths to parts of a variable."""
+"""Converts a trace's JSON data to TLA+ values, applying the mapping's renamings, and parses observation paths."""
 
 from __future__ import annotations
 
@@ -18,14 +18,14 @@ from .mapping import Mapping, MappingError
 NAME = re.compile(r"[A-Za-z0-9_]*[A-Za-z_][A-Za-z0-9_]*")
 FIELD = re.compile(r"\.([A-Za-z0-9_]+)")
 PATH = re.compile(r"\w+(\[[^][()]*\]|\.\w+)*")
-"""What is a path for certain, and no other expression."""
+"""Matches text that can only be a path, not a general expression."""
 INTEGER = re.compile(r"-?[0-9]+")
 BOOLEANS: Final = {"TRUE": True, "FALSE": False}
 _DECODER = json.JSONDecoder()
 
 
 class Missing:
-    """Marks that a value has nothing at a path."""
+    """Type of the sentinel for a path that does not exist in a value."""
 
     def __repr__(self) -> str:
         return "nothing"
@@ -34,18 +34,18 @@ class Missing:
 MISSING: Final = Missing()
 
 Keys = tuple[tuple[Value, ...], ...]
-"""For each step of a path the keys that it may mean: `[1]` is the integer, or the string where there is no integer."""
+"""The candidate keys for each step of a path. `[1]` means the integer 1 or, if there is no such key, the string "1"."""
 
 
 class ObservationPath(NamedTuple):
-    """`nextIndex[n1][n2]`: a variable, and the way into its value."""
+    """A parsed path such as `nextIndex[n1][n2]`: a variable and the keys into its value."""
 
     variable: str
     keys: Keys
 
 
 def look_up(value: Value, keys: Keys) -> Value:
-    """What lies at the end of the way, or MISSING."""
+    """Follow `keys` into `value`. Return MISSING if the path does not exist."""
     for candidates in keys:
         if type(value) is not PersistentSequence:
             value = expanded(value)
@@ -62,7 +62,7 @@ def look_up(value: Value, keys: Keys) -> Value:
 
 
 def first_gap(value: Value, keys: Keys) -> tuple[Value, int]:
-    """Where `look_up` finds nothing: the value that has no such entry, and the number of steps that lead to it."""
+    """Return the last value on a path that `look_up` cannot follow, and the number of keys that lead to it."""
     for taken in range(len(keys)):
         inner = look_up(value, keys[: taken + 1])
         if inner is MISSING:
@@ -71,10 +71,10 @@ def first_gap(value: Value, keys: Keys) -> tuple[Value, int]:
 
 
 class Reading:
-    """Turns data of one trace into values; strings must have their order before (`values.set_string_order`)."""
+    """Converts the data of one trace to values. `values.set_string_order` must be called first."""
 
     def __init__(self, mapping: Mapping, model_values: MappingType[str, Value] | None = None) -> None:
-        """A string that names one of the model values stands for it. Raises MappingError for what is no value."""
+        """Strings that name one of `model_values` stand for it. Raises MappingError if a mapped value is invalid."""
         self.mapping = mapping
         self.model_values = model_values or {}
         for table in (mapping.values, *mapping.values_of.values()):
@@ -85,17 +85,17 @@ class Reading:
                     raise MappingError(error.message, mapping.place(name), expected=error.expected) from error
 
     def value(self, data: Any, place: Callable[[Path], Span]) -> Value:
-        """The TLA+ value of JSON data; an error is at its place, given the path to it."""
+        """Convert JSON data to a TLA+ value. `place` turns a JSON path into the source location for an error."""
         return _read(renamed(data, self.meaning) if self.mapping.values or self.model_values else data, place)
 
     def observed(self, variable: str, data: Any, place: Callable[[Path], Span]) -> Value:
-        """The same for what is observed of a variable."""
+        """Convert an observed value of `variable`, applying the mapping's `values_of` table first."""
         if variable in self.mapping.values_of:
             data = renamed(data, lambda leaf: self._value_of(variable, leaf))
         return self.value(data, place)
 
     def path(self, text: str) -> ObservationPath:
-        """The path that `text` writes down. Raises TraceError, without a place."""
+        """Parse an observation path. Raises TraceError without a location."""
         match = NAME.match(text)
         if match is None:
             raise TraceError(f"`{text}` is no path", expected="a variable, then [key] or .field: currentTerm[n1]")
@@ -140,7 +140,7 @@ class Reading:
         return (boolean(BOOLEANS[key]), key) if key in BOOLEANS else (key,)
 
     def meaning(self, leaf: Any) -> Any:
-        """What a string, integer or boolean stands for in the specification, as JSON data or a model value."""
+        """Translate a JSON scalar through the mapping's `values` table and the model values."""
         if isinstance(leaf, str):
             leaf = self.mapping.values.get(leaf, leaf)
         return self.model_values.get(leaf, leaf) if isinstance(leaf, str) else leaf
@@ -151,7 +151,7 @@ class Reading:
 
 
 def renamed(data: Any, rename: Callable[[Any], Any]) -> Any:
-    """A copy with every string, integer and boolean renamed; names of fields stay."""
+    """Return a copy of JSON data with `rename` applied to every scalar. Field names are unchanged."""
     if isinstance(data, list):
         return [renamed(item, rename) for item in data]
     if isinstance(data, dict):
@@ -169,14 +169,14 @@ def _read(data: Any, place: Callable[[Path], Span]) -> Value:
 
 
 def _culprit(data: Any) -> Path:
-    """The way to the smallest part that is no value."""
+    """Return the path to the smallest part of `data` that is not a valid value."""
     items: Iterable[tuple[str | int, Any]] = ()
     if isinstance(data, list):
         items = enumerate(data)
     elif isinstance(data, dict):
         tags = [key for key in data if key.startswith("#")]
         if tags and len(data) == 1 and isinstance(data[tags[0]], list):
-            # What a tag holds is no value by itself, its elements are.
+            # The list under a tag such as `#set` is not itself a value, so check its elements.
             inner = enumerate(data[tags[0]])
             return next(((tags[0], index, *_culprit(item)) for index, item in inner if _is_bad(item)), ())
         items = () if tags else data.items()

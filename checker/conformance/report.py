@@ -1,4 +1,4 @@
-"""What is said of a trace: the text that a person reads, and the object that a program reads."""
+"""Formats the result of validating one trace, as text and as JSON."""
 
 from __future__ import annotations
 
@@ -21,14 +21,14 @@ from .validation import Result, Verdict
 MAX_CONJUNCT_LINES = 6
 MAX_DIFFERENCES = 8
 MAX_SHOWN = 3
-"""Refusals shown in full."""
-MAX_MADE_UP = 10
-"""Silent steps listed in the text."""
+"""Maximum number of refusals shown in full."""
+MAX_SILENT_STEPS = 10
+"""Maximum number of silent steps listed in the text report."""
 INDENT = "  "
 
 
 def text_report(result: Result) -> str:
-    """The report on one trace, the verdict first."""
+    """Return the text report for one trace, starting with the verdict."""
     return "\n".join(_lines(result))
 
 
@@ -37,8 +37,8 @@ def _lines(result: Result) -> Iterator[str]:
     name = trace.source.name
     total = len(trace.events) + result.earlier
     if result.verdict is Verdict.CONFORMS:
-        yield f"{name}: conforms: {_figures(result)}"
-        yield from _made_up_lines(result)
+        yield f"{name}: conforms: {_statistics(result)}"
+        yield from _silent_step_lines(result)
     elif result.verdict is Verdict.INCONCLUSIVE:
         yield (
             f"{name}: inconclusive: the bound on the search was reached after {result.evaluated:,} steps;"
@@ -67,7 +67,7 @@ def _lines(result: Result) -> Iterator[str]:
         yield from _refusal_lines(result)
 
 
-def _figures(result: Result) -> str:
+def _statistics(result: Result) -> str:
     events = len(result.trace.events) + result.earlier
     silent = f", {result.silent} of them silent" if result.silent else ""
     rate = f", {events / result.seconds:,.0f} events/s" if result.seconds > 0 else ""
@@ -78,16 +78,16 @@ def _figures(result: Result) -> str:
     return f"{events} event{'s' if events != 1 else ''}{ignored}{taken}; {result.seconds:.2f} s{rate}"
 
 
-def _made_up_lines(result: Result) -> Iterator[str]:
-    """The steps that no event stands for: whoever reads that a run conforms has to know them."""
+def _silent_step_lines(result: Result) -> Iterator[str]:
+    """List the silent steps that the search inserted, because the verdict `conforms` depends on them."""
     if result.made_up:
         yield f"{INDENT}steps without an event:"
-    for step in result.made_up[:MAX_MADE_UP]:
+    for step in result.made_up[:MAX_SILENT_STEPS]:
         event = result.trace.events[step.event]
         changed = ", ".join(dict.fromkeys(change.path for change in step.changes))
         yield f"{INDENT * 2}{event.where}: {step.action} before event {event.seq}, changes {changed}"
-    if len(result.made_up) > MAX_MADE_UP:
-        yield f"{INDENT * 2}and {len(result.made_up) - MAX_MADE_UP} more, all in the JSON report"
+    if len(result.made_up) > MAX_SILENT_STEPS:
+        yield f"{INDENT * 2}and {len(result.made_up) - MAX_SILENT_STEPS} more, all in the JSON report"
 
 
 def _refusal_lines(result: Result) -> Iterator[str]:
@@ -101,7 +101,7 @@ def _refusal_lines(result: Result) -> Iterator[str]:
 
 
 def _cause_lines(result: Result) -> Iterator[str]:
-    """Why the event is refused, nearest first, and the state before it."""
+    """Yield the diagnosis: the closest refusals, the hints, the minimal failing part and the state before the event."""
     refusals = result.refusals
     for index, refusal in enumerate(refusals[:MAX_SHOWN]):
         yield ""
@@ -123,13 +123,13 @@ def _cause_lines(result: Result) -> Iterator[str]:
 
 
 def _reach(result: Result, hint: Hint) -> str:
-    """How far a trace would go that an edit mends."""
+    """Describe how far the trace gets once the hint is applied."""
     last = result.explained + hint.carried
     return "; then the trace conforms" if last == len(result.trace.events) else f"; then {hint.carried} more events fit"
 
 
 def _part_lines(part: Part) -> Iterator[str]:
-    """The events that matter, one a line."""
+    """List the events of the minimal failing part, one per line."""
     first = part.claims[0].event.seq
     since = f" (those before event {part.since.seq} are taken as recorded)" if part.since is not None else ""
     yield f"It matters from event {first} on. This part fails, even if any other event is left out{since}:"
@@ -148,14 +148,14 @@ def _state_lines(result: Result, refusal: Refusal) -> Iterator[str]:
 
 
 class _Origins:
-    """Tells by which event each value that a refusal shows was last set."""
+    """Describes which event last set each value that a refusal shows."""
 
     def __init__(self, result: Result, refusal: Refusal) -> None:
         known = result.causes.settings if refusal.state == result.refusals[0].state else {}
         self.settings = {text: known[location] for text, location in refusal.locations if location in known}
 
     def after(self, text: str) -> str:
-        """What is said behind the value of that text."""
+        """Return the note to print after the value of `text`, such as `(set by event 3, Vote)`."""
         setting = self.settings.get(text)
         if setting is None:
             return ""
@@ -246,7 +246,7 @@ def _mismatch_lines(refusal: Refusal, origins: _Origins) -> Iterator[str]:
 
 
 def _change_lines(differences: tuple[Change, ...]) -> Iterator[str]:
-    """`.mterm: expected 3, got 4`; what one side alone has is not there on the other."""
+    """Format differences as `.mterm: expected 3, got 4`. An entry missing on one side is shown as `nothing`."""
     for change in differences[:MAX_DIFFERENCES]:
         path = f"{change.path}: " if change.path else ""
         if change.is_element:
@@ -281,7 +281,7 @@ def _at(place: Span | None) -> str:
 
 
 def result_object(result: Result) -> dict[str, Any]:
-    """The result as JSON data; values are in the Informal Trace Format."""
+    """Return the result as JSON data, with values in the Informal Trace Format."""
     event = result.refused
     violation = result.violation
     return {
@@ -321,7 +321,7 @@ def result_object(result: Result) -> dict[str, Any]:
 
 
 def error_object(name: str, error: SpecError, verdict: Verdict = Verdict.MALFORMED) -> dict[str, Any]:
-    """The result for a trace that could not be replayed."""
+    """Return the JSON result for a trace that could not be replayed."""
     return {
         "trace": name,
         "verdict": str(verdict),
@@ -360,7 +360,9 @@ def _refusal_object(refusal: Refusal, origins: _Origins) -> dict[str, Any]:
 
 
 def _setting_object(setting: Setting) -> dict[str, Any]:
-    """The event that set a value; for a silent step the event after it, and none for the initial state."""
+    """Describe the step that set a value. `event` is the next event for a silent step, and null for the initial
+    state.
+    """
     event = setting.event
     return {
         "event": None if event is None else _event_object(event),

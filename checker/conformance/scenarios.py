@@ -1,7 +1,7 @@
-"""From a specification to tests: paths through its state graph, in the words of a mapping, to be played on a system.
+"""Generates test scenarios from a specification: paths through its state graph, written with the mapping's names.
 
-What a trace tells of a system, a scenario asks of it: events with arguments. Paths are laid so that every event that
-the specification allows occurs in one of them, or every edge of the state graph.
+A scenario is a list of events with arguments, for a test to replay on the real system. The paths together cover every
+event that the specification allows or, on request, every edge of the state graph.
 """
 
 from __future__ import annotations
@@ -24,12 +24,12 @@ from .reading import FIELD, renamed
 from .subject import initial_states
 
 MAX_LENGTH = 100
-"""Steps after which a new scenario begins."""
+"""A path is not extended once it has this many steps."""
 
 
 @dataclass(frozen=True, eq=False, slots=True)
 class Sequel:
-    """An event, and the steps that it stands for. Steps without an event are taken by the environment."""
+    """An event name and one sequence of steps that it stands for. `event` is None for a silent step."""
 
     event: str | None
     members: Alternative
@@ -41,7 +41,7 @@ class Sequel:
 
 
 class Move(NamedTuple):
-    """An event in one state, with its arguments in the words of the mapping."""
+    """An event taken from one state, with its arguments named as in the mapping."""
 
     sequel: Sequel
     actions: tuple[str, ...]
@@ -51,7 +51,7 @@ class Move(NamedTuple):
 
 @dataclass(slots=True)
 class Graph:
-    """The state graph of a model, explored as far as it is asked for."""
+    """The state graph of a model, explored on demand."""
 
     problem: Problem
     mapping: Mapping
@@ -61,7 +61,7 @@ class Graph:
     _choices: Choices = field(init=False)
     _moves: dict[State, list[Move]] = field(default_factory=dict)
     _names: dict[object, str] = field(init=False)
-    """The mapping's names of values."""
+    """Specification value → its name in traces; the inverse of the mapping's `values` table."""
 
     def __post_init__(self) -> None:
         assert self.problem.next is not None
@@ -95,7 +95,7 @@ class Graph:
         return initial_states(self.program)
 
     def moves(self, state: State) -> list[Move]:
-        """Every event that the specification allows in a state."""
+        """Return every move that the specification allows in `state`."""
         found = self._moves.get(state)
         if found is None:
             found = self._moves[state] = [
@@ -104,7 +104,7 @@ class Graph:
         return found
 
     def _expanded(self, move: Move, index: int) -> Iterator[Move]:
-        """The move, continued by the steps of its event from that index on."""
+        """Yield every way to complete `move` with its event's steps from `index` on."""
         members = move.sequel.members
         if index == len(members):
             if move.actions:
@@ -118,7 +118,7 @@ class Graph:
             yield from self._expanded(move, index + 1)
 
     def _successors(self, action: str, state: State) -> list[tuple[State, tuple[Value, ...]]]:
-        """The states that an action leads to, with its arguments."""
+        """Return the successors under `action` that satisfy the model's constraints, each with its arguments."""
 
         def failed(failure: Exception, way: Occurrence) -> None:
             checked = checked_program(self.program)
@@ -129,7 +129,7 @@ class Graph:
         return [found for found in self._choices.steps(definition, state, failed) if self._is_inside(state, found[0])]
 
     def _fields(self, member: Member, values: tuple[Value, ...]) -> dict[str, Any]:
-        """The arguments of a step as the mapping finds them in an event."""
+        """Convert a step's arguments to the event fields from which the mapping would read them."""
         fields: dict[str, Any] = {}
         for param, value in zip(self.problem.module.definitions[member.action].params, values, strict=True):
             origin = member.args.get(param.name, param.name)
@@ -142,12 +142,12 @@ class Graph:
         return fields
 
     def data(self, value: Value) -> Any:
-        """A value as JSON data, in the words of the mapping."""
+        """Convert a value to JSON data, using the mapping's names for values."""
         return renamed(to_itf(value), lambda leaf: self._names.get(leaf, leaf) if isinstance(leaf, str) else leaf)
 
 
 def _joined(first: dict[str, Any], second: dict[str, Any]) -> dict[str, Any]:
-    """Both tables in one, and so the tables within them."""
+    """Merge two dictionaries recursively."""
     joined = dict(first)
     for key, value in second.items():
         known = joined.get(key)
@@ -160,22 +160,22 @@ def _joined(first: dict[str, Any], second: dict[str, Any]) -> dict[str, Any]:
 
 @dataclass(slots=True)
 class Planner:
-    """Lays paths through a graph until each event has occurred; with `each_edge`, until each edge is part of one."""
+    """Chooses paths through a graph until every event is covered or, with `each_edge`, every edge."""
 
     graph: Graph
     each_edge: bool = False
     max_states: int = 100_000
     covered: set[object] = field(default_factory=set)
     is_cut: bool = False
-    """Whether the search for what is not covered yet has met its bound."""
+    """True if the search for an uncovered move stopped at `max_states`."""
 
     @property
     def missing(self) -> list[Sequel]:
-        """The events that occur in no path so far."""
+        """Return the events that no path covers yet."""
         return [sequel for sequel in self.graph.sequels if sequel not in self.covered]
 
     def paths(self) -> Iterator[tuple[State, list[Move]]]:
-        """Each path with the state in which it begins."""
+        """Yield each path together with its initial state."""
         while self.each_edge or self.missing:
             found = self._nearest(self.graph.initial())
             if found is None:
@@ -189,26 +189,28 @@ class Planner:
             yield start, path
 
     def _nearest(self, states: Iterable[State]) -> tuple[State, list[Move]] | None:
-        """The shortest way from one of the states through something that is not covered yet."""
-        came: dict[State, tuple[State, int] | None] = dict.fromkeys(states)
-        queue = deque(came)
+        """Find the shortest path from one of `states` that ends in an uncovered move, and mark it as covered."""
+        parents: dict[State, tuple[State, int] | None] = dict.fromkeys(states)
+        queue = deque(parents)
         while queue:
             state = queue.popleft()
             for index, move in enumerate(self.graph.moves(state)):
                 if self._key(state, index) not in self.covered:
-                    return self._cover(came, state, index)
-                if move.after not in came:
-                    if len(came) >= self.max_states:
+                    return self._cover(parents, state, index)
+                if move.after not in parents:
+                    if len(parents) >= self.max_states:
                         self.is_cut = True
                         return None
-                    came[move.after] = state, index
+                    parents[move.after] = state, index
                     queue.append(move.after)
         return None
 
     def _key(self, state: State, index: int) -> object:
         return (state, index) if self.each_edge else self.graph.moves(state)[index].sequel
 
-    def _cover(self, came: dict[State, tuple[State, int] | None], state: State, index: int) -> tuple[State, list[Move]]:
+    def _cover(
+        self, parents: dict[State, tuple[State, int] | None], state: State, index: int
+    ) -> tuple[State, list[Move]]:
         path: list[Move] = []
         step: tuple[State, int] | None = state, index
         while step is not None:
@@ -216,12 +218,12 @@ class Planner:
             move = self.graph.moves(state)[index]
             path.append(move)
             self.covered |= {self._key(state, index), move.sequel}
-            step = came[state]
+            step = parents[state]
         return state, path[::-1]
 
 
 def scenario_lines(graph: Graph, number: int, start: State, path: list[Move]) -> Iterator[dict[str, Any]]:
-    """One scenario as JSON objects: the state in which it begins, then an event each, with what it changes."""
+    """Yield a scenario as JSON objects: the initial state, then each event with the variables that it changes."""
     names = [variable.name for variable in graph.problem.module.variables]
     yield {
         "scenario": number,

@@ -1,12 +1,12 @@
-"""Finds a behaviour of the specification that a trace is a record of, or the states in which it goes no further.
+"""Searches for a behaviour of the specification that matches a trace, or finds the states where matching stops.
 
-Depth first over the events. A frame is a state before the next event, with the states that are left to try after it:
-first those of the first event that may come next, then those of others, where the trace is partially ordered, then,
-layer by layer, those after more and more silent steps. What may follow is decided by the state, the events that have
-come, and what is left of the total budgets of silent steps; so what has failed once is a dead end for good.
+The search is depth first over the events. A frame holds the state before an event and the successors still to try:
+first those of the first ready event, then those of other ready events (in a partially ordered trace), then those
+reached after one, two or more silent steps. The future depends only on the state, the events taken and the remaining
+total budgets of silent steps, so a combination that failed once is never tried again.
 
-As long as there is nothing else left to try, what has been found is committed: its states are checked against the
-invariants and forgotten. A trace that determines the behaviour takes time and space in proportion to its length.
+Leading frames with no alternatives left are committed: their states are checked against the invariants and released. A
+trace that determines its behaviour therefore takes time and memory linear in its length.
 """
 
 from __future__ import annotations
@@ -30,19 +30,19 @@ from .precedence import Precedence, Ready
 from .subject import Subject
 
 MAX_FRONTIER = 1_000
-"""States before the event at which a trace stops that are kept for the explanation."""
+"""Maximum number of states before the refused event that are kept for the explanation."""
 
 
 class Overflow(Exception):
-    """The search has met its bound on the number of steps."""
+    """The search reached its step limit."""
 
 
 Left = tuple[int, ...]
-"""What is left of the total budget of each silent action that has one."""
+"""The remaining total budget of each silent action that has one."""
 
 
 class Taken(NamedTuple):
-    """A step of the behaviour, after which come those of `earlier`; None before the first."""
+    """A step of the behaviour, as a linked list node. `earlier` is the previous step, or None."""
 
     step: Step
     is_silent: bool
@@ -51,7 +51,7 @@ class Taken(NamedTuple):
 
 
 class Candidate(NamedTuple):
-    """A state after an event, and the steps that led to it from the state before."""
+    """A possible state after an event, with the steps that lead to it from the state before the event."""
 
     state: State
     taken: Taken | None
@@ -60,7 +60,10 @@ class Candidate(NamedTuple):
 
 
 class Frame:
-    """A state before an event: candidates to try, and what makes more of them. The state is None once committed."""
+    """A search frame: the state before an event, and the candidates to try (`now`, then lazily `later`).
+
+    `state` is set to None when the frame is committed.
+    """
 
     __slots__ = ("chosen", "later", "left", "now", "ready", "state")
 
@@ -91,7 +94,7 @@ class Frame:
 
 @dataclass(frozen=True, slots=True)
 class Violation:
-    """An invariant that is false in a state of the behaviour: after that many events."""
+    """An invariant that is false in the state reached after `events` events."""
 
     invariant: str
     events: int
@@ -100,7 +103,7 @@ class Violation:
 
 @dataclass(frozen=True, slots=True)
 class MadeUp:
-    """A silent step of the behaviour: the trace has no event for it. It comes before the event of that index."""
+    """A step that the search inserted without a trace event. `event` is the index of the event that follows it."""
 
     action: str
     event: int
@@ -109,33 +112,35 @@ class MadeUp:
 
 @dataclass(slots=True)
 class Figures:
-    """What a search found out. `deepest` is the number of events of the longest prefix that has a behaviour."""
+    """The findings of a search. `deepest` is the length of the longest prefix of events that matches a behaviour."""
 
     deepest: int = 0
     refused: int = 0
-    """The first of the events that may come after that prefix, by its index."""
+    """Index of the first event that may follow the longest matching prefix."""
     order: list[int] = field(default_factory=list)
-    """The events of the behaviour, by their indices, in the order in which they come."""
+    """Indices of the matched events, in the order of the behaviour."""
     frontier: list[State] = field(default_factory=list)
-    """The states in which the longest prefixes end, each once."""
+    """The distinct states in which the longest matching prefixes end."""
     evaluated: int = 0
-    """Steps and states that were looked at."""
+    """Work done so far: the number of steps evaluated plus the successor states that they produced."""
     silent: int = 0
     made_up: list[MadeUp] = field(default_factory=list)
     actions: Counter[str] = field(default_factory=Counter)
-    """Steps of the behaviour by action; silent ones included."""
+    """Number of steps of each action in the behaviour, including silent steps."""
     violation: Violation | None = None
 
 
 Observer = Callable[[int, list[Taken], State], None]
-"""Is told of the steps of the behaviour found: the event that they end with, by its index (-1: the trace begins), the
-steps, and the state they lead to."""
+"""Callback for each committed event. It receives the event's index (-1 for the initial state), the steps taken, and the
+resulting state.
+"""
 
 
 class Search:
-    """One search for one trace; or a trial, which begins in the states `initial` and checks no invariants.
+    """The search for one trace.
 
-    `until` ends it early: after so many events, in that state.
+    With `initial`, the search starts in those states and checks no invariants. With `until = (n, state)`, it stops as
+    soon as it reaches `state` after n events.
     """
 
     def __init__(
@@ -160,28 +165,28 @@ class Search:
         self.invariants = Invariants(subject) if initial is None else None
         self.precedence = Precedence([event.event for event in events])
         self._limited = [index for index, (_, budget) in enumerate(silent) if budget.total is not None]
-        """The silent actions that have a total budget."""
+        """Indices of the silent actions that have a total budget."""
         self.budgets: Left = tuple(silent[index][1].total or 0 for index in self._limited)
-        """The total budgets at the beginning."""
+        """The total budgets at the start of the trace."""
         self._left = self.budgets
-        """The budgets of the first state of the frontier; of the initial states, before there is one."""
+        """The remaining budgets at the first frontier state; the full budgets until there is a frontier."""
         self._dead: dict[Ready, dict[State, list[Left]]] = {}
         self._frames: list[Frame] = []
         self._committed = 0
         self._frontier: dict[State, Left] = {}
 
     def run(self) -> bool:
-        """Whether the trace has a behaviour. Raises Overflow at the bound, a SpecError where the spec has no value."""
+        """Return True if a behaviour matches the trace. Raises StepLimitReached, or SpecError if evaluation fails."""
         left = self._left
         states = self.subject.initial_states() if self.initial is None else self.initial
-        # The frame below the first event: its candidates are the initial states.
+        # The bottom frame has no state; its candidates are the initial states.
         beginnings = [Candidate(state, None, -1, left) for state in states]
         self._frames = [Frame(None, self.precedence.first, left, beginnings[::-1], None)]
         while self._frames:
             frame = self._frames[-1]
             candidate = frame.next()
             if candidate is None:
-                self._give_up(frame)
+                self._backtrack(frame)
                 continue
             taken = len(self._frames) - 1
             ready = self.precedence.take(frame.ready, candidate.event) if taken else frame.ready
@@ -198,7 +203,7 @@ class Search:
         return False
 
     def outcomes(self, states: Iterable[tuple[State, Left]]) -> Iterator[Candidate]:
-        """Every state after the first event from each of the states, silent steps before it included."""
+        """Yield every candidate for the first event from each of `states`, allowing silent steps before the event."""
         for state, left in states:
             frame = self._frame(self.precedence.first, state, left)
             while (candidate := frame.next()) is not None:
@@ -212,7 +217,7 @@ class Search:
     # --- frames -------------------------------------------------------------------------------------------------------
 
     def _frame(self, ready: Ready, state: State, left: Left) -> Frame:
-        if not ready:  # each of the events that are left waits for another one
+        if not ready:  # no event can come next
             return Frame(state, ready, left, [], None)
         now = [
             Candidate(after, taken, ready[0], left) for after, taken in self._after(self.events[ready[0]], state, None)
@@ -230,7 +235,7 @@ class Search:
                 for after, taken in self._after(self.events[index], silenced, steps):
                     yield Candidate(after, taken, index, rest)
 
-    def _give_up(self, frame: Frame) -> None:
+    def _backtrack(self, frame: Frame) -> None:
         self._frames.pop()
         if frame.state is not None:
             self._dead.setdefault(frame.ready, {}).setdefault(frame.state, []).append(frame.left)
@@ -244,7 +249,7 @@ class Search:
             self.precedence.take_back(candidate.event)
 
     def _is_dead(self, ready: Ready, candidate: Candidate) -> bool:
-        """Whether the same has failed before, with budgets that were no smaller."""
+        """Return True if this state already failed with the same ready events and with budgets at least as large."""
         states = self._dead.get(ready)
         failed = None if states is None else states.get(candidate.state)
         if failed is None:
@@ -262,7 +267,7 @@ class Search:
             return
         if taken < figures.deepest or len(figures.frontier) == MAX_FRONTIER:
             return
-        # States are hashed only where there are several: it takes time in proportion to their size.
+        # Hashing a state takes time proportional to its size, so do it only once the frontier has a second state.
         if not self._frontier:
             self._frontier[figures.frontier[0]] = self._left
         if candidate.state not in self._frontier:
@@ -276,15 +281,15 @@ class Search:
         self._commit(settled)
 
     def _commit(self, count: int) -> None:
-        """Take the choices of the first `count` frames for good."""
+        """Make the choices of the first `count` frames final, and release their states."""
         for index in range(self._committed, count):
             frame = self._frames[index]
             assert frame.chosen is not None
-            self._account(index, frame.state, frame.chosen)
+            self._record(index, frame.state, frame.chosen)
             frame.state = None
         self._committed = max(self._committed, count)
 
-    def _account(self, events: int, before: State | None, candidate: Candidate) -> None:
+    def _record(self, events: int, before: State | None, candidate: Candidate) -> None:
         steps: list[Taken] = []
         taken = candidate.taken
         while taken is not None:
@@ -321,18 +326,20 @@ class Search:
     # --- candidates ---------------------------------------------------------------------------------------------------
 
     def after_silence(self, state: State) -> Iterator[tuple[State, Taken]]:
-        """The states after one silent step, then after two, and so on within the budgets, from one of the frontier."""
+        """Yield the states reachable from a frontier state by silent steps within the budgets, fewest steps first."""
         left = self._frontier.get(state, self._left) if self._frontier else self._left
         return ((after, taken) for after, taken, _ in self._silence(state, left))
 
     def _silence(self, state: State, left: Left) -> Iterator[tuple[State, Taken, Left]]:
-        """The same from any state, and what is left of the total budgets."""
+        """Yield the states reachable by silent steps, breadth first, each with its steps and remaining total
+        budgets.
+        """
         totals = dict(zip(self._limited, left, strict=True))
         budgets = tuple(min(budget.gap, totals.get(index, budget.gap)) for index, (_, budget) in enumerate(self.silent))
         seen = {(state, budgets)}
         layer: list[tuple[State, tuple[int, ...], Taken | None]] = [(state, budgets, None)]
         while layer:
-            following: list[tuple[State, tuple[int, ...], Taken | None]] = []
+            next_layer: list[tuple[State, tuple[int, ...], Taken | None]] = []
             for before, unused, taken in layer:
                 for index, (step, _) in enumerate(self.silent):
                     if not unused[index]:
@@ -343,19 +350,19 @@ class Search:
                             continue
                         seen.add((after, rest))
                         now = Taken(step, True, after, taken)
-                        following.append((after, rest, now))
+                        next_layer.append((after, rest, now))
                         spent = (budgets[limited] - rest[limited] for limited in self._limited)
                         yield after, now, tuple(map(operator.sub, left, spent))
-            layer = following
+            layer = next_layer
 
     def _after(self, event: BoundEvent, state: State, taken: Taken | None) -> list[tuple[State, Taken | None]]:
-        """The states after an event in one state, each with its steps."""
+        """Return the states that `event` can lead to from `state`, each with the steps taken."""
         if event.before and not all(observation.holds(state) for observation in event.before):
             return []
         steps = event.alternatives[0]
         if len(event.alternatives) == 1 and len(steps) == 1 and not steps[0].is_optional:
-            following = self.successors(steps[0], state)
-            return [(after, Taken(steps[0], False, after, taken)) for after in following if event.fits(after, state)]
+            successors = self.successors(steps[0], state)
+            return [(after, Taken(steps[0], False, after, taken)) for after in successors if event.fits(after, state)]
         found: dict[State, Taken | None] = {}
         for steps in event.alternatives:
             for after, last in self._sequence(steps, 0, state, taken):
@@ -376,10 +383,10 @@ class Search:
             yield from self._sequence(steps, index + 1, state, taken)
 
     def successors(self, step: Step, state: State) -> list[State]:
-        """The states that one step leads to.
+        """Return the successors of `state` under one step.
 
-        Where the specification has no value for arguments that the trace gives, the step is not possible; where it
-        chose them itself, that is an error of the specification, and raised.
+        If evaluation fails with arguments from the trace, the step counts as disabled. If the specification chose all
+        arguments itself, the failure is an error in the specification and is raised.
         """
         try:
             found = step.steps(state, step.values)
@@ -394,7 +401,7 @@ class Search:
         return found
 
     def error(self, failure: Exception, step: Step, state: State) -> SpecError:
-        """The located error behind a failure of a step."""
+        """Rerun a failed step in checked code, and return the error with its source location."""
         checked = checked_program(self.subject.program)
         steps = self.subject.compiled(checked, step.action, step.given)
         return reproduced(failure, self.subject.program, checked, lambda: steps(state, step.values))

@@ -1,7 +1,7 @@
-"""The shortest part of a refused trace that is still refused.
+"""Shrinks a refused trace to a small subset of events that is still refused.
 
-An event is widened to one that may or may not have happened, with nothing observed; an observation is deleted. Both
-only weaken what the trace claims, so that what is still refused was wrong before.
+Two reductions are used: making an event optional and dropping its observations, and deleting single observations. Both
+only weaken the trace's claims, so whatever is still refused was also wrong in the original.
 """
 
 from __future__ import annotations
@@ -16,15 +16,15 @@ from .search import Overflow, Search
 from .trace import Event
 
 MAX_EVENTS = MAX_KEPT - 1
-"""Events before the refused one that are looked at; those before them are taken as they are."""
-MAX_TRIAL = 5_000
-"""Steps that one trial may evaluate, and all of them together."""
+"""Number of events before the refused one that may be removed. Earlier events are taken as recorded."""
+MAX_TRIAL_STEPS = 5_000
+"""Step limit for one trial. MAX_STEPS is the limit for all trials together."""
 MAX_STEPS = 15_000
 
 
 @dataclass(frozen=True, slots=True)
 class Claim:
-    """An event that matters, with those of its observations that do."""
+    """An event that is needed for the failure, with those of its observations that are needed."""
 
     event: Event
     observed: tuple[Observation, ...]
@@ -32,16 +32,16 @@ class Claim:
 
 @dataclass(frozen=True, slots=True)
 class Part:
-    """Events that cannot follow one another, whatever becomes of those between them."""
+    """A subset of events that is refused whether or not the events between them happen."""
 
     claims: tuple[Claim, ...]
     since: Event | None = None
-    """The first event that was looked at; None: all were."""
+    """The first event that shrinking considered, or None if it considered the whole trace."""
 
 
 @dataclass(slots=True)
-class Shortener:
-    """Weakens the events of one refused trace, as long as it is refused."""
+class Shrinker:
+    """Weakens the events of a refused trace for as long as the trace stays refused."""
 
     search: Search
     past: Past
@@ -54,7 +54,7 @@ class Shortener:
         self.events = [replace(one, event=replace(one.event, after=None)) for one in events]
 
     def part(self) -> Part | None:
-        """The shortest part found; None where no event can be spared."""
+        """Return the smallest failing part found, or None if no event can be removed."""
         self._delete_observations()
         whole = self.events
         others = len(whole) - 1
@@ -74,7 +74,7 @@ class Shortener:
         return Part(tuple(claims), None if is_all else whole[0].event)
 
     def _delete_observations(self) -> None:
-        """Delete all observations, or else those of one event after the other."""
+        """Try deleting all observations at once. If the trace then conforms, try event by event."""
         if self._weaken({index: replace(event, before=(), after=()) for index, event in enumerate(self.events)}):
             return
         for index, event in enumerate(self.events):
@@ -83,7 +83,7 @@ class Shortener:
                     break
 
     def _weaken(self, changed: dict[int, BoundEvent]) -> bool:
-        """Put weaker events in place if the trace is refused with them."""
+        """Apply the weakened events in `changed` if the trace is still refused with them. Return True if applied."""
         if self._spent > MAX_STEPS:
             return False
         events = [changed.get(index, event) for index, event in enumerate(self.events)]
@@ -91,7 +91,7 @@ class Shortener:
         initial = [self.past.states[-len(events)]]
         if len(self.past.order) <= MAX_EVENTS:
             initial = search.subject.initial_states() if search.initial is None else search.initial
-        trial = Search(search.subject, events, search.silent, MAX_TRIAL, initial=initial)
+        trial = Search(search.subject, events, search.silent, MAX_TRIAL_STEPS, initial=initial)
         try:
             is_refused = not trial.run()
         except (Overflow, SpecError):
@@ -107,7 +107,7 @@ def _optional(event: BoundEvent) -> BoundEvent:
 
 
 def _fewer_observations(event: BoundEvent) -> Iterator[BoundEvent]:
-    """The event without its observations, then with one of them."""
+    """Yield the event with no observations, then with each single observation."""
     if event.before or event.after:
         yield replace(event, before=(), after=())
     if len(event.before) + len(event.after) > 1:

@@ -1,4 +1,4 @@
-"""The specification under the constants of one trace: what its events are replayed against."""
+"""Instantiates and compiles a specification with the constants of one trace, ready for replaying events."""
 
 from __future__ import annotations
 
@@ -28,7 +28,7 @@ Given = tuple[int, ...]
 
 
 class Expression(NamedTuple):
-    """An expression of a state, or of a step (two states), and the names of the variables that it reads."""
+    """A compiled expression over one state (or two, if `is_of_step`), with the names of the variables that it reads."""
 
     compute: Callable[..., Value]
     reads: frozenset[str]
@@ -36,7 +36,7 @@ class Expression(NamedTuple):
 
 
 class Steps:
-    """The steps of one action, some of its parameters given; of any action, where the action is None."""
+    """The compiled successor function of one action, with some parameters supplied. With no action, it runs Next."""
 
     def __init__(self, program: Program, action: ir.Definition | None, found: list[Occurrence]) -> None:
         problem = program.problem
@@ -47,21 +47,21 @@ class Steps:
             self._functions = [program.compile_action(one.expr, one.handed) for one in found]
 
     def __call__(self, state: State, values: tuple[Value, ...]) -> list[State]:
-        """The states that a step may lead to, each once. May raise any of EVALUATION_FAILURES."""
+        """Return the distinct successors of `state` for these arguments. May raise any of EVALUATION_FAILURES."""
         pairs: list[tuple[State, int]] = []
         for function in self._functions:
             function(state, pairs.append, *values)
-        found = [following for following, _ in pairs]
+        found = [successor for successor, _ in pairs]
         if len(found) < 2:
             return found
         if len(found) == 2:
-            # Two arms of a disjunction that both hold find the same state: to compare it costs less than to hash it.
+            # Two disjuncts often yield the same state, and comparing two states is cheaper than hashing them.
             return found[:1] if found[0] == found[1] else found
         return list(dict.fromkeys(found))
 
 
 def initial_states(program: Program, init: ir.Expr | None = None) -> list[State]:
-    """The states that satisfy `init`, by default Init, each once. Raises a located error where it has no value."""
+    """Return the distinct states that satisfy `init` (default: Init). Raises SpecError if evaluation fails."""
     found: list[tuple[State, int]] = []
     init = init or program.problem.init
     assert init is not None
@@ -75,10 +75,10 @@ def initial_states(program: Program, init: ir.Expr | None = None) -> list[State]
 
 
 class Subject:
-    """A specification ready to be stepped through."""
+    """The specification that a trace is validated against, compiled with that trace's constants."""
 
     def __init__(self, module: ir.ResolvedModule, mapping: Mapping, trace: Trace) -> None:
-        """Raises TraceError and MappingError where the trace or the mapping does not fit the module."""
+        """Raise TraceError or MappingError if the trace or the mapping does not match the module."""
         self.module = module
         self.mapping = mapping
         _check_spec(module, trace)
@@ -87,7 +87,7 @@ class Subject:
         set_string_order([*constants.identifiers, *module.strings])
         self.reading = Reading(mapping, constants.model_values)
         self._names = frozenset(constants.identifiers)
-        """The strings and model values among the constants: nodes, clients, values."""
+        """The strings and model values that occur in the constants, such as names of nodes and clients."""
         self.problem = build_problem(module, self._config(trace, constants))
         self.program = TraceProgram(self.problem)
         create_startup_strings(self.program)
@@ -101,7 +101,7 @@ class Subject:
         self.variables = {variable.name: variable.index for variable in module.variables}
         self.strings = frozenset(self.problem.strings)
 
-    # --- from trace and mapping to the problem ------------------------------------------------------------------------
+    # --- building the Problem from the trace and the mapping ----------------------------------------------------------
 
     def _config(self, trace: Trace, constants: Constants) -> ModelConfig:
         config = constants.config
@@ -127,7 +127,8 @@ class Subject:
         if mapping.specification is not None:
             config.specification = self._named(mapping.specification, trace)
         else:
-            # Where any state may be the first, `begin_with` says which, for each trace.
+            # With `init = "observed"` the first invariant stands in for Init, until `begin_with` sets each trace's
+            # start.
             init = mapping.init if not mapping.begins_anywhere else next(iter(mapping.invariants), "")
             if not init:
                 raise MappingError(
@@ -151,7 +152,7 @@ class Subject:
         return ConfigName(name, place or trace.place())
 
     def _check_fixed(self, name: str, value: Value, place: Span) -> None:
-        """A constant that the mapping gives too must have the same value in the trace."""
+        """Raise TraceError if the mapping also defines this constant, with a different value."""
         if name not in self.mapping.constants:
             return
         fixed_place = self.mapping.place(name)
@@ -176,16 +177,16 @@ class Subject:
             )
 
     def node(self, name: str) -> Value:
-        """The value that stands for the node of that name: a string, or an integer where no string is like it."""
+        """Return the TLA+ value for a node name. A numeric name becomes an integer unless the model has that string."""
         meaning = self.reading.meaning(name)
         if meaning != name:
             return from_itf(meaning)
         return int(name) if INTEGER.fullmatch(name) and name not in self.strings else name
 
     def expression(self, text: str) -> Expression:
-        """An expression in the words of the module. As in paths, strings of the trace need no quotes: `Len(log[n1])`.
+        """Compile an observed TLA+ expression. As in paths, strings from the constants need no quotes: `Len(log[n1])`.
 
-        Raises a SpecError where it has no meaning, or reads no variable.
+        Raises SpecError if the expression is invalid or reads no variable.
         """
         names = {name: ir.Constant(name) for name in NAME.findall(text) if name in self._names}
         definition = self.module.define("observation", parse_expression(Source(text, text)), names)
@@ -200,11 +201,11 @@ class Subject:
     # --- stepping -----------------------------------------------------------------------------------------------------
 
     def initial_states(self) -> list[State]:
-        """The states that satisfy Init. Raises a located error where it has no value."""
+        """Return the states in which the trace may begin. Raises SpecError if evaluation fails."""
         return initial_states(self.program, self._beginning)
 
     def begin_with(self, known: dict[str, Value]) -> None:
-        """Let traces begin in any state in which the invariants hold and these variables have these values."""
+        """Let the trace begin in any state that satisfies the invariants and has the variable values in `known`."""
         span = self.problem.invariants[0].expr.span
         conjuncts: list[ir.Expr] = []
         for variable in self.module.variables:
@@ -216,7 +217,7 @@ class Subject:
         self._beginning = ir.Junction(span, True, tuple(conjuncts))
 
     def action(self, name: str) -> ir.Definition | None:
-        """The definition of that name, if some steps of Next are its steps."""
+        """Return the definition called `name` if Next calls it as an action, else None."""
         definition = self.module.definitions.get(name)
         return definition if definition is not None and self.occurrences(definition, ()) else None
 
@@ -231,7 +232,7 @@ class Subject:
         return f"events cannot name the call of `{name}` under `\\A`, `\\cdot`, a function or recursion at {span.place}"
 
     def occurrences(self, action: ir.Definition, given: Given) -> list[Occurrence]:
-        """Next restricted to the action, once for each place where Next has it."""
+        """Return Next restricted to `action`, once for each call of the action."""
         found = self._occurrences.get((action, given))
         if found is None:
             whole = self._unrestricted.get(action)
@@ -243,9 +244,9 @@ class Subject:
         return found
 
     def restricted(self, action: ir.Definition, condition: str, fields: tuple[str, ...]) -> ir.Definition:
-        """The action where `condition` holds of its arguments; the `fields` that it names are further parameters.
+        """Return a copy of `action` with `condition` as an extra guard and `fields` as extra parameters.
 
-        Raises a SpecError where the condition has no meaning.
+        Raises SpecError if the condition is invalid.
         """
         made = self._restricted.get((action, condition, fields))
         if made is None:
@@ -262,14 +263,14 @@ class Subject:
         return made
 
     def steps(self, action: ir.Definition | None, given: Given) -> Steps:
-        """The compiled steps of an action."""
+        """Return the cached successor function of an action."""
         found = self._steps.get((action, given))
         if found is None:
             found = self._steps[action, given] = self.compiled(self.program, action, given)
         return found
 
     def compiled(self, program: Program, action: ir.Definition | None, given: Given) -> Steps:
-        """The steps of an action in another program of the same problem."""
+        """Compile the successor function of an action in `program`, which must be built from the same Problem."""
         return Steps(program, action, [] if action is None else self.occurrences(action, given))
 
 

@@ -1,4 +1,4 @@
-"""What `comitia validate` prints of many traces: what failed at length, what did not in a line, each warning once."""
+"""Prints the output of `comitia validate`: failures in full, successes in one line, and each warning once."""
 
 from __future__ import annotations
 
@@ -16,29 +16,29 @@ from .mutation import score_lines
 from .validation import Verdict
 
 MAX_LINES = 10
-"""Traces up to which each that conforms has a line of its own."""
+"""Conforming traces are listed individually only if there are at most this many traces."""
 MAX_REPORTS = 5
-"""Traces that fail whose reports are printed as a whole."""
+"""Maximum number of failing traces whose reports are printed in full."""
 MAX_WARNINGS = 10
 ERRORS = (Verdict.MALFORMED, Verdict.ERROR)
 WORDS = {Verdict.CONFORMS: ("conforms", "conform"), Verdict.DOES_NOT_CONFORM: ("does not conform", "do not conform")}
-"""How one trace and several are said to have a verdict, where that differs."""
+"""Singular and plural wording of the verdicts for which the two differ."""
 NUMBER = re.compile(r"\d+")
 
 
 @dataclass(slots=True)
 class Summary:
-    """Prints judgements as they come. With `is_quiet`, nothing goes to standard output."""
+    """Prints judgements as they arrive. With `is_quiet`, nothing goes to standard output."""
 
     total: int
     is_quiet: bool = False
     _verdicts: Counter[Verdict] = field(default_factory=Counter)
     _scores: list[dict[str, Any]] = field(default_factory=list)
     _warnings: dict[str, list[tuple[str, str]]] = field(default_factory=dict)
-    """Warnings that differ in numbers alone: the name of the trace and the text of each."""
+    """(trace name, warning) pairs, grouped by the warning's text with its numbers masked."""
 
     def add(self, judgement: Judgement) -> None:
-        """Print the report on one trace, as far as it is due."""
+        """Count one judgement, and print as much of its report as the output limits allow."""
         verdict = judgement.verdict
         self._verdicts[verdict] += 1
         if "mutations" in judgement.data:
@@ -58,7 +58,7 @@ class Summary:
             self._print(text)
 
     def finish(self, coverage: dict[str, Any]) -> None:
-        """Print what is to be said of all traces together."""
+        """Print the warnings, mutation score, coverage and totals of all traces."""
         sys.stdout.flush()
         groups = sorted(self._warnings.values(), key=len, reverse=True)
         for group in groups[:MAX_WARNINGS]:

@@ -1,6 +1,6 @@
-"""Reads traces: NDJSON lines of the shape that trace-schema.json describes, every error at its line and column.
+"""Parses traces in the NDJSON format that trace-schema.json describes, reporting errors with line and column.
 
-Values stay JSON data here; what they mean for a specification is for `binding` to say.
+Values remain JSON data here. The `binding` module interprets them for a specification.
 """
 
 from __future__ import annotations
@@ -24,14 +24,14 @@ SCHEMA = "trace-schema.json"
 TYPES: dict[str, type] = {"object": dict, "array": list, "string": str, "integer": int}
 ARTICLES = {"object": "an object", "array": "an array", "string": "a string", "integer": "an integer"}
 UNORDERED = {"vc": "a vector clock", "t": "a time box"}
-"""What partially ordered logs carry: to replay them in the order of the file would be to check another claim."""
+"""Keys of partially ordered logs. They are rejected, because replay in file order would ignore their meaning."""
 
 
 @dataclass(frozen=True, slots=True)
 class Header:
-    """The first line. `nodes` and `observed` are None where the trace does not say.
+    """The first line of a trace. `nodes` and `observed` are None if the trace omits them.
 
-    A log has no header: its mapping says as much, and `line` is 0.
+    A log has no header line, so it gets a synthetic header with `line` 0.
     """
 
     line: int
@@ -40,15 +40,15 @@ class Header:
     nodes: tuple[str, ...] | None
     observed: tuple[str, ...] | None
     events: int | None = None
-    """How many events follow, by which a trace that was cut is known."""
+    """The announced number of events, used to detect a truncated trace."""
 
 
 @dataclass(frozen=True, slots=True)
 class Event:
-    """One line. `actions` are alternatives, None where any step will do; values are JSON data.
+    """One event line. `actions` lists alternatives, or is None if any step matches. Values are JSON data.
 
-    The events of a run may come from several files, and be ordered in part only: `after` holds the indices in
-    `Trace.events` of those that must come before this one (those that imply others suffice); None means all before it.
+    The events of a run may come from several files and be only partially ordered. `after` holds the indices in
+    `Trace.events` of the direct predecessors of this event. None means that it follows all earlier events.
     """
 
     source: Source
@@ -57,21 +57,21 @@ class Event:
     node: str | None
     actions: tuple[str, ...] | None
     args: dict[str, Any]
-    """Arguments of the action. One that no action takes is an error."""
+    """Arguments for the action. It is an error if no action takes one of them."""
     pre: dict[str, Any]
-    """Observations before the event."""
+    """Observations of the state before the event."""
     obs: dict[str, Any]
-    """Observations after it."""
+    """Observations of the state after the event."""
     message_id: str | None
     fields: dict[str, Any] = field(default_factory=dict)
-    """What the mapping may name: all fields of a line of a log; the arguments, in a trace of format 1."""
+    """The fields that the mapping can refer to: all fields of a log line, or the arguments in a format 1 trace."""
     after: tuple[int, ...] | None = None
     root: Path | None = ("args",)
-    """Where in the JSON of the line the fields stand; None where the line is no JSON."""
+    """JSON path of the fields within the line. None if the line is not JSON."""
 
     @property
     def where(self) -> str:
-        """File and line, for a message."""
+        """Return `file:line`, for use in messages."""
         return f"{self.source.name}:{self.line}"
 
     @property
@@ -80,7 +80,7 @@ class Event:
         return f"{name} by {self.node}" if self.node is not None else name
 
     def place(self, path: Path = (), *, key: bool = False) -> Span:
-        """Where the element at `path` stands in the line; with `key`, where its key does."""
+        """Return the source location of the element at `path` in the event's line; with `key`, of its key."""
         if self.root == ("args",):
             return place_in(self.source, self.line, path, key=key)
         if path[:1] == ("args",) and len(path) > 1:
@@ -88,7 +88,7 @@ class Event:
         return Span(self.source, self.line, 1, self.line, max(1, len(self.source.line(self.line))))
 
     def _place_of(self, name: str, path: Path) -> Span:
-        """Where in a line of a log the element at `path` of a field stands; the whole line where that is not known."""
+        """Locate the element at `path` in field `name` of a log line. Fall back to the whole line."""
         if self.root is not None:
             for way in ((name,), tuple(int(key) if key.isdecimal() else key for key in name.split("."))):
                 with suppress(AssertionError, IndexError, ValueError):
@@ -98,43 +98,43 @@ class Event:
 
 @dataclass(frozen=True, slots=True)
 class Trace:
-    """A run as it was recorded. `source` is where its header stands; `events` are in the order that is tried first."""
+    """A recorded run. `source` is the file with the header; `events` are in the order that the search tries first."""
 
     source: Source
     header: Header
     events: list[Event] = field(repr=False)
     ignored: int = 0
-    """Lines that are no events."""
+    """Number of lines that are not events."""
     warnings: tuple[str, ...] = ()
-    """What may be missing."""
+    """Warnings from reading the files, such as a truncated last line."""
     is_mapped: bool = False
-    """Whether the events have all that the mapping takes from their fields."""
+    """True once the mapping has derived arguments and observations from the events' fields."""
 
     def place(self, path: Path = (), *, key: bool = False) -> Span:
-        """Where the element at `path` stands in the header; with `key`, where its key does. A log has no header."""
+        """Locate the element at `path` in the header; with `key`, its key. For a log, return the start of the file."""
         if self.header.line == 0:
             return Span(self.source, 1, 1, 1, 1)
         return place_in(self.source, self.header.line, path, key=key)
 
 
 def place_in(source: Source, line: int, path: Path = (), *, key: bool = False) -> Span:
-    """Where the element at `path` stands in a line of JSON; with `key`, where its key does."""
+    """Return the source location of the element at `path` in a line of JSON; with `key`, of its key."""
     start, end = stretch(source.line(line), path, key=key)
     return Span(source, line, start + 1, line, end)
 
 
 def read_trace(path: FilePath) -> Trace:
-    """The trace in the file at `path`, which may be packed by gzip; `-` is standard input.
+    """Read the trace at `path`, which may be gzipped. `-` means standard input.
 
     Raises:
         InputError: the file cannot be read.
-        TraceError: it is not a trace, or one without events.
+        TraceError: the file is not a trace, or has no events.
     """
     return _parse(read_recording(path))
 
 
 def parse_trace(source: Source) -> Trace:
-    """The trace that a text holds. Raises TraceError."""
+    """Parse a trace from text. Raises TraceError."""
     return _parse(Recording(source))
 
 
@@ -167,7 +167,7 @@ def _parse(recording: Recording) -> Trace:
 
 
 def check_beginning(trace: Trace) -> None:
-    """Raises TraceError where the trace does not begin with the first event of its run, which is number 0 or 1."""
+    """Raise TraceError unless the trace includes the first event of its run, whose `seq` is 0 or 1."""
     first = min(trace.events, key=lambda event: event.seq)
     if first.seq > 1:
         raise TraceError(
@@ -181,7 +181,7 @@ def check_beginning(trace: Trace) -> None:
 
 @cache
 def schema() -> dict[str, Any]:
-    """The definitions of the JSON Schema of a trace line, by name."""
+    """Return the definitions in the JSON Schema of a trace line, keyed by name."""
     assert __package__ is not None
     return json.loads((files(__package__) / SCHEMA).read_text(encoding="utf-8"))["$defs"]
 
@@ -212,7 +212,7 @@ class _Reader:
         )
 
     def end(self, line: int, data: dict[str, Any]) -> int:
-        """The number of events that the last line gives."""
+        """Validate the end marker and return its event count."""
         self._check_shape(line, data, "end")
         return data["events"]
 
@@ -239,7 +239,7 @@ class _Reader:
         )
 
     def check_order(self, events: list[Event]) -> None:
-        """Sequence numbers are consecutive: a gap is a part of the run that is not there to be checked."""
+        """Raise TraceError unless sequence numbers are consecutive. A gap would leave part of the run unchecked."""
         for previous, event in pairwise(events):
             if event.seq != previous.seq + 1:
                 is_gap = event.seq > previous.seq
@@ -256,7 +256,7 @@ class _Reader:
         for key, value in data.items():
             if key not in known:
                 self._unknown_key(line, key, kind, known)
-            found = _misfit(value, known[key])
+            found = _schema_violation(value, known[key])
             if found is not None:
                 path, expected = found
                 place = self.place(line, (key, *path))
@@ -281,15 +281,15 @@ class _Reader:
         )
 
 
-def _misfit(value: object, shape: dict[str, Any]) -> tuple[Path, str] | None:
-    """Where and how a value departs from the schema; TLA+ values (`$ref`) are judged when they are read."""
+def _schema_violation(value: object, shape: dict[str, Any]) -> tuple[Path, str] | None:
+    """Return the path of the first schema violation and what was expected, or None. TLA+ values are checked later."""
     if "$ref" in shape:
         return None
     if "const" in shape:
         fits = type(value) is type(shape["const"]) and value == shape["const"]
         return None if fits else ((), _describe(shape))
     if "oneOf" in shape:
-        fits = any(_misfit(value, option) is None for option in shape["oneOf"])
+        fits = any(_schema_violation(value, option) is None for option in shape["oneOf"])
         return None if fits else ((), _describe(shape))
     if type(value) is not TYPES[shape["type"]]:
         return (), _describe(shape)
@@ -297,14 +297,14 @@ def _misfit(value: object, shape: dict[str, Any]) -> tuple[Path, str] | None:
         if len(value) < shape.get("minItems", 0):
             return (), "at least one element"
         for index, item in enumerate(value):
-            found = _misfit(item, shape["items"])
+            found = _schema_violation(item, shape["items"])
             if found is not None:
                 return (index, *found[0]), found[1]
     return None
 
 
 def _describe(shape: dict[str, Any]) -> str:
-    """What a schema asks for, in words."""
+    """Describe in words the value that a schema requires."""
     if "const" in shape:
         return json.dumps(shape["const"])
     if "oneOf" in shape:

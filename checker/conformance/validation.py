@@ -1,4 +1,4 @@
-"""`Validator`: traces in, verdicts out."""
+"""Provides `Validator`, which replays a trace against a specification and returns a verdict."""
 
 from __future__ import annotations
 
@@ -38,9 +38,9 @@ class Verdict(StrEnum):
     DOES_NOT_CONFORM = "does not conform"
     MALFORMED = "malformed"
     UNCHECKED = "checks too little"
-    """It conforms, and a strict judge refuses it for what it does not check."""
+    """The trace conforms, but `--strict` refuses it because it leaves something unchecked."""
     ERROR = "error"
-    """The specification has no value where it is evaluated, or a file cannot be read. The error has the exit code."""
+    """Evaluating the specification failed, or a file cannot be read. The error determines the exit code."""
     INCONCLUSIVE = "inconclusive"
 
 
@@ -55,11 +55,11 @@ EXIT_CODES = {
 
 @dataclass(frozen=True, slots=True)
 class Result:
-    """What replaying one trace has shown.
+    """The result of replaying one trace.
 
-    `explained` is the number of events of the longest prefix that has a behaviour; where that is not all of them,
-    `causes` say why the next one has no place, and `prefixes` how many states those behaviours end in.
-    `actions` counts the steps of the behaviour found (of a prefix, where the whole has none).
+    `explained` is the length of the longest prefix that matches a behaviour. If that is not the whole trace, `causes`
+    explains why the next event fails, and `prefixes` counts the states in which such prefixes end. `actions` counts the
+    steps of the behaviour found, which may cover only a prefix.
     """
 
     verdict: Verdict
@@ -74,21 +74,21 @@ class Result:
     seconds: float = 0.0
     warnings: tuple[str, ...] = ()
     gaps: tuple[str, ...] = ()
-    """The warnings that say what is not checked, and that the mapping can answer."""
+    """The warnings about unchecked parts. `--strict` fails on them unless the mapping declares them intended."""
     error: SpecError | None = None
-    """Why the specification has no value at the event that is refused."""
+    """The evaluation error that stopped the search at the refused event."""
     made_up: tuple[MadeUp, ...] = ()
-    """The silent steps of that behaviour, each with the event that it comes before."""
+    """The silent steps in the behaviour found, each with the event that follows it."""
     order: tuple[int, ...] = ()
-    """The events of that behaviour by their indices, in the order found; that of the trace, unless it is partial."""
+    """Indices of the events in the order of the behaviour. Only a partially ordered trace can be reordered."""
     next_event: int | None = None
-    """The index of the first event that may come after the prefix; None: its length, as in a trace in full order."""
+    """Index of the first event that may follow the matched prefix. None means the index `explained`."""
     variables: tuple[str, ...] = ()
-    """The variables of the specification, in the order of its states."""
+    """Names of the specification's variables, in state order."""
     earlier: int = 0
-    """How many events came before the trace, which is only the last part of a run."""
+    """Number of events before this trace, if it is only the latest batch of a followed run."""
     coverage: dict[str, Any] = field(default_factory=dict, repr=False)
-    """What the trace covers, if it conforms and that is asked for: see `coverage`."""
+    """Coverage data (see the `coverage` module). Empty unless it was requested and the trace conforms."""
 
     @property
     def exit_code(self) -> int:
@@ -96,18 +96,18 @@ class Result:
 
     @property
     def refusals(self) -> tuple[Refusal, ...]:
-        """Why the next event has no place, nearest first."""
+        """Return the reasons why the next event fails, closest match first."""
         return self.causes.refusals
 
     @property
     def refused(self) -> Event | None:
-        """The event that has no place in any behaviour."""
+        """Return the event that no behaviour matches, or None if all events match."""
         index = self.explained if self.next_event is None else self.next_event
         return self.trace.events[index] if index < len(self.trace.events) else None
 
 
 class Validator:
-    """Replays traces against one specification. What it compiles serves all traces with the same constants."""
+    """Replays traces against one specification. Consecutive traces with the same constants reuse the compiled code."""
 
     def __init__(self, module: ir.ResolvedModule, mapping: Mapping | None = None, max_steps: int = MAX_STEPS) -> None:
         self.module = module
@@ -119,11 +119,11 @@ class Validator:
         self._token: Domain | None = None
 
     def read(self, path: Path) -> Trace:
-        """The trace in a file, or in the logs of a folder, as the mapping says. Raises InputError and TraceError."""
+        """Read a trace file or a folder of logs, as the mapping specifies. Raises InputError or TraceError."""
         return read_run(path, self.mapping, self.module.name)
 
     def prepared(self, trace: Trace, *, is_beginning: bool) -> Trace:
-        """The trace with what the mapping takes from its fields. Raises TraceError where it lacks a beginning."""
+        """Apply the mapping to the trace's fields. Raises TraceError if the run's first events are missing."""
         if is_beginning and not self.mapping.begins_anywhere:
             check_beginning(trace)
         return mapped(trace, self.mapping, self.module)
@@ -137,15 +137,15 @@ class Validator:
         hinted: bool = True,
         covering: bool = False,
     ) -> Result:
-        """Whether the trace conforms; with `covering`, what it covers.
+        """Replay `trace` and return the result.
 
-        If it does not conform, the result says why, if that is to be `explained`, and, if `hinted`, what would mend the
-        trace: that takes many times as long.
-
-        A part of a run begins in one of the `initial` states.
+        For a trace that does not conform, `explained` adds the reasons, and `hinted` also adds suggested fixes, which
+        takes many times longer. `covering` adds coverage data. `initial` gives the start states for a trace that is
+        only a part of a run.
 
         Raises:
-            TraceError: it does not fit the specification, or checks nothing; MappingError: the mapping does not.
+            TraceError: the trace does not match the specification's names, or checks nothing.
+            MappingError: the mapping does not match the specification.
             SpecError: the specification cannot be evaluated before the first event.
         """
         started = time.perf_counter()
@@ -203,10 +203,10 @@ class Validator:
         return self._recorder
 
     def subject_for(self, trace: Trace) -> Subject:
-        """The specification under the constants of the trace, made anew where it cannot be the last one.
+        """Return the specification compiled with the trace's constants, reusing the previous one if possible.
 
-        Making a subject sets the order of strings, on which values rest: one that was made before another model was
-        loaded, by whomever, is of no use any more.
+        Values depend on the process-wide string order, which creating a Subject sets. So a Subject cannot be reused
+        after any other model has been loaded.
         """
         constants = json.dumps([trace.header.spec, trace.header.constants], sort_keys=True)
         if self._subject is None or constants != self._constants or self._token is not _token():
@@ -216,30 +216,30 @@ class Validator:
 
 
 def _token() -> Domain:
-    """A domain that is forgotten, and so another object, once another order of strings is set."""
+    """Return an interned object whose identity changes whenever the process-wide string order is set."""
     return domain_of(frozenset(("",)))
 
 
 def load_validator(
     module: Path, mapping: Path | None = None, max_steps: int = MAX_STEPS, library: Sequence[Path] = ()
 ) -> Validator:
-    """A validator for the module at that path; its mapping is by default `<Module>.trace.toml` beside it, if any.
+    """Load a module and its mapping (default: `<Module>.trace.toml` beside it, if present) into a Validator.
 
-    Modules are looked for in the folders of `library` too. Raises SpecError where either cannot be read.
+    Imported modules are also searched for in the `library` folders. Raises SpecError if a file cannot be read.
     """
     mapping = mapping or mapping_beside(module)
     return Validator(load_module(module, library), read_mapping(mapping) if mapping is not None else None, max_steps)
 
 
 def names_protocol(target: str, specs: Path) -> bool:
-    """Whether a target is a protocol of `specs`, which has several modules."""
+    """Return True if `target` names a protocol folder in `specs` rather than a single module."""
     return not target.endswith(".tla") and (specs / target.partition("/")[0]).is_dir()
 
 
 def find_module(target: str, spec: str, specs: Path) -> Path:
-    """The module that a target names: a path, or a protocol of `specs`, of which a trace names the module.
+    """Return the module path for `target`. If the target is a protocol in `specs`, `spec` selects its module.
 
-    Raises InputError where there is none.
+    Raises InputError if there is no such module.
     """
     protocol = target.partition("/")[0]
     in_catalog = specs / protocol / f"{spec}.tla"
@@ -276,9 +276,9 @@ def refuse_vacuous(trace: Trace, events: list[BoundEvent]) -> None:
 
 
 def trace_warnings(binder: Binder, events: list[BoundEvent]) -> Iterator[tuple[str, bool]]:
-    """What a reader should know of a trace that conforms; whether a strict judge refuses it for that.
+    """Yield (warning, is_gap) pairs for a trace. `--strict` refuses a trace that has a gap.
 
-    It does where something is not checked and the mapping has a way to say that this is meant.
+    A gap is something unchecked that the mapping could declare as intended.
     """
     subject = binder.subject
     yield from ((text, False) for text in binder.subject.warnings)
@@ -307,5 +307,5 @@ def trace_warnings(binder: Binder, events: list[BoundEvent]) -> Iterator[tuple[s
 
 
 def _line(binder: Binder, event: Event) -> str:
-    """The line of an event, with its file where the trace has several."""
+    """Return `line N` for an event, or `file:N` if the trace spans several files."""
     return f"line {event.line}" if event.source is binder.trace.source else event.where

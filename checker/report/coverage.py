@@ -1,4 +1,4 @@
-"""What was covered, for a person: figures of actions, counts of conjuncts and branches, what held an action up."""
+"""Formats the `--coverage` and `--why` reports: counts for actions, conjuncts and branches, and blocking guards."""
 
 from __future__ import annotations
 
@@ -12,11 +12,11 @@ HEADING_STYLE: Style = {"bold": True}
 NEVER_STYLE: Style = {"bold": True, "fg": "yellow"}
 PLACE_STYLE: Style = {"dim": True}
 MAX_TEXT = 70
-"""Characters of an expression that a line shows."""
+"""Maximum number of characters shown of an expression."""
 
 
 def coverage_lines(stats: Stats, counts: tuple[Count, ...]) -> Iterator[Text]:
-    """The actions of Next, then every counted expression in order of its place."""
+    """Yield the counts for each action of Next, then for each expression in source order."""
     yield Text("actions: states generated, distinct states found", style=HEADING_STYLE)
     for name, (generated, distinct) in stats.actions.items():
         yield Text(f"{generated:>13,} {distinct:>13,}  {name}", style=PLAIN if generated else NEVER_STYLE)
@@ -26,7 +26,7 @@ def coverage_lines(stats: Stats, counts: tuple[Count, ...]) -> Iterator[Text]:
 
 
 def why_lines(report: ActionReport) -> Iterator[Text]:
-    """The guards of an action in their order, and which of them held it up."""
+    """Yield the counts for each guard of an action, marking the guard that blocked the action."""
     if report.generated:
         headline = f"{report.name} generated {report.generated:,} states, {report.distinct:,} of them new"
     else:
@@ -34,18 +34,18 @@ def why_lines(report: ActionReport) -> Iterator[Text]:
     yield Text(f"{headline}; its guards: evaluated, FALSE, states where it alone was FALSE", style=HEADING_STYLE)
     blocking = report.blocking
     for guard in report.guards:
-        line = _line((guard.evaluated, guard.false, guard.alone), guard.span, is_striking=not guard.true)
+        line = _line((guard.evaluated, guard.false, guard.alone), guard.span, is_highlighted=not guard.true)
         if guard is blocking:
             line.append("  <- held it up" if guard.true else "  <- never TRUE", style=NEVER_STYLE)
         yield line
 
 
 def _count_line(count: Count) -> Text:
-    return _line((count.evaluated, count.true), count.span, is_striking=not count.true)
+    return _line((count.evaluated, count.true), count.span, is_highlighted=not count.true)
 
 
-def _line(figures: tuple[int, ...], span: Span, *, is_striking: bool) -> Text:
-    columns = " ".join(f"{figure:>13,}" for figure in figures)
-    line = Text(f"{columns}  {span.brief(MAX_TEXT)}", style=NEVER_STYLE if is_striking else PLAIN)
+def _line(counts: tuple[int, ...], span: Span, *, is_highlighted: bool) -> Text:
+    columns = " ".join(f"{count:>13,}" for count in counts)
+    line = Text(f"{columns}  {span.brief(MAX_TEXT)}", style=NEVER_STYLE if is_highlighted else PLAIN)
     line.append(f"  {span.place}", style=PLACE_STYLE)
     return line

@@ -1,7 +1,7 @@
-"""The state graph as a file that other tools draw or analyse: Graphviz's dot, GraphML, and JSON with a state per line.
+"""Exports the state graph as Graphviz dot, GraphML, or JSON with one state per line.
 
-A node is a state, labelled as TLC prints it; an edge is a step, labelled with its action. Initial states are filled in
-dot and have `initial` true in GraphML.
+Each node is a state, labelled as TLC prints it. Each edge is a step, labelled with its action. Initial states are
+filled in dot and have `initial` set to true in GraphML.
 """
 
 from __future__ import annotations
@@ -15,11 +15,11 @@ from ...model import values
 from ..result import StateGraph
 
 NOT_IN_XML = re.compile("[^\t\n\r\x20-\ud7ff\ue000-\ufffd\U00010000-\U0010ffff]")
-"""Characters that XML cannot hold, escaped or not; Graphviz reads labels with the same rules."""
+"""Matches characters that XML cannot hold, even when escaped. Graphviz labels have the same restriction."""
 
 
 def dot(graph: StateGraph, name: str) -> Iterator[str]:
-    """The lines of a dot file."""
+    """Yield the graph as the lines of a dot file."""
     initial = set(graph.initial)
     yield f"digraph {_dot_string(name)} {{\n"
     yield "  node [shape=box, fontname=monospace];\n"
@@ -32,7 +32,7 @@ def dot(graph: StateGraph, name: str) -> Iterator[str]:
 
 
 def graphml(graph: StateGraph, name: str) -> Iterator[str]:
-    """The lines of a GraphML file."""
+    """Yield the graph as the lines of a GraphML file."""
     initial = set(graph.initial)
     yield '<?xml version="1.0" encoding="UTF-8"?>\n<graphml xmlns="http://graphml.graphdrawing.org/xmlns">\n'
     yield '  <key id="label" for="node" attr.name="label" attr.type="string"/>\n'
@@ -50,7 +50,7 @@ def graphml(graph: StateGraph, name: str) -> Iterator[str]:
 
 
 def ndjson(graph: StateGraph, _name: str) -> Iterator[str]:
-    """One state per line, with the steps that lead from it."""
+    """Yield one JSON line per state, with the state's outgoing steps."""
     steps: dict[int, list[dict[str, object]]] = {}
     for origin, target, action in graph.steps():
         steps.setdefault(origin, []).append({"action": action, "to": target})
@@ -66,11 +66,11 @@ def ndjson(graph: StateGraph, _name: str) -> Iterator[str]:
 
 
 FORMATS = {".dot": dot, ".graphml": graphml, ".ndjson": ndjson}
-"""Ending of the file → its lines."""
+"""File extension → the function that generates that format."""
 
 
 def _label(graph: StateGraph, number: int) -> str:
-    """A state as TLC prints it: a conjunction of its variables."""
+    """Format a state as TLC does, as a conjunction of `variable = value`."""
     return "\n".join(
         f"/\\ {variable} = {values.show(value)}"
         for variable, value in zip(graph.variables, graph.states[number], strict=True)
@@ -78,7 +78,7 @@ def _label(graph: StateGraph, number: int) -> str:
 
 
 def _dot_string(text: str, *, left: bool = False) -> str:
-    """A quoted string of dot, where `&` begins an entity; with `left` its lines are flush left."""
+    """Quote text for dot, escaping `&`, which would start an entity. With `left`, lines are left-aligned."""
     ending = "\\l" if left else "\\n"
     lines = NOT_IN_XML.sub("\ufffd", text).replace("&", "&amp;").replace("\\", "\\\\").replace('"', '\\"').split("\n")
     return f'"{ending.join(lines)}{ending if left else ""}"'

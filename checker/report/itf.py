@@ -1,7 +1,7 @@
-"""A counterexample in the Informal Trace Format (Apalache ADR-015), in two forms.
+"""Converts a counterexample to the Informal Trace Format (Apalache ADR-015), in two variants.
 
-`typed_itf` follows the document to the letter, with types of variables, for tools that read ITF. `to_itf` is the form
-within the JSON result, which its readers rely on: integers are numbers, and functions over strings are objects.
+`typed_itf` follows the standard exactly and includes variable types, for tools that read ITF. `to_itf` is the variant
+embedded in the JSON result, which must stay stable: integers are numbers, and functions over strings are objects.
 """
 
 from __future__ import annotations
@@ -16,15 +16,15 @@ DESCRIPTION = "https://apalache-mc.org/docs/adr/015adr-trace.html"
 
 
 def to_itf(counterexample: Counterexample, source: str) -> dict[str, object]:
-    """The behaviour as an ITF object; the `#meta` of each state has its index, its action and the action's place."""
+    """Convert a counterexample to an ITF object. Each state's `#meta` has its index, action and source location."""
     states = [{name: values.to_itf(value) for name, value in step.state.items()} for step in counterexample.steps]
     return _trace(counterexample, _meta(source), states)
 
 
 def typed_itf(counterexample: Counterexample, source: str) -> dict[str, object]:
-    """The behaviour as tools read it: integers as `#bigint`, functions as `#map`, types in `#meta.varTypes`.
+    """Convert a counterexample to strict ITF: integers as `#bigint`, functions as `#map`, types in `#meta.varTypes`.
 
-    A variable whose values share no type of Apalache's has none there.
+    A variable whose values have no common Apalache type is omitted from `varTypes`.
     """
     found: dict[str, ItfType] = {}
     for step in counterexample.steps:

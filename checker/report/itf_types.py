@@ -1,9 +1,9 @@
-"""Types of Apalache's type system (ADR-002) for the values of a trace, and values encoded by their type (ADR-015).
+"""Infers Apalache types (ADR-002) for the values in a trace, and encodes values according to their type (ADR-015).
 
-TLA+ has no types, so they come from the values: `join` finds the type that all values of a variable share. A function
-over strings that are field names is a record where its domain never changes, and a map otherwise; a sequence whose
-elements have no type in common is a tuple where its length never changes. Model values are strings. Values that share
-no type (records of different fields in one set, say) are `UNTYPED`, and each of them is encoded by its own type.
+TLA+ is untyped, so `join` finds the common type of all values of a variable. A function whose keys are field names is a
+record if its domain never changes, and a map otherwise. A sequence with mixed element types is a tuple if its length
+never changes. Model values are strings. Values with no common type, such as records with different fields in one set,
+are `UNTYPED`, and each is encoded by its own type.
 """
 
 from __future__ import annotations
@@ -21,7 +21,7 @@ from ...model.values.sets import is_finite
 
 
 class Basic(Struct, eq=True):
-    """A type without parts: `name` is Apalache's name for it."""
+    """An atomic type. `name` is Apalache's name for it."""
 
     name: str
 
@@ -31,14 +31,14 @@ class SetOf(Struct, eq=True):
 
 
 class Sequence(Struct, eq=True):
-    """Sequences; `items` has a type for each place where all of them have one length, and is None otherwise."""
+    """A sequence type. `items` holds a type per position if all values have the same length, and is None otherwise."""
 
     element: ItfType
     items: tuple[ItfType, ...] | None
 
 
 class Function(Struct, eq=True):
-    """Functions that are no sequences; `fields` are those of a record where all are over the same field names."""
+    """A type of functions other than sequences. `fields` is set if all values are records with the same fields."""
 
     key: ItfType
     result: ItfType
@@ -51,16 +51,16 @@ BOOL: Final = Basic("Bool")
 INT: Final = Basic("Int")
 STR: Final = Basic("Str")
 UNSEEN: Final = Basic("Int")
-"""The type of the elements of a set or sequence that is always empty: any would do."""
+"""Element type for a set or sequence that is always empty. Any type would do."""
 NOTHING: Final = Basic("")
-"""No value was seen yet."""
+"""The type before any value has been seen; the identity of `join`."""
 UNTYPED: Final = Basic("?")
-"""Values that share no type."""
+"""Marks values that have no common type."""
 EMPTY: Final = Sequence(NOTHING, ())
 
 
 def type_of(value: Value) -> ItfType:
-    """The type of one value."""
+    """Infer the type of a single value."""
     value = expanded(value)
     kind = type(value)
     if kind is int:
@@ -89,7 +89,7 @@ def join_all(types: Iterable[ItfType]) -> ItfType:
 
 
 def join(a: ItfType, b: ItfType) -> ItfType:
-    """The type that has the values of both."""
+    """Return the smallest type that includes the values of both `a` and `b`."""
     if a == b or b is NOTHING:
         return a
     if a is NOTHING:
@@ -109,13 +109,13 @@ def join(a: ItfType, b: ItfType) -> ItfType:
                 )
             return Function(join(a.key, b.key), join(a.result, b.result), fields)
         case (Function() as some, Sequence(items=())) | (Sequence(items=()), Function() as some):
-            return Function(some.key, some.result, None)  # the empty function is a sequence too
+            return Function(some.key, some.result, None)  # `<<>>` is also the empty function
         case _:
             return UNTYPED
 
 
 def text_of(t: ItfType) -> str | None:
-    """The type in Apalache's notation; None where the values share none."""
+    """Format a type in Apalache's notation. Return None if it contains UNTYPED values."""
     match t:
         case Basic():
             return None if t is UNTYPED else (t.name or UNSEEN.name)
@@ -143,14 +143,14 @@ def text_of(t: ItfType) -> str | None:
 
 
 def _texts(types: Iterable[ItfType]) -> list[str] | None:
-    """The text of each type; None where one has none."""
+    """Format each type. Return None if any of them cannot be formatted."""
     texts = [text_of(t) for t in types]
     known = [text for text in texts if text is not None]
     return known if len(known) == len(texts) else None
 
 
 def encode(value: Value, t: ItfType) -> Any:
-    """`value`, of type `t`, as JSON data."""
+    """Encode `value`, which has type `t`, as JSON data."""
     value = expanded(value)
     kind = type(value)
     if kind is int:

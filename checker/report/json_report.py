@@ -1,4 +1,4 @@
-"""The machine-readable report: one JSON object a run, the contract of `comitia check --json`."""
+"""Builds the JSON report of `comitia check --json`: one object per run, with stable keys."""
 
 from __future__ import annotations
 
@@ -9,9 +9,9 @@ from ..result import ActionReport, CheckResult, Count, Counterexample, Guard
 
 
 def report_object(result: CheckResult, source: str, *, all_violations: bool = False) -> dict[str, object]:
-    """Verdict, figures, counterexample (ITF) and error of a run on the model called `source`.
+    """Return the verdict, statistics, counterexample (in ITF) and error of a run on the model `source`.
 
-    What was asked for beside these has keys of its own, after the others; `all_violations` is one such wish.
+    Optional results, such as those of `all_violations`, follow under their own keys.
     """
     stats = result.stats
     report = {
@@ -75,7 +75,7 @@ def _place_object(span: Span) -> dict[str, object]:
 
 
 def _why_object(report: ActionReport) -> dict[str, object]:
-    """An action with its guards in their order; `blocking` is the place among them of the one that held it up."""
+    """Describe an action and its guards. `blocking` is the index of the guard that blocked the action."""
     blocking = report.blocking
     return {
         "action": report.name,
@@ -93,7 +93,7 @@ def _trace(counterexample: Counterexample, source: str) -> object:
 
 
 def error_object(error: SpecError) -> dict[str, object]:
-    """An error and its place; the last three are null where the error has none."""
+    """Describe an error. `file`, `line` and `column` are null if it has no location."""
     span = error.span
     return {
         "kind": error.kind,

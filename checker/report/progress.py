@@ -1,4 +1,4 @@
-"""The progress line: the figures of a running search, rewritten in place on a terminal, nothing anywhere else."""
+"""Shows a running search's statistics on one line that is updated in place. Prints nothing unless on a terminal."""
 
 from __future__ import annotations
 
@@ -11,7 +11,7 @@ ERASE_LINE = "\r\x1b[2K"
 
 
 class ProgressLine:
-    """An Observer that keeps the last figures and shows them on `stream` where that is a terminal."""
+    """An Observer that keeps the latest statistics, and shows them on `stream` if that is a terminal."""
 
     def __init__(self, stream: TextIO) -> None:
         self.last: Stats | None = None
@@ -22,7 +22,7 @@ class ProgressLine:
         self._previous = (self._start, 0)
 
     def progress(self, stats: Stats) -> None:
-        """Show these figures; the rate is that since the figures before."""
+        """Show `stats`, with the rate measured since the previous call."""
         self.last = stats
         if not self._is_terminal:
             return
@@ -38,7 +38,7 @@ class ProgressLine:
         self._is_shown = True
 
     def clear(self) -> None:
-        """Leave the line as if nothing had been shown."""
+        """Erase the progress line, if it is shown."""
         if self._is_shown:
             self._stream.write(ERASE_LINE)
             self._stream.flush()
@@ -46,7 +46,7 @@ class ProgressLine:
 
 
 def progress_text(stats: Stats, rate: float, elapsed_seconds: float) -> str:
-    """`12,345 generated, 678 distinct, 90 on queue, depth 12, 3,456 states/s, 0:07`."""
+    """Format progress as `12,345 generated, 678 distinct, 90 on queue, depth 12, 3,456 states/s, 0:07`."""
     minutes, seconds = divmod(int(elapsed_seconds), 60)
     return (
         f"{stats.generated:,} generated, {stats.distinct:,} distinct, {stats.queue:,} on queue, "

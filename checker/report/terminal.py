@@ -1,6 +1,6 @@
-"""The report a person reads: verdict, figures, and the counterexample as what each step changed.
+"""Prints the human-readable report of a check: the verdict, statistics, and the counterexample as a diff per step.
 
-Colour and emphasis on a terminal, the same words as plain text anywhere else.
+Colour and emphasis are used only on a terminal.
 """
 
 from __future__ import annotations
@@ -39,14 +39,14 @@ VERDICT_STYLES: dict[Verdict, Style] = {
 VIOLATION_STYLE: Style = {"bold": True, "fg": "red"}
 INDENT = "     "
 MAX_CHANGES = 40
-"""Changes of one step that are shown."""
+"""Maximum number of changes shown for one step."""
 UNNAMED = "(unnamed)"
 
 
 def print_result(stream: TextIO, result: CheckResult, model: str, *, changes_only: bool = False) -> None:
-    """The whole report on the model of that name, save its error, which belongs on standard error.
+    """Print the report for `model`, except for its error, which belongs on standard error.
 
-    With `changes_only` a step of a counterexample is shown as the variables that changed, with their values.
+    With `changes_only`, each counterexample step shows the full values of the variables that changed.
     """
     printer = Printer(stream)
     printer.print(Text(f"{model}: {headline(result)}", style=VERDICT_STYLES.get(result.verdict, VIOLATION_STYLE)))
@@ -71,7 +71,7 @@ def print_result(stream: TextIO, result: CheckResult, model: str, *, changes_onl
 
 
 def headline(result: CheckResult) -> str:
-    """The verdict in words."""
+    """Return the verdict as a short phrase."""
     if result.verdict is Verdict.ASSUMPTION and result.violated_at is not None:
         name = f"the assumption {result.violated}" if result.violated else "an assumption"
         return f"{name} is false ({result.violated_at.place})"
@@ -98,9 +98,9 @@ def _print_counterexample(printer: Printer, counterexample: Counterexample | Non
 
 
 def figures(stats: Stats, engine: str, seed: int | None = None) -> str:
-    """`12 states generated, 7 distinct, depth 4, 0 on queue; 0.1 s, 120 states/s, interpreted`.
+    """Format statistics as `12 states generated, 7 distinct, depth 4, 0 on queue; 0.1 s, 120 states/s, interpreted`.
 
-    Of a simulation: `5 behaviours of up to 11 states, 300 states generated, seed 42; 0.1 s, …`.
+    For a simulation: `5 behaviours of up to 11 states, 300 states generated, seed 42; 0.1 s, …`.
     """
     rate = f"{stats.generated / stats.seconds:,.0f} states/s, " if stats.seconds > 0 else ""
     if stats.behaviours is not None:
@@ -117,7 +117,7 @@ def figures(stats: Stats, engine: str, seed: int | None = None) -> str:
 
 
 def collision_line(fingerprints: Fingerprints) -> str:
-    """`64-bit fingerprints, 12 MB; chance that a state was missed: 1.3e-08 calculated, 2.1e-10 observed`."""
+    """Describe the fingerprint table: its width, its size, and the probability that a collision hid a state."""
     size = f"{fingerprints.table_bytes / 1e6:,.1f} MB"
     if fingerprints.bits is None:
         return f"states compared in full, {size}"
@@ -128,7 +128,7 @@ def collision_line(fingerprints: Fingerprints) -> str:
 
 
 def counterexample_lines(counterexample: Counterexample, *, changes_only: bool = False) -> Iterator[Text]:
-    """The behaviour: the initial state in full, then each step as its action and what it changed."""
+    """Yield the initial state in full, then each step's action and changes."""
     previous: Step | None = None
     for number, step in enumerate(counterexample.steps, 1):
         yield _step_line(number, step)
@@ -144,7 +144,7 @@ def counterexample_lines(counterexample: Counterexample, *, changes_only: bool =
 
 
 def _loop_line(counterexample: Counterexample, loop: int) -> Text:
-    """How a behaviour without end goes on after its last state."""
+    """Describe how an infinite behaviour continues after its last state: by stuttering or by looping back."""
     line = Text(f"{len(counterexample.steps) + 1:>3}  ")
     if counterexample.is_stuttering:
         line.append("stuttering", style=ACTION_STYLE)
@@ -166,12 +166,12 @@ def _step_line(number: int, step: Step) -> Text:
 
 
 def called(action: str, arguments: dict[str, object]) -> str:
-    """`Vote(a1, 0)`: an action with its arguments, each shortened."""
+    """Format an action call such as `Vote(a1, 0)`, abbreviating long arguments."""
     return f"{action}({', '.join(map(brief, arguments.values()))})" if arguments else action
 
 
 def _changed_variables(before: Step, after: Step) -> Iterator[Text]:
-    """The variables that a step changed, with their values, as TLC's -difftrace shows them."""
+    """Yield the variables that a step changed, with their new values, like TLC's -difftrace."""
     changed = [(name, value) for name, value in after.state.items() if before.state.get(name) != value]
     yield from _aligned([(name, Text(values.show(value))) for name, value in changed])
 
@@ -203,7 +203,7 @@ def _change_text(change: Change) -> Text:
 
 
 def _aligned(rows: list[tuple[str, Text]]) -> Iterator[Text]:
-    """`name  value` with the values in one column; a name is not repeated under itself."""
+    """Yield `name  value` rows with the values aligned. A name that repeats the previous row's is left blank."""
     width = max((len(name) for name, _ in rows), default=0)
     previous = ""
     for name, value in rows:

@@ -1,4 +1,4 @@
-"""The report of `comitia types`: constants, variables and definitions with their types, and why where not known."""
+"""Formats the report of `comitia types`: the inferred types, and the reason for each type that is unknown."""
 
 from __future__ import annotations
 
@@ -11,17 +11,17 @@ from ...model.types.text import Names
 from ...model.values import ModelValue
 
 MAX_WIDTH = 100
-"""Columns up to which a union stays on the line of its name."""
+"""A union type that makes its line wider than this is split over several lines."""
 
 
 def names_of_sets(problem: Problem) -> Names:
-    """What the sets that are values of constants are called: those of several elements, or of model values."""
+    """Map sets to the names of the constants that hold them, if they have several elements or a model value."""
     sets = [(c.name, value) for c, value in problem.constants.items() if type(value) is frozenset]
     return {value: name for name, value in sets if len(value) > 1 or any(type(x) is ModelValue for x in value)}
 
 
 def types_lines(problem: Problem, types: Types, *, definitions: bool = False) -> Iterator[str]:
-    """What a person reads."""
+    """Yield the lines of the text report."""
     names = names_of_sets(problem)
     if types.constants:
         yield "CONSTANTS"
@@ -43,7 +43,7 @@ def types_lines(problem: Problem, types: Types, *, definitions: bool = False) ->
 
 
 def _in_order(types: Types) -> list[tuple[ir.Definition, Type]]:
-    """The definitions that are evaluated, module by module, from top to bottom."""
+    """Return the typed definitions, sorted by file and line."""
     found = [(definition, t) for definition, t in types.definitions.items() if definition.span is not None]
     return sorted(found, key=lambda pair: (pair[0].span.source.name, pair[0].span.line, pair[0].name))  # type: ignore[union-attr]
 
@@ -55,7 +55,7 @@ def _table(rows: list[tuple[str, str]]) -> Iterator[str]:
 
 
 def _folded(head: str, text: str) -> Iterator[str]:
-    """One line, or, where it is too long, a line for each part of the union in it."""
+    """Yield `head + text` as one line or, if that is too long, as one line per member of the union."""
     if len(head) + len(text) <= MAX_WIDTH or " | {" not in text:
         yield head + text
         return
@@ -76,7 +76,7 @@ def _parameter(param: ir.Local, types: Types, names: Names) -> str:
 
 
 def types_object(problem: Problem, types: Types, source: str, *, definitions: bool = False) -> dict[str, object]:
-    """What a program reads."""
+    """Return the report as JSON data."""
     report: dict[str, object] = {
         "source": source,
         "constants": {c.name: _entry(t, {}) for c, t in types.constants.items()},

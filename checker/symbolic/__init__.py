@@ -1,1 +1,1 @@
-"""What z3 can tell for all sizes at once. z3 is loaded when something is proved, not before."""
+"""Proofs with z3 that hold for all cluster sizes. z3 is imported only when a proof runs."""

@@ -1,9 +1,10 @@
-"""Statements about the sizes of finite sets, decided by z3 for sets of all sizes.
+"""Decides statements about the sizes of finite sets with z3, for sets of any size.
 
-A few sets of replicas cut all replicas into regions: those in A and B but not in C, and so on. A statement about sizes
-is one about the sizes of the regions, which are any natural numbers; so it is linear integer arithmetic, where z3
-decides it, and numbers that refute it are sets that do. Nothing else is assumed: that |A ∩ B| >= |A| + |B| - n follows.
-(Kuncak, Nguyen, Rinard, "Deciding Boolean Algebra with Presburger Arithmetic", J. Automated Reasoning 36, 2006.)
+A few sets partition the replicas into Venn regions: those in A and B but not in C, and so on. A statement about set
+sizes becomes one about region sizes, which are arbitrary natural numbers. That is linear integer arithmetic, which z3
+decides, and any numeric counter-model gives concrete sets. No further axioms are needed: |A ∩ B| >= |A| + |B| - n
+follows, for example. (Kuncak, Nguyen, Rinard, "Deciding Boolean Algebra with Presburger Arithmetic", J. Automated
+Reasoning 36, 2006.)
 """
 
 from __future__ import annotations
@@ -18,7 +19,7 @@ from typing import TYPE_CHECKING, Any, TypeAlias
 if TYPE_CHECKING:
     import z3
 
-# What z3's annotations say of its own operators is of no use.
+# z3's type annotations for its overloaded operators are unusable, so terms are typed as Any.
 Term: TypeAlias = Any
 Formula: TypeAlias = Any
 
@@ -29,12 +30,12 @@ class Answer(StrEnum):
     PROVED = "proved"
     REFUTED = "refuted"
     VACUOUS = "vacuous"
-    """No sets are as the statement assumes, so that it says nothing."""
+    """The assumptions are unsatisfiable, so the statement proves nothing."""
     UNDECIDED = "undecided"
 
 
 class Sizes:
-    """The sizes that a statement speaks of: `n` replicas, the number `f`, and regions of the `sets`."""
+    """The z3 terms that a statement can use: the replica count `n`, the fault bound `f`, and the Venn region sizes."""
 
     def __init__(self, sets: Iterable[str]) -> None:
         import z3
@@ -48,7 +49,7 @@ class Sizes:
         self.n: Term = self.of()
 
     def of(self, inside: str = "", outside: str = "") -> Term:
-        """How many replicas are in all sets of `inside` and in none of `outside`, names of one letter each."""
+        """Count the replicas that are in every set of `inside` and in no set of `outside`. Each letter names a set."""
         import z3
 
         within, without = frozenset(inside), frozenset(outside)
@@ -57,13 +58,13 @@ class Sizes:
         return z3.Sum(chosen)
 
     def natural(self) -> list[Formula]:
-        """No size is negative, nor is f."""
+        """Return the constraints that f and all region sizes are non-negative."""
         return [self.f >= 0, *(size >= 0 for size in self.regions.values())]
 
 
 @dataclass(frozen=True, slots=True)
 class Statement:
-    """For all f, n and sets: what `assumed` lists implies `concluded`."""
+    """A statement that, for all f, n and sets, the formulas of `assumed` imply `concluded`."""
 
     sets: str
     assumed: Callable[[Sizes], list[Formula]]
@@ -72,7 +73,9 @@ class Statement:
 
 @dataclass(frozen=True, slots=True)
 class CounterModel:
-    """Sets that refute a statement: replicas are 1..n, `members` maps each set to those that are in it."""
+    """Concrete sets that refute a statement. Replicas are numbered 1..n, and `members` maps each set to its
+    replicas.
+    """
 
     n: int
     f: int
@@ -81,7 +84,7 @@ class CounterModel:
 
 @dataclass(frozen=True, slots=True)
 class Decision:
-    """The answer, and where it is `refuted` a counter-model of fewest replicas."""
+    """The solver's answer. A refuted statement also has a counter-model with the fewest possible replicas."""
 
     answer: Answer
     counter_model: CounterModel | None = None
@@ -89,7 +92,7 @@ class Decision:
 
 @cache
 def decide(statement: Statement) -> Decision:
-    """Whether the statement holds for all sizes."""
+    """Prove or refute the statement for all sizes."""
     import z3
 
     sizes = Sizes(statement.sets)
@@ -123,7 +126,7 @@ def _with_fewest_replicas(solver: z3.Solver, sizes: Sizes) -> Decision:
 
 
 def _counter_model(model: z3.ModelRef, sizes: Sizes) -> CounterModel:
-    """Replicas are dealt to the regions in turn."""
+    """Turn z3's region sizes into concrete sets by numbering the replicas region by region."""
 
     def value(term: Term) -> int:
         number: Term = model.eval(term, model_completion=True)

@@ -1,6 +1,6 @@
-"""`comitia prove`: statements that are proved for all sizes, on the command line.
+"""The `comitia prove` command: proves statements for all cluster sizes.
 
-Exit codes: 0 every claim turned out as it is made, 1 one did not or says nothing, 3 z3 could not decide one.
+Exit codes: 0 if every claim has its expected answer, 1 if one does not or is vacuous, 3 if z3 cannot decide one.
 """
 
 from __future__ import annotations
@@ -29,7 +29,7 @@ def prove() -> None:
 @prove.command(short_help="Prove that quorums intersect as the protocols need it.")
 @click.pass_context
 def quorums(ctx: click.Context) -> None:
-    """Prove for all n and f that quorums intersect as the protocols need it, and show when they would not.
+    """Prove for all n and f that quorums intersect as the protocols require, and show cases where they do not.
 
     The exit code is 0 if every claim holds, 1 if one is refuted, and 3 if one is not decided.
     """
@@ -46,14 +46,14 @@ def quorums(ctx: click.Context) -> None:
 
 
 def turned_out(claim: Claim, decision: Decision) -> bool | None:
-    """Whether the claim turned out as it is made; None where it was not decided."""
+    """Return True if the solver's answer is the one that the claim expects, or None if it is undecided."""
     if decision.answer is Answer.UNDECIDED:
         return None
     return decision.answer is (Answer.PROVED if claim.holds else Answer.REFUTED)
 
 
 def exit_code(answers: Iterable[bool | None]) -> int:
-    """The exit code for what the claims turned out to be."""
+    """Return the exit code for the results of `is_as_claimed`."""
     answers = list(answers)
     if False in answers:
         return NOT_AS_CLAIMED
@@ -61,7 +61,7 @@ def exit_code(answers: Iterable[bool | None]) -> int:
 
 
 def report_lines(claim: Claim, decision: Decision) -> list[str]:
-    """The lines that tell what became of the claim."""
+    """Return the report lines for one claim: the answer, and the counter-model if there is one."""
     mark = "" if turned_out(claim, decision) else f"   (claimed: {'it holds' if claim.holds else 'it fails'})"
     lines = [f"  {decision.answer:9}  {claim.text}{mark}"]
     if decision.counter_model is not None:
@@ -70,6 +70,6 @@ def report_lines(claim: Claim, decision: Decision) -> list[str]:
 
 
 def counter_model_line(model: CounterModel) -> str:
-    """The sets of a counter-model, replicas by number."""
+    """Format a counter-model, listing each set's replicas by number."""
     sets = (f"{SET_NAMES[name]} = {{{', '.join(map(str, sorted(found)))}}}" for name, found in model.members.items())
     return f"n = {model.n}, f = {model.f}: {', '.join(sets)}"

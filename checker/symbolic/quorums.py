@@ -1,8 +1,8 @@
-"""What the protocols rely on when they count replicas, and what fails with fewer replicas or smaller quorums.
+"""The quorum properties that the protocols rely on, and variants that fail with fewer replicas or smaller quorums.
 
-n replicas, at most f of them faulty. Crash faults (Raft, Paxos): quorums are majorities. Byzantine faults (PBFT): n is
-3f + 1 and quorums have 2f + 1, weak ones f + 1 (Castro and Liskov, OSDI 1999, sections 2 and 4); for any n >= 3f + 1
-quorums have (n + f) div 2 + 1, as in specs/pbft/PBFTCore.tla.
+There are n replicas, at most f of them faulty. With crash faults (Raft, Paxos), quorums are majorities. With Byzantine
+faults (PBFT), n = 3f + 1, quorums have 2f + 1 replicas and weak quorums f + 1 (Castro and Liskov, OSDI 1999, sections 2
+and 4). For any n >= 3f + 1, quorums have (n + f) div 2 + 1 replicas, as in specs/pbft/PBFTCore.tla.
 """
 
 from __future__ import annotations
@@ -14,7 +14,7 @@ from .cardinality import Formula, Sizes, Statement, Term
 
 @dataclass(frozen=True, slots=True)
 class Claim:
-    """A statement in words, and whether it is claimed to hold or to fail. A and B are groups, X are the faulty."""
+    """A statement, its description, and whether it should hold. A and B are groups of replicas; X is the faulty set."""
 
     text: str
     statement: Statement
@@ -180,4 +180,4 @@ SECTIONS = {
     "Crash faults": CRASH,
     "What is not so": FAILING,
 }
-"""Title → claims, in the order of the report."""
+"""Section title → claims, in report order."""

@@ -1,4 +1,4 @@
-"""Runs of a Byzantine protocol under every attack in turn: oracles judge each, and its trace has to conform.
+"""Simulates a Byzantine protocol under each attack in turn. Every run must pass the oracles and trace validation.
 
 python -m tests.conformance.attack_campaign tendermint --runs 10000 --workers 2
 """
@@ -28,7 +28,7 @@ PROTOCOLS = {
 
 
 def run_campaign(protocol: str, seeds: range) -> Campaign:
-    """One run for each seed. The figures count decisions, refused messages and the events of each action."""
+    """Simulate and validate one run per seed. Count decisions, refused messages and the events of each action."""
     attack, load_validator = PROTOCOLS[protocol]
     runs: list[Any] = []
     attacked = attack(len(seeds), seeds.start, finished=runs.append)
@@ -37,7 +37,7 @@ def run_campaign(protocol: str, seeds: range) -> Campaign:
     if isinstance(attacked, pbft.Campaign):
         campaign.figures["views"] = attacked.views
     validator = load_validator()
-    # A validator compiles the specification again whenever the constants change.
+    # Group runs by their faulty replicas, because the validator recompiles whenever the constants change.
     for run in sorted(runs, key=lambda run: sorted(run.faulty)):
         result = replay(validator, run.trace_lines, f"{run.scenario.name}-{run.seed}")
         campaign.judge(replace(result, warnings=unexpected_warnings(run, result)))
@@ -46,13 +46,13 @@ def run_campaign(protocol: str, seeds: range) -> Campaign:
 
 
 def unexpected_warnings(run: Any, result: Result) -> tuple[str, ...]:
-    """All warnings except the one about PBFT's clients, whose events observe nothing."""
+    """Return the warnings, except the expected one that PBFT's client events observe nothing."""
     count = sum(event.action in ("SendRequest", "AcceptReply") for event in run.recorder.events)
     return tuple(warning for warning in result.warnings if not warning.startswith(f"{count} events observe nothing"))
 
 
 def assert_all_conform(protocol: str, seeds: range) -> Counter[str]:
-    """No oracle objects to any run, and every trace conforms. Returns the figures of the campaign."""
+    """Assert that every run passes the oracles and conforms. Return the campaign's counts."""
     campaign = run_campaign(protocol, seeds)
     assert not campaign.faults, campaign.faults[0]
     assert campaign.runs == len(seeds)
@@ -64,7 +64,7 @@ def actions_in(figures: Counter[str]) -> set[str]:
 
 
 def main() -> None:
-    """The command: it ends with 1 if a guarantee was broken or a trace does not conform."""
+    """Run a campaign from the command line. Exit with 1 if an oracle fails or a trace does not conform."""
     parser = argparse.ArgumentParser(
         prog="python -m tests.conformance.attack_campaign", description="Attack a protocol in the simulator."
     )

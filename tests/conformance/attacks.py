@@ -1,4 +1,4 @@
-"""What holds for the implementation of each protocol that tolerates faulty members."""
+"""Assertions shared by the tests of the Byzantine fault-tolerant protocols."""
 
 from __future__ import annotations
 
@@ -23,7 +23,9 @@ from .kill_table import (
 
 
 def seeds_show(protocol: str, guard: str) -> None:
-    """The published table has the seeded bug, and the seeds there show it, while the core with all guards does well."""
+    """Assert that the seeds in the README's table expose the bug that drops `guard`, and that the correct core
+    passes.
+    """
     bug, scenario = PROTOCOLS[protocol].bugs[guard], scenario_of(protocol, PROTOCOLS[protocol].bugs[guard])
     validator = PROTOCOLS[protocol].load()
     text, attack, by_oracle, by_trace = published(SPECS / protocol / "README.md")[guard]
@@ -41,7 +43,7 @@ def seeds_show(protocol: str, guard: str) -> None:
 
 
 def changes_are_refused(validator: Validator, lines: Iterable[str], changes: int) -> None:
-    """An observation that is changed is refused where it is made."""
+    """Assert that corrupting an observation makes validation fail at exactly that event."""
     header, *events = map(json.loads, lines)
     paths = [(index, path) for index, event in enumerate(events) for path in event["obs"]]
     for index, path in random.Random(0).sample(paths, changes):
@@ -52,7 +54,7 @@ def changes_are_refused(validator: Validator, lines: Iterable[str], changes: int
 
 
 def changed(value: Any) -> Any:
-    """Another value of the same kind."""
+    """Return a different value of the same type."""
     if type(value) is bool:
         return not value
     if type(value) is list:

@@ -1,4 +1,4 @@
-"""What campaigns have in common: many seeds, several processes, and a line of figures at the end."""
+"""Shared code for campaigns, which simulate many seeds in several processes and print a summary line."""
 
 from __future__ import annotations
 
@@ -18,7 +18,7 @@ CHUNK = 200
 
 @dataclass
 class Campaign:
-    """What came of some runs; `faults` says what an oracle or the specification objects to."""
+    """The combined results of some runs. `faults` lists the failures that oracles or trace validation reported."""
 
     runs: int = 0
     figures: Counter[str] = field(default_factory=Counter)
@@ -30,19 +30,19 @@ class Campaign:
         self.faults += other.faults
 
     def judge(self, result: Result) -> None:
-        """Note what the specification objects to."""
+        """Record a fault if the trace does not conform or has warnings."""
         if result.verdict is not Verdict.CONFORMS or result.warnings:
             self.faults.append("\n".join([text_report(result), *result.warnings]))
 
 
 def add_options(parser: argparse.ArgumentParser) -> None:
-    parser.add_argument("--runs", type=int, default=200, metavar="N", help="how many, one seed each (200)")
-    parser.add_argument("--seed", type=int, default=0, metavar="N", help="the first (0)")
-    parser.add_argument("--workers", type=int, default=1, metavar="N", help="processes (1)")
+    parser.add_argument("--runs", type=int, default=200, metavar="N", help="number of runs, one seed each (200)")
+    parser.add_argument("--seed", type=int, default=0, metavar="N", help="first seed (0)")
+    parser.add_argument("--workers", type=int, default=1, metavar="N", help="number of processes (1)")
 
 
 def run_command(arguments: argparse.Namespace, run_campaign: Callable[[range], Campaign]) -> None:
-    """Run the seeds that are asked for, and end with 1 if a guarantee was broken or a trace does not conform."""
+    """Run the requested seeds in a process pool. Exit with 1 if an oracle fails or a trace does not conform."""
     start = time.perf_counter()
     end = arguments.seed + arguments.runs
     chunks = [range(first, min(first + CHUNK, end)) for first in range(arguments.seed, end, CHUNK)]

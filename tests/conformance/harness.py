@@ -1,4 +1,4 @@
-"""The two towers joined: runs of the simulator, in memory, against the specification that they claim to follow."""
+"""Helpers that validate the simulator's in-memory traces against the protocols' specifications."""
 
 from __future__ import annotations
 
@@ -43,11 +43,11 @@ def hotstuff_validator() -> Validator:
 
 
 def replay(validator: Validator, lines: Iterable[str], name: str = "run.ndjson", *, hinted: bool = False) -> Result:
-    """The verdict on the trace that a run left behind."""
+    """Validate a trace given as lines of JSON."""
     return validator.validate(parse_trace(Source(name, "\n".join(lines))), hinted=hinted)
 
 
 def numbered(header: dict[str, Any], events: Iterable[dict[str, Any]]) -> list[str]:
-    """The lines of a trace of these events, numbered anew."""
+    """Return the lines of a trace with these events, renumbered from 1."""
     lines = [json.dumps({**event, "seq": number}) for number, event in enumerate(events, 1)]
     return [json.dumps({**header, "events": len(lines)}), *lines]

@@ -1,10 +1,11 @@
-"""Which seed first shows that a guard is missing in the implementation of PBFT, Tendermint or HotStuff: to the oracles
-of the simulator, while others attack, and to the specification, which the run's trace is held against.
+"""Builds the table of seeded bugs for PBFT, Tendermint or HotStuff.
+
+Each bug removes one guard from the implementation. The table gives the first seed with which the simulator's oracles
+detect it under attack, and the first seed with which trace validation does. A seed counts for an oracle only if the
+correct core passes with it.
 
     python -m tests.conformance.kill_table pbft                                   prints the table
-    python -m tests.conformance.kill_table pbft --write specs/pbft/README.md      puts it into its section there
-
-A seed counts only if the core with all its guards does well with it.
+    python -m tests.conformance.kill_table pbft --write specs/pbft/README.md      updates the table in that file
 """
 
 from __future__ import annotations
@@ -53,7 +54,7 @@ ROUNDS: dict[str, Any] = {
 
 @dataclass(frozen=True, slots=True)
 class Protocol:
-    """The seeded bugs of one protocol, and the specification and the simulator that have to notice them."""
+    """One protocol's seeded bugs, with the validator and the simulator that must detect them."""
 
     bugs: Mapping[str, SeededBug]
     load: Callable[[], Validator]
@@ -70,7 +71,7 @@ PROTOCOLS: dict[str, Protocol] = {
 
 @dataclass(frozen=True, slots=True)
 class Row:
-    """One seeded bug; a finding is what objected and the first seed, such as `agreement: 3`."""
+    """The table row of one seeded bug. A finding names the failed check and the first seed, as in `agreement: 3`."""
 
     guard: str
     bug: str
@@ -84,7 +85,7 @@ class Row:
 
 
 def scenario_of(protocol: str, bug: SeededBug) -> AnyScenario:
-    """The attack, against as many replicas as the bug needs; a live cluster needs far less time than this."""
+    """Return the attack scenario that exposes `bug`. Its liveness phase is far longer than a healthy cluster needs."""
     if isinstance(bug, AgreementBug):
         kind = PROTOCOLS[protocol].scenario
         attack = replace(attack_scenario(kind, Attack(bug.attack)), liveness_phase_ms=3000)
@@ -96,7 +97,7 @@ def scenario_of(protocol: str, bug: SeededBug) -> AnyScenario:
 
 
 def simulate(seed: int, scenario: AnyScenario, bug: SeededBug | None = None, *, judge: bool = True) -> Any:
-    """A run of the cores that lack the guard, or of those that lack none."""
+    """Simulate one run with the seeded bug, or with the correct cores if `bug` is None."""
     cores: dict[str, Any] = {}
     if bug is not None:
         cores["make_core"] = bug.make_core
@@ -107,7 +108,7 @@ def simulate(seed: int, scenario: AnyScenario, bug: SeededBug | None = None, *, 
 
 
 def oracle_objects(bug: SeededBug | None, scenario: AnyScenario, seed: int) -> str | None:
-    """The oracle that stops the run of the core without the guard."""
+    """Return the name of the oracle that fails in this run, or None if all pass."""
     try:
         simulate(seed, scenario, bug)
     except OracleViolation as violation:
@@ -116,7 +117,7 @@ def oracle_objects(bug: SeededBug | None, scenario: AnyScenario, seed: int) -> s
 
 
 def specification_objects(validator: Validator, bug: SeededBug, scenario: AnyScenario, seed: int) -> str | None:
-    """The action that the specification refuses to the core without the guard."""
+    """Return the action at which trace validation refuses the buggy run, or None if it conforms."""
     run = simulate(seed, scenario, bug, judge=False)
     result = replay(validator, run.trace_lines)
     if result.verdict is Verdict.CONFORMS:
@@ -126,18 +127,18 @@ def specification_objects(validator: Validator, bug: SeededBug, scenario: AnySce
 
 
 def is_well_without(scenario: AnyScenario, seed: int) -> bool:
-    """Whether the core with all its guards keeps every guarantee."""
+    """Return True if the correct core passes all oracles with this seed."""
     return oracle_objects(None, scenario, seed) is None
 
 
 def rows(protocol: str, max_seeds: int = MAX_SEEDS) -> Iterator[Row]:
-    """A row for each bug."""
+    """Compute the table row for each of the protocol's seeded bugs."""
     validator = PROTOCOLS[protocol].load()
     return (row_of(protocol, validator, bug, max_seeds) for bug in PROTOCOLS[protocol].bugs.values())
 
 
 def row_of(protocol: str, validator: Validator, bug: SeededBug, max_seeds: int) -> Row:
-    """What the first seeds show."""
+    """Try up to `max_seeds` seeds, and record the first that fails an oracle and the first that fails validation."""
     scenario = scenario_of(protocol, bug)
     by_oracle = by_trace = NONE
     for seed in range(max_seeds):
@@ -154,7 +155,7 @@ def row_of(protocol: str, validator: Validator, bug: SeededBug, max_seeds: int) 
 
 
 def published(readme: Path) -> dict[str, list[str]]:
-    """The cells of the published table, by guard."""
+    """Parse the table in a protocol's README into a list of cells for each guard."""
     section = readme.read_text(encoding="utf-8").partition(f"<!-- kills: {KIND} -->\n")[2]
     heading, _, *lines = [
         line.strip("|").split(" | ") for line in section.partition("<!-- end of kills -->")[0].splitlines()
@@ -164,19 +165,19 @@ def published(readme: Path) -> dict[str, list[str]]:
 
 
 def table_lines(found: Iterable[Row]) -> list[str]:
-    """The table in Markdown."""
+    """Format the rows as a Markdown table."""
     lines = [f"| {' | '.join(HEADINGS)} |", f"|{' --- |' * len(HEADINGS)}"]
     return lines + [f"| {' | '.join(row.cells)} |" for row in found]
 
 
 def main() -> None:
-    """The command."""
+    """Print the table, and with `--write` update it in a file."""
     parser = argparse.ArgumentParser(
-        prog="python -m tests.conformance.kill_table", description="Which seeds find the seeded bugs."
+        prog="python -m tests.conformance.kill_table", description="Find the first seed that exposes each seeded bug."
     )
     parser.add_argument("protocol", choices=list(PROTOCOLS))
-    parser.add_argument("--write", type=Path, metavar="FILE", help="the file whose section is written")
-    parser.add_argument("--seeds", type=int, default=MAX_SEEDS, metavar="N", help="how many to try")
+    parser.add_argument("--write", type=Path, metavar="FILE", help="update the table in this file")
+    parser.add_argument("--seeds", type=int, default=MAX_SEEDS, metavar="N", help="seeds to try")
     arguments = parser.parse_args()
     found: list[Row] = []
     for row in rows(arguments.protocol, arguments.seeds):

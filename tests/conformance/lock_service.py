@@ -1,6 +1,6 @@
-"""Runs of a lock service with leases and fencing tokens, for its specification LeaseLock.tla.
+"""Generates runs of a lock service with leases and fencing tokens, to validate against LeaseLock.tla.
 
-The service is modelled here a second time, in Python: this tells without the specification whether a run is possible.
+This Python model is independent of the specification, so it can serve as an oracle for which runs are possible.
 """
 
 from __future__ import annotations
@@ -19,7 +19,7 @@ HEADER = {
 
 
 class Service:
-    """The lock server, the store and the clients."""
+    """The combined state of the lock server, the store and the clients."""
 
     def __init__(self) -> None:
         self.owner: str | None = None
@@ -28,7 +28,7 @@ class Service:
         self.answers: set[tuple[str, int]] = set()
 
     def take(self, action: str, client: str, token: int) -> dict[str, Any] | None:
-        """What is observed after a step; None where it is not possible. The token matters to `acquired` alone."""
+        """Apply one step and return its observations, or None if it is disabled. Only `acquired` uses `token`."""
         held = self.held[client]
         match action:
             case "lease_granted" if self.owner is None:
@@ -58,10 +58,10 @@ ACTIONS = ("lease_granted", "acquired", "write_ok", "write_refused", "lease_expi
 
 
 def run(seed: int, length: int = 60) -> list[Event]:
-    """A run of so many events."""
-    chance, service, events = random.Random(seed), Service(), list[Event]()
+    """Generate a random valid run of `length` events."""
+    rng, service, events = random.Random(seed), Service(), list[Event]()
     while len(events) < length:
-        action, client = chance.choice(ACTIONS), chance.choice(CLIENTS)
+        action, client = rng.choice(ACTIONS), rng.choice(CLIENTS)
         token = next((token for name, token in sorted(service.answers) if name == client), 0)
         observed = service.take(action, client, token)
         if observed is not None:
@@ -72,7 +72,7 @@ def run(seed: int, length: int = 60) -> list[Event]:
 
 
 def is_possible(events: list[Event]) -> bool:
-    """Whether the service may have had this run."""
+    """Return True if the Python model can produce these events."""
     service = Service()
     for event in events:
         observed = service.take(event["action"], event["args"]["c"], event["args"].get("token", 0))

@@ -1,4 +1,4 @@
-"""Runs of Raft in all scenarios of the simulator in turn: oracles judge each, and its trace has to conform.
+"""Simulates Raft in each scenario in turn. Every run must pass the oracles and trace validation.
 
 python -m tests.conformance.raft_campaign --runs 10000 --workers 2
 """
@@ -23,7 +23,7 @@ def validator_of(scenario: str) -> Validator:
 
 
 def run_campaign(seeds: Iterable[int]) -> Campaign:
-    """One run for each seed, scenario by scenario: runs of one share what the validator has compiled."""
+    """Simulate and validate one run per seed, grouped by scenario so that the validator can reuse compiled code."""
     campaign = Campaign()
     names = list(SCENARIOS)
     for seed in sorted(seeds, key=lambda seed: seed % len(names)):
@@ -42,7 +42,7 @@ def run_campaign(seeds: Iterable[int]) -> Campaign:
 
 
 def main() -> None:
-    """The command: it ends with 1 if a guarantee was broken or a trace does not conform."""
+    """Run a campaign from the command line. Exit with 1 if an oracle fails or a trace does not conform."""
     parser = argparse.ArgumentParser(prog="python -m tests.conformance.raft_campaign", description="Run Raft.")
     add_options(parser)
     run_command(parser.parse_args(), run_campaign)

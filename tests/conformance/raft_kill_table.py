@@ -1,9 +1,11 @@
-"""What first shows that a guard is missing in Raft: a model of the specification without it, with the depth of the
-violation; and for the implementation without it, an oracle of the simulator, the one for linearizability, or the
-specification, which the trace of the run is replayed against, each with the seed of the run.
+"""Builds the table of seeded bugs for Raft. Each bug removes one guard.
+
+For the specification without the guard, the table gives the violated property and the depth. For the implementation
+without it, the table gives the first seed with which each check fails: the simulator's oracles, the linearizability
+check, and trace validation.
 
     python -m tests.conformance.raft_kill_table                               prints the table
-    python -m tests.conformance.raft_kill_table --write specs/raft/README.md  puts it into its section there
+    python -m tests.conformance.raft_kill_table --write specs/raft/README.md  updates the table in that file
 """
 
 from __future__ import annotations
@@ -37,7 +39,7 @@ MODELS = ("raft/without-", "raft/extended-without-")
 
 
 def by_model_checking(guard: str) -> str:
-    """The property that the specification without the guard violates, and the depth at which it does."""
+    """Check the model without `guard`, and return the violated property with the depth of the violation."""
     words = re.sub("(?<!^)(?=[A-Z])", "-", guard).lower()
     for model in catalog():
         if model.name in [prefix + words for prefix in MODELS]:
@@ -48,7 +50,7 @@ def by_model_checking(guard: str) -> str:
 
 
 def first_findings(validator: Validator, bug: SeededBug, scenario: str, seeds: int) -> tuple[str, str, str]:
-    """What objects first, and to which seed: an oracle, the one for linearizability, the specification."""
+    """Return the first failure, with its seed, of the oracles, the linearizability check and trace validation."""
     simulation = linearizability = conformance = NONE
     for seed in range(seeds):
         run = simulate(seed, scenario, make_core=bug.make_core, judge=False)
@@ -68,12 +70,13 @@ def first_findings(validator: Validator, bug: SeededBug, scenario: str, seeds: i
 
 
 def main() -> None:
-    """The command."""
+    """Print the table, and with `--write` update it in a file."""
     parser = argparse.ArgumentParser(
-        prog="python -m tests.conformance.raft_kill_table", description="Which seeds find the seeded bugs of Raft."
+        prog="python -m tests.conformance.raft_kill_table",
+        description="Find the first seed that exposes each Raft bug.",
     )
-    parser.add_argument("--write", type=Path, metavar="FILE", help="the file whose section is written")
-    parser.add_argument("--seeds", type=int, default=MAX_SEEDS, metavar="N", help="how many to try")
+    parser.add_argument("--write", type=Path, metavar="FILE", help="update the table in this file")
+    parser.add_argument("--seeds", type=int, default=MAX_SEEDS, metavar="N", help="seeds to try")
     arguments = parser.parse_args()
     core, extended = raft_validator(), extended_raft_validator()
     lines = [f"| {' | '.join(HEADINGS)} |", f"|{' --- |' * len(HEADINGS)}"]

@@ -1,5 +1,6 @@
-"""Runs of services on any registered protocol, in all scenarios in turn: oracles judge each, and its trace has to
-conform.
+"""Simulates a replicated service on any registered protocol, in each scenario in turn.
+
+Every run must pass the oracles and trace validation.
 
 python -m tests.conformance.replication_campaign zab --runs 2000 --workers 2
 """
@@ -20,7 +21,7 @@ from .harness import SPECS, replay
 
 CI_RUNS = 50
 SEEDS = range(100)
-"""Those that show a seeded bug."""
+"""The seeds that are tried to expose a seeded bug."""
 
 
 @cache
@@ -33,12 +34,12 @@ def scenario_of(seed: int) -> str:
 
 
 def validate(protocol: ReplicationProtocol, run: Run) -> Result:
-    """The verdict of the protocol's specification."""
+    """Validate a run's trace against the protocol's specification."""
     return replay(validator_of(protocol.specification), run.trace_lines, f"{run.scenario.name}-{run.seed}")
 
 
 def run_campaign(protocol: ReplicationProtocol, seeds: Iterable[int]) -> Campaign:
-    """One run for each seed, scenario by scenario: runs of one share what the validator has compiled."""
+    """Simulate and validate one run per seed, grouped by scenario so that the validator can reuse compiled code."""
     campaign = Campaign()
     for seed in sorted(seeds, key=scenario_of):
         campaign.runs += 1
@@ -60,15 +61,18 @@ def run_campaign(protocol: ReplicationProtocol, seeds: Iterable[int]) -> Campaig
 
 
 def assert_all_well(protocol: ReplicationProtocol, runs: int = CI_RUNS) -> None:
-    """For the tests of a protocol: its clients are served, and its specification allows what it does."""
+    """Assert that the protocol serves its clients, passes the oracles and conforms to its specification."""
     campaign = run_campaign(protocol, range(runs))
     assert not campaign.faults, "\n".join(campaign.faults)
     assert all(campaign.figures.values()), campaign.figures
 
 
 def find_objection(protocol: ReplicationProtocol, make_core: CoreFactory, seeds: Iterable[int] = SEEDS) -> str | None:
-    """Run a variant of the core until an oracle objects, such as `agreement`, or the specification, to an action such
-    as `Accept`. The result names it; None if nobody has objected."""
+    """Simulate a buggy core until a check fails.
+
+    Return the name of the failed oracle (such as `agreement`) or of the refused action (such as `Accept`). Return None
+    if all seeds pass.
+    """
     for seed in seeds:
         run = simulate(protocol, seed, scenario_of(seed), make_core=make_core, judge=False)
         if run.findings:
@@ -84,7 +88,7 @@ def _run_registered(name: str, seeds: Iterable[int]) -> Campaign:
 
 
 def main() -> None:
-    """The command: it ends with 1 if a guarantee was broken or a trace does not conform."""
+    """Run a campaign from the command line. Exit with 1 if an oracle fails or a trace does not conform."""
     parser = argparse.ArgumentParser(
         prog="python -m tests.conformance.replication_campaign", description="Run services on a protocol."
     )

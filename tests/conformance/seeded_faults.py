@@ -1,4 +1,4 @@
-"""Faults seeded into traces of a lock service and of Raft: whether they are refused, and whether the cause is named.
+"""Injects faults into traces of a lock service and of Raft, and checks that validation finds them and their cause.
 
 python -m tests.conformance.seeded_faults
 """
@@ -22,12 +22,12 @@ from .harness import numbered, raft_validator, replay
 Event = dict[str, Any]
 LEASE_LOCK = Path(__file__).parents[1] / "testdata" / "conformance" / "LeaseLock.tla"
 ONLY_SENDS = {"SendAppendEntries", "HandleVoteRequest", "HandleAppendRequest"}
-"""Actions of Raft that may change nothing but the network, which is not observed."""
+"""Raft actions that may change only the network, which traces do not observe."""
 
 
 @dataclass(frozen=True)
 class Fault:
-    """A fault in a trace. `events` are the numbers of the events at fault; `value` is what is wrong within one."""
+    """A corrupted trace. `events` holds the numbers of the affected events, and `value` names the corrupted field."""
 
     system: str
     kind: str
@@ -40,7 +40,7 @@ class Fault:
 
 @dataclass(frozen=True)
 class Outcome:
-    """What was said of a fault."""
+    """A fault, and the result of validating its trace."""
 
     fault: Fault
     result: Result
@@ -56,7 +56,7 @@ class Outcome:
 
     @property
     def is_named(self) -> bool:
-        """Whether the first message or the first hint tells what was done to the trace."""
+        """Return True if the closest refusal or the first hint identifies the injected fault."""
         fault, hints = self.fault, self.result.causes.hints
         if fault.value is not None and self.result.refused is not None and self.result.refused.seq in fault.events:
             refusal = self.result.refusals[0]
@@ -77,7 +77,7 @@ class Outcome:
 
 
 def _is_step_of(step: Any, event: Event) -> bool:
-    """Whether a step is the one that the event stands for."""
+    """Return True if `step` has the action and the node of `event`."""
     names = {"lease_granted": "Grant", "lease_expired": "Expire", "acquired": "Acquired", "write_ok": "Write"}
     title = step.title
     node = event["args"].get("c", event["args"].get("i"))
@@ -85,7 +85,7 @@ def _is_step_of(step: Any, event: Event) -> bool:
 
 
 def _edited(system: str, header: Event, kind: str, events: list[Event], at: int) -> Fault | None:
-    """The fault of that kind at the event of that index, if there can be one."""
+    """Inject a fault of the given kind at `events[at]`. Return None if that kind does not apply to the event."""
     event, out = events[at], events.copy()
     title = f"{event['action']} by {event['node']}"
     make: Callable[..., Fault] = lambda **more: Fault(  # noqa: E731
@@ -128,34 +128,34 @@ def _wrong_sender(event: Event, out: list[Event], at: int, make: Callable[..., F
 
 
 def lease_faults() -> Iterator[Fault]:
-    """25 faults in runs of the lock service, five of each kind, each a run that the service cannot have had."""
+    """Yield 25 corrupted runs of the lock service, five of each kind, all impossible in the Python model."""
     for kind in ("dropped", "duplicated", "swapped", "wrong value", "wrong sender"):
-        chance = random.Random(kind)
+        rng = random.Random(kind)
         for seed in range(5):
             events = lock_service.run(seed)
             while True:
-                fault = _edited("locks", lock_service.HEADER, kind, events, chance.randrange(45))
+                fault = _edited("locks", lock_service.HEADER, kind, events, rng.randrange(45))
                 if fault is not None and not lock_service.is_possible([json.loads(line) for line in fault.lines[1:]]):
                     yield fault
                     break
 
 
 def raft_faults() -> Iterator[Fault]:
-    """25 faults in runs of Raft, each in an event that changes what is observed."""
+    """Yield 25 corrupted runs of Raft, each corrupted at an event where the fault is observable."""
     kinds = ("dropped", "duplicated", "swapped", "wrong value", "wrong sender", "missing persist")
     for number in range(25):
-        kind, chance = kinds[number % len(kinds)], random.Random(number)
+        kind, rng = kinds[number % len(kinds)], random.Random(number)
         header, *events = map(json.loads, simulate(number, "elections").trace_lines)
         header.pop("events", None)
-        places = [index for index, event in enumerate(events[:-20]) if _is_felt(kind, event, events[index + 1])]
+        places = [index for index, event in enumerate(events[:-20]) if _is_detectable(kind, event, events[index + 1])]
         fault = None
         while fault is None:
-            fault = _edited("Raft", header, kind, events, chance.choice(places))
+            fault = _edited("Raft", header, kind, events, rng.choice(places))
         yield fault
 
 
-def _is_felt(kind: str, event: Event, following: Event) -> bool:
-    """Whether the specification refuses a fault of that kind at an event."""
+def _is_detectable(kind: str, event: Event, next_event: Event) -> bool:
+    """Return True if a fault of this kind at `event` is certain to be detectable."""
     match kind:
         case "wrong sender":
             return "m" in event["args"]
@@ -164,19 +164,19 @@ def _is_felt(kind: str, event: Event, following: Event) -> bool:
         case "wrong value":
             return True
         case "swapped":
-            return event["node"] == following["node"] and not {event["action"], following["action"]} <= ONLY_SENDS
+            return event["node"] == next_event["node"] and not {event["action"], next_event["action"]} <= ONLY_SENDS
     return event["action"] in ("Timeout", "BecomeLeader", "ClientRequest", "Crash", "Restart")
 
 
 def outcomes(every: int = 1) -> Iterator[Outcome]:
-    """Every fault, or every so many, with what is said of it."""
+    """Validate every `every`-th fault and yield the outcomes."""
     validators: dict[str, Validator] = {"locks": load_validator(LEASE_LOCK), "Raft": raft_validator()}
     for fault in (*lease_faults(), *raft_faults())[::every]:
         yield Outcome(fault, replay(validators[fault.system], fault.lines, hinted=True))
 
 
 def main() -> None:
-    """Print the table."""
+    """Print a Markdown table of all faults and their outcomes."""
     found: list[Outcome] = []
     print("| system | fault | where | refused | named | first hint |\n| --- | --- | --- | --- | --- | --- |")
     for one in outcomes():

@@ -1,4 +1,4 @@
-"""A core of EPaxos* that lacks a rule is noticed, by an oracle of the simulator or by the specification."""
+"""Tests that an oracle or trace validation detects each seeded bug in the EPaxos* core."""
 
 from __future__ import annotations
 
@@ -14,6 +14,6 @@ def test_a_missing_rule_is_noticed(bug: str) -> None:
     assert find_objection(PROTOCOL, SEEDED[bug])
 
 
-def test_state_saved_before_a_snapshot_came_does_not_take_its_place():
-    """Both reach the core together, and the server crashes afterwards."""
+def test_older_saved_state_does_not_overwrite_a_snapshot():
+    """With this seed, saved state and a snapshot reach the core together, and then the server crashes."""
     assert run_campaign(PROTOCOL, [995]).faults == []

@@ -1,4 +1,4 @@
-"""What is accepted means something: a trace that has been tampered with is refused, and where."""
+"""Tests that a tampered Raft trace is refused, and at the right event."""
 
 from __future__ import annotations
 
@@ -16,7 +16,7 @@ from .harness import numbered, raft_validator, replay
 
 Event = dict[str, Any]
 ONLY_SENDS = {"SendAppendEntries", "HandleVoteRequest", "HandleAppendRequest"}
-"""Actions that may change nothing but the network, which is not observed: whether one is missed depends on the rest."""
+"""Actions that may change only the unobserved network, so dropping or reordering them may go unnoticed."""
 FIELDS = {
     "mterm",
     "mlastLogTerm",
@@ -31,7 +31,7 @@ SAMPLES = 15
 
 
 class Run:
-    """One run, and the means to replay variants of it."""
+    """A simulated Raft run, with helpers to validate modified copies of it."""
 
     def __init__(self) -> None:
         header, *events = map(json.loads, simulate(3, "elections").trace_lines)
@@ -57,7 +57,7 @@ def test_the_run_itself_conforms(run: Run) -> None:
 
 
 def changed(value: Any) -> Any:
-    """Another value of the same kind."""
+    """Return a different value of the same type."""
     match value:
         case bool():
             return not value
@@ -97,9 +97,9 @@ def test_a_forged_message_is_refused_and_compared_with_the_true_one(run: Run) ->
     for index, field in run.sample(variants):
         event = run.events[index]
         message = event["args"]["m"]
-        # Another number might be that of another message: this one is that of none.
+        # Add 100 so that the forged message cannot equal another real message.
         value = message[field] + 100 if type(message[field]) is int else changed(message[field])
-        # The true message may come again: a second one under its id would be refused for that.
+        # Use a new id: the real message may arrive again, and the id clash would be reported instead.
         forged = {**event, "args": {**event["args"], "m": {**message, field: value}}, "msg_id": "forged"}
         result = run.replay([*run.events[:index], forged, *run.events[index + 1 :]])
         assert (result.verdict, result.explained) == (Verdict.DOES_NOT_CONFORM, index)
@@ -109,7 +109,7 @@ def test_a_forged_message_is_refused_and_compared_with_the_true_one(run: Run) ->
         assert refusal.nearest is not None and len(refusal.nearest.differences) == 1
 
 
-def test_an_event_that_is_left_out_is_missed(run: Run) -> None:
+def test_a_dropped_event_is_detected(run: Run) -> None:
     indices = [index for index, event in enumerate(run.events) if event["action"] not in ONLY_SENDS]
     for index in run.sample(indices):
         result = run.replay(run.events[:index] + run.events[index + 1 :])
@@ -130,7 +130,7 @@ def test_two_events_of_a_server_in_the_wrong_order_are_refused(run: Run) -> None
 
 
 def test_a_message_received_before_it_was_sent_is_refused(run: Run) -> None:
-    """A vote request is sent by the timeout that begins its term."""
+    """Move the receipt of a vote request before the Timeout that sends it."""
     sent = {
         (event["node"], event["obs"][f"currentTerm[{event['node']}]"]): index
         for index, event in enumerate(run.events)

@@ -1,4 +1,4 @@
-"""Runs of the HotStuff core under attack are behaviours of HotStuff.tla; without one of the rules some are not."""
+"""Tests that HotStuff runs under attack conform to HotStuff.tla, and that the seeded bugs are detected."""
 
 from __future__ import annotations
 

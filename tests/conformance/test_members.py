@@ -1,7 +1,7 @@
-"""What members write to their traces is what has happened, wherever a crash comes in between.
+"""Tests that the traces written by cluster members conform, no matter where a crash interrupts a member.
 
-The members of a cluster run here without disk and network. A crash comes before a record is durable, after it, or after
-some messages have left.
+The members run without a real disk or network. A crash may happen before a record is durable, after it, or after only
+some of the messages were sent.
 """
 
 from __future__ import annotations
@@ -29,18 +29,18 @@ from .harness import EXTENDED_RAFT, HOTSTUFF, SPECS, TENDERMINT, replay
 THREE = {"n1": "n1:1", "n2": "n2:1", "n3": "n3:1"}
 FOUR = {**THREE, "n4": "n4:1"}
 EVENTS = 1300
-"""As many runs are made as give so many."""
+"""Each test repeats runs until it has validated at least this many events."""
 STEPS = 1500
 CRASHES_BEFORE_WRITING, CRASHES_BEFORE_SENDING = 0.01, 0.002
 
 
 class Host:
-    """One member, what its disk holds, and the letters that are on their way to it."""
+    """One member with its simulated disk and its queue of incoming messages."""
 
-    def __init__(self, name, nodes, protocol, draw):
-        self.name, self.nodes, self.protocol, self.draw = name, nodes, protocol, draw
+    def __init__(self, name, nodes, protocol, rng):
+        self.name, self.nodes, self.protocol, self.rng = name, nodes, protocol, rng
         self.checkpoint, self.records = None, []
-        self.letters = []
+        self.inbox = []
         self.start()
 
     def start(self):
@@ -49,14 +49,14 @@ class Host:
         self.draft = None
 
     def crashes(self, share):
-        if self.draw.random() >= share:
+        if self.rng.random() >= share:
             return False
         self.start()
         return True
 
     def step(self, ticks):
-        """One round, as a replica carries it out; yields what leaves."""
-        arrived, self.letters = self.letters, []
+        """Run one iteration of a replica's main loop, with random crashes. Yield the outgoing messages."""
+        arrived, self.inbox = self.inbox, []
         for sender, parts in arrived:
             self.member.message_received(sender, b"".join(parts))
         done = self.member.handle(ticks)
@@ -72,10 +72,10 @@ class Host:
             self.checkpoint, self.records, self.draft = done.checkpoint, [], None
         elif done.record is not None:
             self.records.append(done.record)
-        for letter in done.send:
+        for message in done.send:
             if self.crashes(CRASHES_BEFORE_SENDING):
                 return
-            yield letter
+            yield message
         self.member.saved()
         if len(self.records) > 30 and self.draft is None:
             state = self.member.make_checkpoint()
@@ -89,16 +89,16 @@ def begin_session():
 
 
 def run(make_protocol, folder, seed, nodes, ask):
-    """The trace of one run, and how many commands were done."""
-    draw, done = random.Random(seed), []
-    hosts = {name: Host(name, nodes, make_protocol(folder / name), draw) for name in nodes}
+    """Simulate one run. Return the merged trace and the number of completed commands."""
+    rng, done = random.Random(seed), []
+    hosts = {name: Host(name, nodes, make_protocol(folder / name), rng) for name in nodes}
     for _ in range(STEPS):
-        host = draw.choice(list(hosts.values()))
-        if draw.random() < 0.1:
+        host = rng.choice(list(hosts.values()))
+        if rng.random() < 0.1:
             host.member.request_received("c", *ask(), lambda status, _: done.append(status))
-        for dest, parts in host.step(draw.random() < 0.2):
-            if draw.random() > 0.02:
-                hosts[dest].letters.append((host.name, parts))
+        for dest, parts in host.step(rng.random() < 0.2):
+            if rng.random() > 0.02:
+                hosts[dest].inbox.append((host.name, parts))
     for host in hosts.values():
         host.member.close("the end")
     return merge([folder / name for name in nodes]), done.count(Status.DONE)
@@ -118,14 +118,14 @@ def conforms(validator: Validator, make_protocol, folder, nodes=THREE, ask=begin
 
 
 @pytest.mark.parametrize("name", REGISTERED)
-def test_what_a_crash_prevents_is_in_no_trace(tmp_path, name):
+def test_registered_protocols_conform_despite_crashes(tmp_path, name):
     protocol = find_protocol(name)
     validator = load_validator(SPECS / protocol.specification)
     conforms(validator, lambda trace: Replicated(protocol, trace), tmp_path)
 
 
 @pytest.mark.parametrize(("protocol", "specification"), [("tendermint", TENDERMINT), ("hotstuff", HOTSTUFF)])
-def test_the_same_with_members_that_sign(tmp_path, protocol, specification):
+def test_byzantine_protocols_conform_despite_crashes(tmp_path, protocol, specification):
     public_keys = make_keys(tmp_path / "keys", [*FOUR, "c"])
 
     def credentials(name):
@@ -142,5 +142,5 @@ def test_the_same_with_members_that_sign(tmp_path, protocol, specification):
     conforms(load_validator(specification), make_protocol, tmp_path, FOUR, ask)
 
 
-def test_the_same_with_raft(tmp_path):
+def test_raft_conforms_despite_crashes(tmp_path):
     conforms(load_validator(EXTENDED_RAFT), lambda trace: Raft(trace=trace), tmp_path)

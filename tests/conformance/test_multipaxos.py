@@ -1,4 +1,4 @@
-"""Without one of its rules, the Multi-Paxos core does what an oracle or MultiPaxos.tla objects to."""
+"""Tests that an oracle or MultiPaxos.tla detects each seeded bug in the Multi-Paxos core."""
 
 from __future__ import annotations
 
@@ -20,7 +20,7 @@ ELECTION = [Tick()] * 5
 
 
 class Script:
-    """Three servers to which a test delivers what it likes."""
+    """Three servers whose message delivery is controlled by the test."""
 
     def __init__(self, make_core: CoreFactory) -> None:
         self._cores = {
@@ -30,13 +30,13 @@ class Script:
         self.recorder = TraceRecorder(PROTOCOL.make_header("abc", [b"x", b"y"]))
 
     def give(self, node: str, inputs: list[Input]) -> list:
-        """What a server sends."""
+        """Feed `inputs` to a server and return the messages that it sends."""
         effects = self._cores[node].handle(inputs)
         self.recorder.record(self._tracers[node].take())
         return list(effects.send)
 
     def deliver(self, sent: list, nodes: str) -> None:
-        """Bring these messages, and all that follow from them, to some of the servers."""
+        """Deliver messages, and all resulting ones, to the servers in `nodes`. Drop messages to other servers."""
         while sent:
             message = sent.pop(0)
             if message.dest in nodes:
@@ -47,7 +47,7 @@ class Script:
 
 
 def leave_gap(script: Script) -> None:
-    """The leader a is lost when c has got the second of its commands, and nobody the first; then c leads."""
+    """Leader a fails after its second command reached c and its first reached nobody. Then c becomes leader."""
     script.deliver(script.give("a", ELECTION), "abc")
     script.give("a", [Proposal(b"x")])
     script.deliver(script.give("a", [Proposal(b"y")]), "c")
@@ -55,14 +55,14 @@ def leave_gap(script: Script) -> None:
 
 
 def answer_late(script: Script) -> None:
-    """The promise for the first ballot of a arrives in its second."""
+    """Deliver the promise for a's first ballot during its second ballot."""
     request = script.give("a", ELECTION)[0]
     script.give("a", ELECTION)
     script.deliver([request], "ab")
 
 
 def vote_twice(script: Script) -> None:
-    """The leader a votes for x alone, b and c for y in a later ballot; then a leads with the promise of c."""
+    """Let a alone vote for x, then b and c vote for y in a later ballot, then a lead again with c's promise."""
     script.deliver(script.give("a", ELECTION), "abc")
     script.give("a", [Proposal(b"x")])
     script.deliver(script.give("b", ELECTION), "bc")
@@ -76,7 +76,7 @@ SCRIPTS = {
     "counts old answers": answer_late,
     "takes the first vote": vote_twice,
 }
-"""For seeded bugs that show in few random runs."""
+"""Scripted scenarios for the seeded bugs that random runs rarely expose."""
 
 
 def test_a_gap_is_filled() -> None:
@@ -106,5 +106,5 @@ def test_a_missing_rule_is_noticed(bug: str) -> None:
 
 
 def test_a_snapshot_of_many_slots_is_installed_in_one_way():
-    """Each slot was chosen by several quorums: to tell these apart would give 2^41 successors."""
+    """Several quorums chose each slot. A specification that distinguished them would have 2^41 successors here."""
     assert run_campaign(PROTOCOL, [512]).faults == []

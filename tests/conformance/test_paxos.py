@@ -1,8 +1,6 @@
-"""Every run of the Paxos core is a behaviour of Paxos.tla; without one of its rules some run is not.
+"""Tests that runs of the Paxos core conform to Paxos.tla, and that the seeded bugs are detected.
 
-python -m tests.conformance.test_paxos 2000
-
-runs so many seeds.
+To validate more seeds: python -m tests.conformance.test_paxos 2000
 """
 
 from __future__ import annotations
@@ -25,7 +23,7 @@ from .replication_campaign import find_objection
 RUNS = 60
 MAX_SEEDS = 80
 SHOWN_BY_RUNS = ("ignores votes", "takes any vote", "half is enough", "forgets its vote")
-"""Seeded bugs that an oracle finds soon; the others take hundreds of runs."""
+"""The seeded bugs that an oracle finds within a few runs. The others need hundreds."""
 
 
 @pytest.fixture(scope="module")
@@ -63,7 +61,7 @@ def test_a_missing_rule_is_noticed_in_a_service(bug: str) -> None:
 
 
 @pytest.mark.parametrize("bug", SHOWN_BY_RUNS)
-def test_an_oracle_objects(bug: str) -> None:
+def test_the_agreement_oracle_detects_the_bug(bug: str) -> None:
     with pytest.raises(OracleViolation, match="agreement"):
         for seed in range(MAX_SEEDS):
             simulate(seed, scenario_of(seed, bug), make_core=SEEDED[bug])

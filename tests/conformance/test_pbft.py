@@ -1,4 +1,4 @@
-"""Runs of the PBFT cores under attack are behaviours of PBFT.tla; without one of the guards some run is not."""
+"""Tests that PBFT runs under attack conform to PBFT.tla, and that the seeded bugs are detected."""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""Traces against PBFT.tla: a run with a view change beside a faulty primary, and runs that must not be."""
+"""Tests PBFT.tla with scripted traces: a valid view change away from a faulty primary, and invalid variants."""
 
 from __future__ import annotations
 
@@ -42,7 +42,7 @@ def event(action: str, obs: Event | None = None, **args: Any) -> Event:
 
 
 def view_change(sender: str, *prepared: list[Any]) -> Event:
-    """The VIEW-CHANGE for view 1 that reports batches as <<view, seqno, batch>>."""
+    """Build a VIEW-CHANGE message for view 1. Each prepared entry is [view, sequence number, batch]."""
     reported = {"#set": [{"#tup": entry} for entry in prepared]}
     return {"type": "VIEW-CHANGE", "view": 1, "stable": 0, "prepared": reported, "sender": sender}
 
@@ -54,15 +54,15 @@ def changes(*messages: Event) -> Event:
 REQUESTED = [event("SendRequest", r=X), event("SendRequest", r=Y)]
 VOTED = [event("AcceptPrePrepare", {f"view[{i}]": 0}, i=i, n=1, b=[X]) for i in ("r1", "r2")]
 PREPARED = [*REQUESTED, *VOTED, event("SendCommit", i="r1", n=1, b=[X])]
-GONE = [
+VIEW_CHANGE_SENT = [
     event("Timeout", {"view[r1]": 0}, i="r1"),
     *(event("SendViewChange", {f"view[{i}]": 1, f"active[{i}]": False}, i=i, v=1) for i in ("r1", "r2")),
 ]
 PROOF = changes(view_change("r0"), view_change("r1", [0, 1, [X]]), view_change("r2"))
 
 
-def begun(proof: Event, order: list[Any]) -> list[Event]:
-    """Replica 1 sends the NEW-VIEW, the other two accept it."""
+def new_view(proof: Event, order: list[Any]) -> list[Event]:
+    """Return the events in which r1 sends the NEW-VIEW and r2 and r3 accept it."""
     return [
         event("SendNewView", {"active[r1]": True, "low[r1]": 0}, i="r1", V=proof, order=order),
         *(
@@ -74,8 +74,8 @@ def begun(proof: Event, order: list[Any]) -> list[Event]:
 
 RUN = [
     *PREPARED,
-    *GONE,
-    *begun(PROOF, [[X]]),
+    *VIEW_CHANGE_SENT,
+    *new_view(PROOF, [[X]]),
     *(event("SendCommit", i=i, n=1, b=[X]) for i in ("r2", "r1")),
     *(event("Execute", {f"executed[{i}]": 1}, i=i, n=1) for i in ("r2", "r1")),
     event("AcceptReply", r=X, result=1),
@@ -92,8 +92,8 @@ def test_a_run_conforms(validator: Validator) -> None:
 
 
 @pytest.mark.parametrize("length", range(1, len(RUN)))
-def test_an_event_twice_is_one_too_many(validator: Validator, length: int) -> None:
-    """All but what may be repeated: a request is sent again, a timer expires again."""
+def test_a_repeated_event_is_refused(validator: Validator, length: int) -> None:
+    """Repeating an event is refused, except for resending a request and for a timer that expires again."""
     if RUN[length - 1]["action"] in ("SendRequest", "Timeout"):
         pytest.skip("may be repeated")
     result = replay(validator, numbered(HEADER, [*RUN[:length], RUN[length - 1]]))
@@ -116,24 +116,24 @@ WRONG = {
         *PREPARED,
         event("Execute", i="r1", n=1),
     ],
-    "a COMMIT after the VIEW-CHANGE": [*PREPARED, *GONE, event("SendCommit", i="r2", n=1, b=[X])],
-    "a vote before the NEW-VIEW": [*PREPARED, *GONE, event("AcceptPrePrepare", i="r2", n=1, b=[X])],
+    "a COMMIT after the VIEW-CHANGE": [*PREPARED, *VIEW_CHANGE_SENT, event("SendCommit", i="r2", n=1, b=[X])],
+    "a vote before the NEW-VIEW": [*PREPARED, *VIEW_CHANGE_SENT, event("AcceptPrePrepare", i="r2", n=1, b=[X])],
     "a NEW-VIEW that rests on two senders": [
         *PREPARED,
-        *GONE,
-        *begun(changes(view_change("r0"), view_change("r0", [0, 1, [X]]), view_change("r1", [0, 1, [X]])), [[X]]),
+        *VIEW_CHANGE_SENT,
+        *new_view(changes(view_change("r0"), view_change("r0", [0, 1, [X]]), view_change("r1", [0, 1, [X]])), [[X]]),
     ],
-    "a NEW-VIEW that leaves out what was prepared": [*PREPARED, *GONE, *begun(PROOF, [])],
-    "a NEW-VIEW that orders another batch": [*PREPARED, *GONE, *begun(PROOF, [[Y]])],
+    "a NEW-VIEW that leaves out what was prepared": [*PREPARED, *VIEW_CHANGE_SENT, *new_view(PROOF, [])],
+    "a NEW-VIEW that orders another batch": [*PREPARED, *VIEW_CHANGE_SENT, *new_view(PROOF, [[Y]])],
     "a VIEW-CHANGE that reports what was never prepared": [
         *PREPARED,
-        *GONE,
-        *begun(changes(view_change("r0", [0, 1, [Y]]), view_change("r1", [0, 1, [X]]), view_change("r2")), [[Y]]),
+        *VIEW_CHANGE_SENT,
+        *new_view(changes(view_change("r0", [0, 1, [Y]]), view_change("r1", [0, 1, [X]]), view_change("r2")), [[Y]]),
     ],
     "a VIEW-CHANGE that its sender did not send": [
         *PREPARED,
-        *GONE,
-        *begun(changes(view_change("r0"), view_change("r1"), view_change("r2")), []),
+        *VIEW_CHANGE_SENT,
+        *new_view(changes(view_change("r0"), view_change("r1"), view_change("r2")), []),
     ],
     "a checkpoint that one correct replica and a faulty one have": [
         *RUN[: next(k for k, e in enumerate(RUN) if e["action"] == "TakeCheckpoint") + 1],
@@ -144,12 +144,12 @@ WRONG = {
 
 
 @pytest.mark.parametrize("name", WRONG)
-def test_a_run_that_must_not_be(validator: Validator, name: str) -> None:
+def test_an_invalid_run_is_refused(validator: Validator, name: str) -> None:
     result = replay(validator, numbered(HEADER, WRONG[name]))
     assert result.exit_code == 1
 
 
-def test_a_faulty_replica_proves_what_can_be_proven(validator: Validator) -> None:
-    """Beside the wrong ones above: the same VIEW-CHANGE with a report that is true."""
+def test_a_faulty_replica_may_report_a_batch_that_was_prepared(validator: Validator) -> None:
+    """Control for the invalid traces: a faulty replica's VIEW-CHANGE is accepted if its report is true."""
     proof = changes(view_change("r0", [0, 1, [X]]), view_change("r1", [0, 1, [X]]), view_change("r2"))
-    assert replay(validator, numbered(HEADER, [*PREPARED, *GONE, *begun(proof, [[X]])])).exit_code == 0
+    assert replay(validator, numbered(HEADER, [*PREPARED, *VIEW_CHANGE_SENT, *new_view(proof, [[X]])])).exit_code == 0

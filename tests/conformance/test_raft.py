@@ -1,4 +1,4 @@
-"""Every run of the Raft core is a behaviour of Raft.tla; without one of its guards some run within 50 is not."""
+"""Tests that runs of the Raft core conform to Raft.tla, and that each seeded bug is detected within 50 seeds."""
 
 from __future__ import annotations
 
@@ -21,7 +21,7 @@ from .raft_campaign import run_campaign
 SEEDS = 8
 SERVICE_SEEDS = 3
 RUNS = 140
-"""Runs in all scenarios in turn; with those of the other tests there are more than 200."""
+"""Number of campaign runs across all scenarios. With the other tests here, more than 200 runs are validated."""
 MAX_SEEDS = 50
 FOUND_IN_SERVICES = [bug for bug in SERVICE_BUGS if bug.scenario is not None]
 FOUND_IN_RUNS = [bug for bug in SEEDED_BUGS.values() if bug.scenario is not None]
@@ -63,7 +63,7 @@ def test_runs_of_services_conform_and_take_every_action() -> None:
 
 @pytest.mark.parametrize("part", range(4))
 @pytest.mark.sampled(4)
-def test_no_oracle_objects_and_every_trace_conforms(part: int) -> None:
+def test_every_run_passes_the_oracles_and_conforms(part: int) -> None:
     campaign = run_campaign(range(1000 + part * RUNS // 4, 1000 + (part + 1) * RUNS // 4))
     assert campaign.runs == RUNS // 4 and campaign.faults == []
 
@@ -100,7 +100,7 @@ NOT_THE_SAME = {
     "KeepVoteInTerm": "the specification forgets the vote at every request of the leader, the core where it steps down",
     "RefuseStaleLeader": "a leader of the specification has no step for an earlier request, the core refuses it",
 }
-"""Guards whose lack is not the same thing in the core and in the specification."""
+"""Guards whose removal has different effects in the core and in the specification, with the reason."""
 
 
 @pytest.mark.parametrize("bug", FOUND_IN_RUNS, ids=[bug.guard for bug in FOUND_IN_RUNS])

@@ -1,4 +1,4 @@
-"""Services on every registered protocol keep their guarantees in the simulator, and conform to their specification."""
+"""Tests that a simulated service on each registered protocol passes the oracles and conforms to its specification."""
 
 from __future__ import annotations
 
@@ -9,5 +9,5 @@ from .replication_campaign import CI_RUNS, assert_all_well
 
 
 @pytest.mark.parametrize("name", REGISTERED)
-def test_all_is_well(name: str, request: pytest.FixtureRequest) -> None:
+def test_runs_pass_the_oracles_and_conform(name: str, request: pytest.FixtureRequest) -> None:
     assert_all_well(find_protocol(name), CI_RUNS if request.config.getoption("--all-cases") else CI_RUNS // 3)

@@ -1,4 +1,4 @@
-"""Faults seeded into good traces are refused, and what is said first names what was done."""
+"""Tests that faults injected into valid traces are refused, and that the first message or hint names the cause."""
 
 from __future__ import annotations
 

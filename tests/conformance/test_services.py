@@ -1,4 +1,4 @@
-"""What real processes do, killed ones included, is allowed by the specification."""
+"""Tests that the traces of real cluster processes conform, even when processes are killed."""
 
 from __future__ import annotations
 
@@ -36,7 +36,10 @@ def test_a_cluster_whose_members_are_killed_conforms(tmp_path, request, protocol
 
 
 def test_members_are_killed_while_another_attacks(tmp_path, request):
-    """One round with one protocol; with `--crashes 80` twenty with each. The specification of PBFT has no restarts."""
+    """By default run one round of Tendermint; `--crashes 80` runs twenty rounds of each protocol.
+
+    PBFT's trace is not validated here, because its specification has no restarts.
+    """
     rounds = max(1, request.config.getoption("--crashes") // 4)
     for protocol in BYZANTINE if rounds > 1 else ["tendermint"]:
         folder = tmp_path / protocol
@@ -57,7 +60,7 @@ def test_members_are_killed_while_another_attacks(tmp_path, request):
 
 
 def test_pbft_conforms_although_the_primary_is_killed(tmp_path, request):
-    """The specification has no restarts: the killed member counts as faulty, so that each cluster can lose one."""
+    """PBFT.tla has no restarts, so a killed member counts as faulty. Each cluster therefore loses only one."""
     for number in range(max(1, request.config.getoption("--crashes") // 2)):
         folder = tmp_path / str(number)
         cluster = make_cluster(folder, "pbft", dict(zip(NAMES, free_addresses(4), strict=True)))

@@ -1,4 +1,4 @@
-"""Runs of the Tendermint core under attack are behaviours of Tendermint.tla; without one of the rules some are not."""
+"""Tests that Tendermint runs under attack conform to Tendermint.tla, and that the seeded bugs are detected."""
 
 from __future__ import annotations
 

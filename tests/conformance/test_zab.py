@@ -1,5 +1,4 @@
-"""Every run of the Zab core is a behaviour of Zab.tla, and its clients are served; without one of its rules somebody
-objects."""
+"""Tests that Zab runs serve their clients and conform to Zab.tla, and that the seeded bugs are detected."""
 
 from __future__ import annotations
 
@@ -13,7 +12,7 @@ from ..impl.zab.seeded import SEEDED
 from .replication_campaign import assert_all_well, find_objection
 
 LIMITS = {"retained": 1, "max_message_bytes": 60, "max_unanswered": 2, "max_applied": 3}
-"""So low that snapshots and histories come in parts."""
+"""Limits low enough that snapshots and histories are sent in several parts."""
 
 
 @pytest.mark.parametrize("limits", [{}, LIMITS], ids=["default", "low"])

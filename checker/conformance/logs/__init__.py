@@ -1,1 +1,1 @@
-"""Reads what systems write of their runs: files as they are found, lines in several formats, the logs of many nodes."""
+"""Reads a system's own logs as traces: handles damaged files, parses several line formats, and merges nodes' logs."""

@@ -1,4 +1,4 @@
-"""Reads the text of a trace or log as a crash, a compressor or an editor has left it."""
+"""Reads the text of a trace or log file, coping with gzip, truncation and the zero bytes that a crash leaves."""
 
 from __future__ import annotations
 
@@ -16,46 +16,46 @@ from ....model.source import Source
 STANDARD_INPUT = "-"
 GZIP = b"\x1f\x8b"
 MAX_UNPACKED = 2**30
-"""Bytes that a gzip file may hold."""
+"""Maximum decompressed size of a gzip file, in bytes."""
 ZEROS = re.compile("\0+")
 
 
 @dataclass(frozen=True)
 class Recording:
-    """The text of one file. `warnings` say what is missing from it."""
+    """The text of one trace or log file, with warnings about data that is missing from it."""
 
     source: Source
     warnings: list[str] = field(default_factory=list)
 
     @cached_property
     def last_line(self) -> int | None:
-        """The number of the last line where no line end follows it, so that it may be cut; otherwise None."""
+        """Return the number of the last line if it has no newline and so may be truncated, else None."""
         text = self.source.text.rstrip(" ")
         return None if not text or text.endswith("\n") else text.count("\n") + 1
 
     @cached_property
     def _undecoded(self) -> dict[int, int]:
-        """Lines with bytes that are not UTF-8 → the offset of the first one."""
+        """Map each line that has invalid UTF-8 to the offset of its first invalid byte."""
         found: dict[int, int] = {}
         for offset in self.source.undecoded:
             found.setdefault(self.source.place(offset).line, offset)
         return found
 
     def check_encoding(self, line: int) -> None:
-        """Raises TraceError where the line holds bytes that are not UTF-8."""
+        """Raise TraceError if the line is not valid UTF-8."""
         if line in self._undecoded:
             raise TraceError("this is not UTF-8, in which JSON is written", self.source.place(self._undecoded[line]))
 
 
 def cut_line(recording: Recording) -> str:
-    """The warning of a last line that is cut."""
+    """Return the warning for a truncated last line."""
     return f"line {recording.last_line} is cut and left out: later events may be missing too"
 
 
 def read_recording(path: Path) -> Recording:
-    """The text of the file at `path`, unpacked if it is a gzip file; of standard input, if the path is `-`.
+    """Read the file at `path`, decompressing it if it is gzipped. `-` means standard input.
 
-    Raises InputError where it cannot be read.
+    Raises InputError if the file cannot be read.
     """
     is_standard_input = str(path) == STANDARD_INPUT
     data = sys.stdin.buffer.read() if is_standard_input else read_data(path)
@@ -68,7 +68,7 @@ def read_recording(path: Path) -> Recording:
     source = decode(data, name, None if is_standard_input else path)
     zeros = ZEROS.search(source.text)
     if zeros is not None:
-        # A file system that loses power leaves zeros where it had made room, but not written yet.
+        # After a power loss, blocks that were allocated but not yet written read as zeros.
         count, line = source.text.count("\0"), source.place(zeros.start()).line
         warnings.append(f"{count:,} zero bytes from line {line} on, as a crash leaves them: events may be missing")
         source = Source(name, source.text.replace("\0", " "), source.path, source.undecoded)
@@ -76,7 +76,7 @@ def read_recording(path: Path) -> Recording:
 
 
 def _unpacked(data: bytes, name: str) -> tuple[bytes, bool]:
-    """What a gzip file holds, and whether it is all there."""
+    """Decompress gzip data. Return the content, and False if the stream is truncated."""
     parts: list[bytes] = []
     left = MAX_UNPACKED
     while data:

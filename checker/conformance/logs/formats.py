@@ -1,4 +1,4 @@
-"""The fields of one line of a log, in each of the formats that systems write."""
+"""Parses log lines into fields, for the JSON, logfmt and plain text formats."""
 
 from __future__ import annotations
 
@@ -17,15 +17,15 @@ PAIR = re.compile(r'([^\s="]+)=("(?:[^"\\]|\\.)*"|\S*)')
 NUMBER = re.compile(r"-?(0|[1-9][0-9]*)(\.[0-9]+)?")
 WORDS: dict[str, bool | None] = {"true": True, "false": False, "null": None}
 UNITS = ((1e17, 1), (1e14, 1_000), (1e11, 1_000_000))
-"""From which number on a time is in units of so many nanoseconds: as seconds it would be centuries ahead."""
+"""(smallest timestamp, nanoseconds per unit) for guessing a unit. Read as seconds, these would be centuries ahead."""
 SECOND = 1_000_000_000
 
 
 class Lines:
-    """The lines of one log that have fields. `ignored` counts the others."""
+    """Iterates over the parseable lines of one log. `ignored` counts the other lines."""
 
     def __init__(self, recording: Recording, log: Log, mentions_event: Callable[[str], bool]) -> None:
-        """`mentions_event` says of a damaged line whether it may have been an event."""
+        """`mentions_event` returns True for a damaged line that may have been an event."""
         self.recording = recording
         self.log = log
         self.mentions_event = mentions_event
@@ -33,7 +33,7 @@ class Lines:
         self.is_cut = False
 
     def __iter__(self) -> Iterator[tuple[int, dict[str, Any]]]:
-        """The numbers of the lines with their fields. Raises TraceError where a line with an event is damaged."""
+        """Yield (line number, fields) pairs. Raises TraceError if a line with an event is damaged."""
         if self.log.format == "json":
             objects = JsonLines(self.recording, self.mentions_event)
             yield from objects
@@ -60,12 +60,12 @@ def _text(text: str, log: Log) -> dict[str, Any] | None:
 
 
 def groups(found: re.Match[str]) -> dict[str, Any]:
-    """The named groups of a match as fields."""
+    """Convert the named groups of a match to fields."""
     return {name: _scalar(value) for name, value in found.groupdict().items() if value is not None}
 
 
 def _scalar(text: str) -> Any:
-    """What a value means that is written without types: a number, a truth value, JSON data, or else itself."""
+    """Interpret untyped text as a boolean, null, number or JSON data, or else keep it as a string."""
     if text in WORDS:
         return WORDS[text]
     if NUMBER.fullmatch(text):
@@ -79,7 +79,7 @@ def _scalar(text: str) -> Any:
 
 
 def field_at(fields: dict[str, Any], name: str) -> Any:
-    """The field of that name, or, for `event.name`, the one within another; None where there is none."""
+    """Look up a field, or a nested field such as `event.name`. Return None if it is missing."""
     if name in fields:
         return fields[name]
     value: Any = fields
@@ -94,9 +94,9 @@ def field_at(fields: dict[str, Any], name: str) -> Any:
 
 
 def nanoseconds(value: Any) -> int:
-    """The time that a field holds: a number, a date with a time in ISO 8601, or a time of day.
+    """Convert a timestamp (a number, an ISO 8601 date and time, or a time of day) to nanoseconds.
 
-    Raises TraceError, without a place, where it is none.
+    Raises TraceError without a location if the value is not a time.
     """
     if isinstance(value, str) and NUMBER.fullmatch(value):
         value = float(value) if "." in value else int(value)

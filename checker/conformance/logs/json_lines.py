@@ -1,4 +1,4 @@
-"""JSON objects, one a line, among lines of other kinds."""
+"""Reads one JSON object per line, skipping lines that are not JSON."""
 
 from __future__ import annotations
 
@@ -16,25 +16,25 @@ from ..json_places import stretch
 from .files import Recording
 
 ESCAPE = re.compile(r"\\u[dD][89abAB]\w\w\\u[dD][c-fC-F]\w\w|(?P<half>\\u[dD][89a-fA-F]\w\w)|\\.")
-"""An escape in a JSON string; `half` is a surrogate without its partner, which is no character."""
-BEGUN = re.compile(r"|-|\.|[eE][+-]?|t(ru?)?|f(a(ls?)?)?|n(ul?)?|u[0-9a-fA-F]{0,4}")
-"""What may be left of a JSON value of one word, or of an escape, where a line was cut."""
+"""Matches an escape in a JSON string. The group `half` is an unpaired surrogate, which is not a character."""
+TRUNCATED_TOKEN = re.compile(r"|-|\.|[eE][+-]?|t(ru?)?|f(a(ls?)?)?|n(ul?)?|u[0-9a-fA-F]{0,4}")
+"""Matches what remains of a JSON literal, number or escape when a line is truncated inside it."""
 
 
 @dataclass(slots=True)
 class JsonLines:
-    """The objects of one text. `ignored` counts the lines that hold no JSON, such as what a library has printed."""
+    """Iterates over the JSON objects in a file. `ignored` counts the other lines, such as a library's debug output."""
 
     recording: Recording
     mentions_event: Callable[[str], bool] | None = None
-    """For logs, whose lines may be anything: whether a damaged line may have been an event."""
+    """Set for logs, which may contain any text. Returns True for a damaged line that may have been an event."""
     ignored: int = 0
     is_cut: bool = False
-    """Whether the last line ends within its object. It is left out."""
+    """True if the last line ends in the middle of an object. That line is skipped."""
     _first_ignored: TraceError | None = field(default=None)
 
     def __iter__(self) -> Iterator[tuple[int, dict[str, Any]]]:
-        """The objects with the numbers of their lines. Raises TraceError where a line holds a damaged one."""
+        """Yield (line number, object) pairs. Raises TraceError if a line holds a damaged event."""
         source = self.recording.source
         has_objects = False
         for number, text in enumerate(source.lines, 1):
@@ -71,7 +71,7 @@ class JsonLines:
         return text.lstrip().startswith("{") and (self.mentions_event is None or self.mentions_event(text))
 
     def _read(self, number: int, text: str) -> Any:
-        """The JSON data of a line. Raises TraceError; `is_cut` says whether that is because it is cut."""
+        """Parse one line of JSON. On failure raise TraceError, and set `is_cut` if the line is truncated."""
         source = self.recording.source
         pairs = _unique if self.mentions_event is None else None
         try:
@@ -80,7 +80,7 @@ class JsonLines:
             is_last = number == self.recording.last_line
             self.is_cut = is_last and text.lstrip().startswith("{") and _is_cut(text, error)
             raise _no_json(source, number, error.colno, error.msg) from error
-        except _Repeated as error:
+        except _DuplicateKey as error:
             column = max(0, text.rfind(json.dumps(str(error), ensure_ascii=False))) + 1
             raise _no_json(source, number, column, f"the key `{error}` stands twice in one object") from error
         except RecursionError as error:
@@ -90,7 +90,7 @@ class JsonLines:
 
 
 def check_characters(source: Source, line: int) -> None:
-    """Raises TraceError where a JSON string holds half a character."""
+    """Raise TraceError if a JSON string in the line has an unpaired surrogate."""
     text = source.line(line)
     for escape in ESCAPE.finditer(text) if "\\u" in text else ():
         if escape["half"]:
@@ -102,27 +102,29 @@ def check_characters(source: Source, line: int) -> None:
 
 
 def read_number(text: str) -> int | float:
-    """What a number with a point or exponent is. As JSON Schema has it, `1.0` is an integer."""
+    """Parse a number with a decimal point or an exponent. As in JSON Schema, `1.0` is an integer."""
     number = Decimal(text)
     is_integer = number.adjusted() < PYTHON_DIGITS and number == number.to_integral_value()
     return int(number) if is_integer else float(text)
 
 
-class _Repeated(Exception):
-    """A key that stands twice in one object."""
+class _DuplicateKey(Exception):
+    """A JSON object has a duplicate key."""
 
 
 def _unique(pairs: list[tuple[str, Any]]) -> dict[str, Any]:
     out = dict(pairs)
     if len(out) < len(pairs):
         seen: set[str] = set()
-        raise _Repeated(next(key for key, _ in pairs if key in seen or seen.add(key)))
+        raise _DuplicateKey(next(key for key, _ in pairs if key in seen or seen.add(key)))
     return out
 
 
 def _is_cut(text: str, error: json.JSONDecodeError) -> bool:
-    """Whether the line would go on as JSON if there were more of it."""
-    return error.msg.startswith("Unterminated string") or BEGUN.fullmatch(text.rstrip(), error.pos) is not None
+    """Return True if parsing failed only because the line ends too early."""
+    return (
+        error.msg.startswith("Unterminated string") or TRUNCATED_TOKEN.fullmatch(text.rstrip(), error.pos) is not None
+    )
 
 
 def _no_json(source: Source, line: int, column: int, why: str) -> TraceError:

@@ -1,4 +1,4 @@
-"""What the mapping takes from the fields of an event: arguments for its actions, and observations."""
+"""Derives action arguments and observations from an event's fields, as the mapping specifies."""
 
 from __future__ import annotations
 
@@ -18,7 +18,7 @@ PLAIN_KEY = re.compile(r"\w+")
 
 
 def mapped(trace: Trace, mapping: Mapping, module: ir.ResolvedModule) -> Trace:
-    """The trace with what the mapping takes from the fields of its events. Raises TraceError where one is missing."""
+    """Return the trace with arguments and observations filled in. Raises TraceError if an observed field is missing."""
     rules = {name: rule for name, rule in mapping.events.items() if rule.observe or rule.before or mapping.log}
     if trace.is_mapped or not rules:
         return trace
@@ -28,7 +28,7 @@ def mapped(trace: Trace, mapping: Mapping, module: ir.ResolvedModule) -> Trace:
 
 
 def _arguments(rule: Rule, module: ir.ResolvedModule) -> list[str]:
-    """The fields that the actions of an event take their arguments from."""
+    """Return the names of the fields that supply arguments to the rule's actions."""
     names: dict[str, None] = {}
     for member in (member for alternative in rule.alternatives for member in alternative):
         action = module.definitions.get(member.action)
@@ -54,7 +54,7 @@ def _mapped(event: Event, rules: MappingType[str, Rule], arguments: MappingType[
 
 
 def _observed(event: Event, origins: MappingType[str, str]) -> dict[str, Any]:
-    """Path → value, for paths such as `held[$node]` and the fields that hold their values."""
+    """Build observations (path → value) from `origins`, which maps paths such as `held[$node]` to event fields."""
     found: dict[str, Any] = {}
     for path, name in origins.items():
         value = event.node if name == NODE else field_at(event.fields, name)

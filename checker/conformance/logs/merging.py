@@ -1,4 +1,4 @@
-"""The order of the events of several nodes: as much of it as their times or vector clocks are sure of."""
+"""Merges the events of several nodes into the partial order that their timestamps or vector clocks guarantee."""
 
 from __future__ import annotations
 
@@ -15,7 +15,7 @@ from ....model.source import Source, Span
 
 @dataclass(slots=True)
 class Line:
-    """One event as it was logged. Events of one `chain` (a node, or a file) are ordered as they stand."""
+    """One logged event. Events in the same `chain` (a node or a file) keep their order from the log."""
 
     source: Source
     number: int
@@ -25,17 +25,17 @@ class Line:
     fields: dict[str, Any]
     message: str | None = None
     time: int = 0
-    """In nanoseconds; 0 where no order depends on it."""
+    """Timestamp in nanoseconds, or 0 if the mapping names no time field."""
     clock: dict[str, int] | None = None
 
     @property
     def place(self) -> Span:
-        """The whole line."""
+        """Return the span of the whole line."""
         return Span(self.source, self.number, 1, self.number, max(1, len(self.source.line(self.number))))
 
 
 Order = tuple[list[Line], list[tuple[int, ...] | None]]
-"""Events in an order that may be theirs, and for each which ones must come before it: None means all."""
+"""The events in one valid order, and the indices of each one's predecessors (None: all earlier events)."""
 
 
 def ordered(
@@ -46,9 +46,10 @@ def ordered(
     *,
     is_whole: bool = True,
 ) -> Order:
-    """The events of the files of one run, by `file`, `time`, `clocks` or `nodes`. Raises TraceError.
+    """Order the events of one run by `file`, `time`, `clocks` or `nodes`. Raises TraceError.
 
-    Those of one message come after the event of `sending` that sends it; a run that `is_whole` has that event.
+    Events with a message id come after the event in `sending` with the same id. If `is_whole` is true, that sending
+    event must exist.
     """
     if order == "file":
         lines = [line for file in files for line in file]
@@ -68,9 +69,9 @@ def ordered(
 
 
 def _chains(files: Sequence[Sequence[Line]]) -> list[list[Line]]:
-    """The events of each chain in their order, their times never going back.
+    """Group the events into chains, adjusting timestamps so that they never decrease within a chain.
 
-    Where the events of a node stand in several files, its one clock orders them.
+    If a node's events are spread over several files, they are merged by timestamp.
     """
     parts: dict[Hashable, list[list[Line]]] = {}
     for file in files:
@@ -78,7 +79,7 @@ def _chains(files: Sequence[Sequence[Line]]) -> list[list[Line]]:
         for line in file:
             of_file.setdefault(line.chain, []).append(line)
         for chain, lines in of_file.items():
-            # A clock that was set back must not order events of the node against their order in the file.
+            # If a node's clock was set back, the order in the file takes precedence.
             for line, latest in zip(lines, accumulate((line.time for line in lines), max), strict=True):
                 line.time = latest
             parts.setdefault(chain, []).append(lines)
@@ -86,11 +87,11 @@ def _chains(files: Sequence[Sequence[Line]]) -> list[list[Line]]:
 
 
 Place = tuple[int, int]
-"""A chain, and the position in it."""
+"""The index of a chain, and a position in that chain."""
 
 
 def _before_by_time(chains: list[list[Line]], skew: int) -> list[list[list[Place]]]:
-    """For each event the last one of each other chain that is earlier, whatever is wrong with the clocks."""
+    """For each event, find the last event of every other chain that is earlier by more than `skew`."""
     times = [[line.time for line in chain] for chain in chains]
     return [
         [
@@ -106,7 +107,7 @@ def _before_by_time(chains: list[list[Line]], skew: int) -> list[list[list[Place
 
 
 def _before_by_clocks(chains: list[list[Line]]) -> list[list[list[Place]]]:
-    """For each event the last one of each other node that its vector clock has seen."""
+    """For each event, find the last event of every other node that its vector clock includes."""
     own: dict[str, tuple[int, list[int]]] = {}
     for index, chain in enumerate(chains):
         ticks: list[int] = []
@@ -135,7 +136,7 @@ def _seen(line: Line, own: dict[str, tuple[int, list[int]]]) -> list[Place]:
             index, ticks = own[node]
             last = bisect_right(ticks, tick)
             if last:
-                # Of several events of one tick only the first has happened for sure.
+                # If several events share a tick, only the first is certain to have happened before.
                 found.append((index, bisect_left(ticks, ticks[last - 1])))
     return found
 
@@ -143,7 +144,7 @@ def _seen(line: Line, own: dict[str, tuple[int, list[int]]]) -> list[Place]:
 def _after_sending(
     chains: list[list[Line]], before: list[list[list[Place]]], sending: frozenset[str], *, is_whole: bool
 ) -> None:
-    """Put the event that sends a message before all others that bear its id."""
+    """Add constraints to `before` so that a message is sent before any other event with its id."""
     sent: dict[str, Place] = {}
     for index, chain in enumerate(chains):
         for at, line in enumerate(chain):
@@ -164,10 +165,10 @@ def _after_sending(
 
 
 def _in_one_order(chains: list[list[Line]], before: list[list[list[Place]]]) -> Order:
-    """All events, each after those before it, and otherwise by time."""
+    """Sort the events topologically, breaking ties by timestamp."""
     positions: list[list[int]] = [[] for _ in chains]
     waiting: dict[Place, list[int]] = {}
-    """Events that are not in the order yet → chains whose next event needs them."""
+    """Event not yet output → the chains whose next event is waiting for it."""
     known = [[-1] * len(chains) for _ in chains]
     lines: list[Line] = []
     after: list[tuple[int, ...]] = []
@@ -188,10 +189,10 @@ def _in_one_order(chains: list[list[Line]], before: list[list[list[Place]]]) -> 
         positions[index].append(len(lines))
         lines.append(chains[index][at])
         after.append(tuple(sorted(needed)))
-        for following in [index, *waiting.pop((index, at), [])]:
-            if len(positions[following]) < len(chains[following]):
-                line = chains[following][len(positions[following])]
-                heapq.heappush(ready, (line.time, line.number, following))
+        for resumed in [index, *waiting.pop((index, at), [])]:
+            if len(positions[resumed]) < len(chains[resumed]):
+                line = chains[resumed][len(positions[resumed])]
+                heapq.heappush(ready, (line.time, line.number, resumed))
     if len(lines) < sum(map(len, chains)):
         place = min(waiting)
         line = chains[place[0]][place[1]]

@@ -1,4 +1,4 @@
-"""Runs: which files make one, and the trace that their lines are under a mapping."""
+"""Groups log files into runs, and converts the lines of each run to a trace using the mapping."""
 
 from __future__ import annotations
 
@@ -21,17 +21,17 @@ from .json_lines import check_characters
 from .merging import Line, ordered
 from .table import FILE, Log
 
-PACKED = ".gz"
+GZIP_SUFFIX = ".gz"
 SEPARATOR = " "
-"""Stands between the values of the fields that name an event."""
-MISSPELT = 0.85
-"""How alike two names of events have to be for one to be taken for the other, written wrongly."""
+"""Joins the field values when several fields make up an event's name."""
+TYPO_SIMILARITY = 0.85
+"""Minimum similarity at which an unknown event name is reported as a likely typo."""
 MAX_NAMES = 6
-"""Names of events that an error lists."""
+"""Maximum number of event names listed in an error."""
 
 
 def runs(paths: Iterable[Path], log: Log) -> list[Path]:
-    """The runs that files and folders hold, each a file or the folder of its files. Raises InputError."""
+    """Return one path per run: a log file, or a folder whose logs form one run. Raises InputError."""
     found: list[Path] = []
     for path in paths:
         inside = _logs_in(path, log, "**/") if _is_folder(path) else [path]
@@ -57,11 +57,11 @@ def _logs_in(folder: Path, log: Log, below: str = "") -> list[Path]:
 
 
 def read_run(path: Path, mapping: Mapping, spec: str) -> Trace:
-    """The trace of one run of the module `spec`: of a file, or of all logs in a folder.
+    """Read one run, a file or a folder of logs, as a trace of the module `spec`.
 
     Raises:
         InputError: a file cannot be read.
-        TraceError: the logs are damaged, or hold no events that the mapping knows.
+        TraceError: the logs are damaged, or hold no event that the mapping knows.
     """
     log = mapping.log
     if log is None:
@@ -88,7 +88,7 @@ def read_run(path: Path, mapping: Mapping, spec: str) -> Trace:
 
 
 def read_lines(recording: Recording, path: Path, mapping: Mapping, spec: str, first: int) -> Trace:
-    """The events in some lines of a log, whose order is that of the run; the first of them has the number `first`."""
+    """Convert a batch of log lines, which must be in run order, to a trace whose events are numbered from `first`."""
     log = mapping.log
     assert log is not None
     if _order(log, 1) != "file" or log.sending:
@@ -101,7 +101,7 @@ def read_lines(recording: Recording, path: Path, mapping: Mapping, spec: str, fi
 
 
 def _event(line: Line, seq: int, after: tuple[int, ...] | None, root: JsonPath | None) -> Event:
-    """The event of a line; what the mapping takes from its fields comes later (`mapped`)."""
+    """Convert a log line to an Event. `mapped` fills in its arguments and observations later."""
     names = (line.name,)
     return Event(line.source, line.number, seq, line.node, names, {}, {}, {}, line.message, line.fields, after, root)
 
@@ -117,7 +117,7 @@ def _order(log: Log, files: int) -> str:
 
 
 def _reordered(traces: Sequence[Trace], log: Log) -> Trace:
-    """One trace of format 1, of which only the order of each node holds if the mapping says so."""
+    """Return the run's single format 1 trace. With `order = "nodes"`, keep only the order within each node."""
     if len(traces) > 1:
         raise InputError(f"{traces[1].source.name} is a second trace", expected="one run a trace")
     (trace,) = traces
@@ -133,7 +133,7 @@ def _reordered(traces: Sequence[Trace], log: Log) -> Trace:
 
 
 class _Reader:
-    """Reads the logs of one run, and counts what it leaves out."""
+    """Reads the logs of one run, and counts the lines that it skips."""
 
     def __init__(self, log: Log, mapping: Mapping, *, is_alone: bool) -> None:
         self.log = log
@@ -143,14 +143,14 @@ class _Reader:
         self.ignored = 0
         self.warnings: list[str] = []
         self.others: Counter[str] = Counter()
-        """Names of events that the mapping does not know."""
+        """Number of lines for each event name that the mapping does not know."""
 
     def prefix(self, path: Path) -> str:
-        """What a warning about a file begins with: its name, where there are several."""
+        """Return the prefix for a warning about `path`: its name if the run has several files, else nothing."""
         return "" if self.is_alone else f"{path.name}: "
 
     def mentions_event(self, text: str) -> bool:
-        """Whether a damaged line may have been an event."""
+        """Return True if a damaged line may have been an event."""
         if self.log.patterns:
             return any(pattern.search(text) for pattern in self.log.patterns.values())
         if len(self.log.event) > 1:
@@ -158,7 +158,7 @@ class _Reader:
         return any(name in text for name in self.known)
 
     def lines(self, path: Path, recording: Recording | None = None) -> list[Line]:
-        """The events of one file, or of a part that is read already, as they stand."""
+        """Return the events of one file in file order. If `recording` is given, use that text instead of reading."""
         recording = recording or read_recording(path)
         self.warnings += [f"{self.prefix(path)}{warning}" for warning in recording.warnings]
         lines = Lines(recording, self.log, self.mentions_event)
@@ -179,7 +179,7 @@ class _Reader:
         return found
 
     def _line(self, recording: Recording, path: Path, number: int, fields: dict[str, Any]) -> Line | None:
-        """The event of a line, or None where it holds none that the mapping knows."""
+        """Parse the event in a line. Return None if the line is filtered out or its event is not in the mapping."""
         if any(field_at(fields, name) not in values for name, values in self.only.items()):
             return None
         log = self.log
@@ -228,15 +228,15 @@ class _Reader:
         return clock
 
     def misspelt(self, found: set[str]) -> Iterator[str]:
-        """Warnings of events that were ignored, and are called nearly like one that was expected and not found."""
+        """Warn about ignored events whose names resemble a mapped event that never occurred."""
         for name, count in self.others.items():
-            near = get_close_matches(name, sorted(self.known - found), n=1, cutoff=MISSPELT)
+            near = get_close_matches(name, sorted(self.known - found), n=1, cutoff=TYPO_SIMILARITY)
             if near:
                 lines = "1 line" if count == 1 else f"{count} lines"
                 yield f"{lines} ignored: the mapping does not know the event `{name}`; did you mean `{near[0]}`?"
 
     def no_events(self, path: Path) -> TraceError:
-        """The error for logs in which the mapping finds nothing."""
+        """Build the error for logs that contain no event known to the mapping."""
         names = ", ".join(name[:40] for name, _ in self.others.most_common(MAX_NAMES))
         event = next(iter(self.others), "")
         return TraceError(
@@ -248,5 +248,5 @@ class _Reader:
 
 
 def _stem(path: Path) -> str:
-    """What a file is called, without its ending."""
-    return Path(path.name.removesuffix(PACKED)).stem
+    """Return the file name without its extension and without `.gz`."""
+    return Path(path.name.removesuffix(GZIP_SUFFIX)).stem

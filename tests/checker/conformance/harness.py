@@ -1,4 +1,4 @@
-"""Traces and mappings made in place, against the specification of a courier (tests/testdata/conformance)."""
+"""Helpers that build traces and mappings in memory for Courier.tla (in tests/testdata/conformance)."""
 
 from __future__ import annotations
 
@@ -18,13 +18,13 @@ CONSTANTS: dict[str, Any] = {"Client": {"#set": ["ann", "bob"]}, "Weight": {"#se
 
 
 def header(constants: dict[str, Any] | None = None, **more: Any) -> dict[str, Any]:
-    """The header of a trace of the courier."""
+    """Return a trace header for Courier.tla. `constants` overrides the default constants."""
     constants = {**CONSTANTS, **(constants or {})}
     return {"kind": "header", "format": 1, "spec": "Courier", "constants": constants, **more}
 
 
 def event(action: str | list[str] | None = None, obs: dict[str, Any] | None = None, **args: Any) -> dict[str, Any]:
-    """An event without its number."""
+    """Return an event without a sequence number. Keyword arguments become the action's arguments."""
     out: dict[str, Any] = {} if action is None else {"action": action}
     if args:
         out["args"] = args
@@ -38,7 +38,7 @@ def parcel(to: str, weight: int) -> dict[str, Any]:
 
 
 def trace_of(*events: dict[str, Any], constants: dict[str, Any] | None = None, **more: Any) -> Trace:
-    """A trace of these events, numbered from 1; `more` goes into the header."""
+    """Build a trace of `events`, numbered from 1. `more` adds fields to the header."""
     lines = [header(constants, **more), *({"seq": number, **one} for number, one in enumerate(events, 1))]
     return parse_trace(Source("run.ndjson", "\n".join(json.dumps(line) for line in lines)))
 
@@ -48,5 +48,5 @@ def mapping_of(text: str) -> Mapping:
 
 
 def validate(trace: Trace, mapping: str = "", max_steps: int = MAX_STEPS, module: Path = COURIER) -> Result:
-    """The verdict on a trace, under the mapping of that text."""
+    """Validate `trace` with the mapping given as TOML text."""
     return Validator(load_module(module), mapping_of(mapping), max_steps).validate(trace)

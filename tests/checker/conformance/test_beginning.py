@@ -1,4 +1,4 @@
-"""Traces that begin in the middle of a run."""
+"""Tests for traces that begin in the middle of a run (`init = "observed"`)."""
 
 from __future__ import annotations
 
@@ -41,8 +41,8 @@ def part(*events: dict, first: int = 40) -> Trace:
     return parse_trace(Source("part.ndjson", "\n".join(map(json.dumps, lines))))
 
 
-def test_the_first_event_says_where_a_trace_begins(module):
-    """It is no step itself: nothing is known of the state before it. The mood is any that the invariants allow."""
+def test_the_first_event_defines_the_start_state(module):
+    """The first event is not replayed, as its previous state is unknown. `mood` may start with any allowed value."""
     trace = part({"action": "Work", "obs": {"sent": 9, "done": 8}}, {"action": "Work"}, {"action": "Rest"})
     assert validate(trace, MAPPING, module=module).verdict is Verdict.CONFORMS
     trace = part({"action": "Work", "obs": {"sent": 9, "done": 8}}, {"action": "Work"}, {"action": "Work"})
@@ -57,7 +57,7 @@ def test_each_initial_state_is_tried(tmp_path):
     assert validate(trace, module=path).verdict is Verdict.CONFORMS
 
 
-def test_what_the_first_event_observed_before_it_is_where_the_trace_begins(module):
+def test_pre_observations_define_the_start_state(module):
     observed = {"sent": 9, "done": 9}
     trace = part({"action": "Send", "pre": observed, "obs": {"sent": 10}}, {"action": "Work", "obs": {"done": 10}})
     assert validate(trace, MAPPING, module=module).verdict is Verdict.CONFORMS
@@ -65,12 +65,12 @@ def test_what_the_first_event_observed_before_it_is_where_the_trace_begins(modul
     assert (result.verdict, result.explained) == (Verdict.DOES_NOT_CONFORM, 0)
 
 
-def test_no_trace_begins_where_an_invariant_is_false(module):
+def test_the_start_state_must_satisfy_the_invariants(module):
     result = validate(part({"action": "Work", "obs": {"sent": 1, "done": 2}}), MAPPING, module=module)
     assert result.verdict is Verdict.DOES_NOT_CONFORM
 
 
-def test_a_variable_that_may_have_any_number_has_to_be_observed(module):
+def test_an_unbounded_variable_must_be_observed(module):
     with pytest.raises(SpecError, match="Nat"):
         validate(part({"action": "Work", "obs": {"sent": 1}}), MAPPING, module=module)
 
@@ -80,13 +80,13 @@ def test_without_the_mapping_a_part_of_a_run_is_refused(module):
         validate(part({"action": "Send"}), "", module=module)
 
 
-def test_something_has_to_say_which_states_there_are(module):
+def test_an_observed_start_needs_an_invariant(module):
     with pytest.raises(TraceError, match="nothing says which states"):
         validate(part({"action": "Send"}), 'init = "observed"', module=module)
 
 
 def test_an_invariant_that_is_false_in_one_state_only_is_found(tmp_path):
-    """Also after many states, and where a later step mends it."""
+    """The violation is found even though it comes after many states and the next state is fine again."""
     path = tmp_path / "Light.tla"
     path.write_text(
         "---- MODULE Light ----\nEXTENDS Integers\nVARIABLE n\nInit == n = 0\nNext == n' = n + 1\n"

@@ -1,4 +1,4 @@
-"""Why a run is refused: the nearest choice, the steps that were really taken, and when each value was last set."""
+"""Tests for the diagnosis of a refused trace: the closest match, the steps taken, and who last set each value."""
 
 from __future__ import annotations
 
@@ -14,8 +14,8 @@ from comitia.model.source import Source
 from .harness import TESTDATA, event, parcel, trace_of, validate
 
 
-def judged(spec: str, constants: dict[str, Any], events: list[dict[str, Any]], mapping: str = "") -> Result:
-    """The verdict on a run of a small specification of the test data."""
+def validate_events(spec: str, constants: dict[str, Any], events: list[dict[str, Any]], mapping: str = "") -> Result:
+    """Validate `events` against the module `spec` from the test data."""
     lines = [{"kind": "header", "format": 1, "spec": spec, "constants": constants}]
     lines += [{"seq": number, **one} for number, one in enumerate(events, 1)]
     trace = parse_trace(Source("run.ndjson", "\n".join(map(json.dumps, lines))))
@@ -23,40 +23,40 @@ def judged(spec: str, constants: dict[str, Any], events: list[dict[str, Any]], m
 
 
 def test_an_argument_that_next_cannot_choose_is_named() -> None:
-    (refusal,) = judged("Range", {}, [event("Send", range=[3, 4])]).refusals
+    (refusal,) = validate_events("Range", {}, [event("Send", range=[3, 4])]).refusals
     assert refusal.place is not None
     assert refusal.place.text == "e \\in 1..len"
     assert dict(refusal.values) == {"e": 4, "1..len": frozenset({1, 2, 3}), "len": 3}
 
 
-def test_an_optional_step_that_was_left_out_is_not_told_as_taken() -> None:
+def test_a_skipped_optional_step_is_not_reported_as_taken() -> None:
     mapping = '[events]\nOpenAndWin = { sequence = ["Open?", "Win"] }'
     nodes = {"Node": {"#set": ["a", "b", "c"]}}
-    result = judged("Vote", nodes, [event("Vote", n="a"), event("OpenAndWin")], mapping)
+    result = validate_events("Vote", nodes, [event("Vote", n="a"), event("OpenAndWin")], mapping)
     (refusal,) = result.refusals
     assert (refusal.step and refusal.step.title, refusal.done) == ("Win", ())
 
 
-def test_one_refusal_in_several_states_is_told_once() -> None:
-    result = judged("Vote", {"Node": {"#set": ["a", "b", "c"]}}, [event("Vote", n="a"), event("Win")])
+def test_one_refusal_in_several_states_is_reported_once() -> None:
+    result = validate_events("Vote", {"Node": {"#set": ["a", "b", "c"]}}, [event("Vote", n="a"), event("Win")])
     assert result.prefixes == 2
     assert len(result.refusals) == 1
 
 
 def test_every_initial_state_is_tried_from_the_first_event() -> None:
     events = [event("Vote", n="a"), event("Vote", {"votes": {"#set": ["a", "b"]}, "noise": 2}, n="b")]
-    result = judged("Vote", {"Node": {"#set": ["a", "b", "c"]}}, events)
+    result = validate_events("Vote", {"Node": {"#set": ["a", "b", "c"]}}, events)
     assert (result.verdict, result.explained) == (Verdict.CONFORMS, 2)
 
 
-def test_each_value_tells_the_event_that_set_it() -> None:
+def test_each_value_names_the_event_that_set_it() -> None:
     events = [event("Open", c="ann"), event("Send", c="bob", w=1), event("Open", c="bob"), event("Open", c="ann")]
     (refusal,) = result_object(validate(trace_of(*events)))["refusals"]
     set_by = refusal["set_by"]["door[c]"]
     assert set_by["event"] == {"file": "run.ndjson", "line": 2, "seq": 1, "title": "Open"}
 
 
-def test_a_silent_step_that_set_a_value_is_told_with_the_event_after_it() -> None:
+def test_a_value_set_by_a_silent_step_names_the_next_event() -> None:
     events = [event("Send", c="ann", w=1), event("Shut", {"way": {"#set": []}}, c="ann"), event("Shut", c="ann")]
     result = validate(trace_of(*events), "[silent]\nOpen = 1\nLose = 1")
     assert result.verdict is Verdict.CONFORMS

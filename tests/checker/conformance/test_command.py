@@ -1,4 +1,4 @@
-"""`comitia validate`: targets, streams, exit codes and the JSON contract."""
+"""Tests for the `comitia validate` command: targets, output streams, exit codes and JSON output."""
 
 from __future__ import annotations
 
@@ -40,7 +40,7 @@ def test_a_trace_that_conforms(folder: Path) -> None:
     assert "warning: no event observes `door`" in result.stderr
 
 
-def test_a_trace_that_does_not(folder: Path) -> None:
+def test_a_trace_that_does_not_conform(folder: Path) -> None:
     result = run("bad.ndjson", "--spec", "Courier")
     assert result.exit_code == 1
     assert result.stdout.startswith("bad.ndjson:2:1: does not conform: event 1, Shut")
@@ -54,7 +54,7 @@ def test_a_malformed_trace(folder: Path) -> None:
     assert "empty.ndjson:1:1: trace error: the trace has no events" in result.stderr
 
 
-def test_a_bound_on_the_search(folder: Path) -> None:
+def test_the_step_limit_is_inconclusive(folder: Path) -> None:
     result = run("good.ndjson", "--spec", "Courier.tla", "--max-steps", "1")
     assert result.exit_code == 3
     assert result.stdout.startswith("good.ndjson: inconclusive")
@@ -68,14 +68,14 @@ def test_a_bound_on_the_search(folder: Path) -> None:
         (("empty", "bad", "good"), 1),
     ],
 )
-def test_the_gravest_verdict_of_several(folder: Path, traces: tuple[str, ...], code: int) -> None:
+def test_the_most_severe_verdict_sets_the_exit_code(folder: Path, traces: tuple[str, ...], code: int) -> None:
     result = run(*(f"{name}.ndjson" for name in traces), "--spec", "Courier.tla", "--json", "out.json")
     report = json.loads((folder / "out.json").read_text())
     assert (result.exit_code, report["exit_code"]) == (code, code)
     assert [entry["trace"] for entry in report["traces"]] == [f"{name}.ndjson" for name in traces]
 
 
-def test_json_on_standard_output_is_alone_there(folder: Path) -> None:
+def test_json_on_standard_output_suppresses_other_output(folder: Path) -> None:
     result = run("good.ndjson", "bad.ndjson", "empty.ndjson", "--spec", "Courier.tla", "--json", "-")
     good, bad, empty = json.loads(result.stdout)["traces"]
     assert (good["verdict"], good["events"], good["actions"]) == ("conforms", 1, {"Send": 1})
@@ -83,7 +83,7 @@ def test_json_on_standard_output_is_alone_there(folder: Path) -> None:
     assert (empty["verdict"], empty["exit_code"], empty["error"]["place"]["line"]) == ("malformed", 2, 1)
 
 
-def test_the_mapping_beside_the_module_and_another(folder: Path) -> None:
+def test_default_and_explicit_mappings(folder: Path) -> None:
     (folder / "Courier.trace.toml").write_text("[silent]\nOpen = 1\n")
     assert run("bad.ndjson", "--spec", "Courier.tla").exit_code == 0
     (folder / "none.toml").write_text("")
@@ -107,7 +107,7 @@ def test_unknown_targets(folder: Path) -> None:
     assert run("good.ndjson").exit_code == 2
 
 
-def test_an_error_of_the_specification_is_its_own(folder: Path) -> None:
+def test_a_specification_error_keeps_its_exit_code(folder: Path) -> None:
     text = COURIER.read_text().replace("stock[c] < 10", "stock[c] < way")
     (folder / "Courier.tla").write_text(text)
     (folder / "Courier.trace.toml").write_text('invariants = ["Light"]\n')
@@ -116,7 +116,7 @@ def test_an_error_of_the_specification_is_its_own(folder: Path) -> None:
     assert "Courier.tla:55:28" in result.stderr
 
 
-def test_every_trace_is_judged(folder: Path) -> None:
+def test_an_error_in_one_trace_does_not_stop_the_others(folder: Path) -> None:
     (folder / "Half.tla").write_text(
         "---- MODULE Half ----\nEXTENDS Naturals\nVARIABLE x\nInit == x = 1\nDown == x' = x - 1\n"
         "Half == x' = 4 \\div x\nNext == Down \\/ Half\n====\n"

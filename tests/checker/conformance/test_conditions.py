@@ -1,4 +1,4 @@
-"""Messages that an event knows only by some of their fields: `where` in the mapping."""
+"""Tests for `where` conditions in a mapping, which identify a message by only some of its fields."""
 
 from __future__ import annotations
 
@@ -17,7 +17,7 @@ SENT = [event("Send", c="ann", w=1), event("Send", c="ann", w=2), event("Open", 
 ROOM = {"Room": 2}
 
 
-def test_a_message_is_known_by_one_of_its_fields():
+def test_a_message_is_identified_by_one_field():
     trace = trace_of(*SENT, event("Delivered", {"stock[ann]": 2}, c="ann", weight=2), constants=ROOM)
     result = validate(trace, MAPPING)
     assert result.verdict is Verdict.CONFORMS
@@ -25,14 +25,14 @@ def test_a_message_is_known_by_one_of_its_fields():
 
 
 @pytest.mark.parametrize(("stock", "weight"), [(1, 2), (5, 5)])
-def test_another_message_does_not_count(stock, weight):
+def test_a_different_message_does_not_match(stock, weight):
     trace = trace_of(*SENT, event("Delivered", {"stock[ann]": stock}, c="ann", weight=weight), constants=ROOM)
     result = validate(trace, MAPPING)
     assert (result.verdict, result.explained) == (Verdict.DOES_NOT_CONFORM, 3)
     assert f"weight = {weight}" in text_report(result)
 
 
-def test_a_condition_without_a_meaning_is_told_with_its_place():
+def test_an_invalid_condition_is_reported_with_its_location():
     trace = trace_of(*SENT, event("Delivered", c="ann"), constants=ROOM)
     with pytest.raises(TraceError, match=r"`where` of `Deliver` has no meaning: .*weight") as caught:
         validate(trace, MAPPING)

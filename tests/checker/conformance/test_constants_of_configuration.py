@@ -1,4 +1,4 @@
-"""Constants that neither a trace nor its mapping gives are those of a configuration."""
+"""Tests that constants missing from both the trace and the mapping are taken from a `.cfg` file."""
 
 from __future__ import annotations
 
@@ -19,7 +19,7 @@ LINES = """{"kind":"header","format":1,"spec":"Courier","constants":{"Room":1}}
 CONFIG = "CONSTANTS Client = {ann, bob} Weight <- Weights Room = 7 SPECIFICATION Spec"
 
 
-def judged(folder: Path, mapping: str = "", lines: str = LINES) -> Result:
+def validate_in(folder: Path, mapping: str = "", lines: str = LINES) -> Result:
     module = folder / "Courier.tla"
     module.write_text(COURIER.read_text().replace("Light ==", "Weights == {1, 2}\nLight =="))
     (folder / "Courier.trace.toml").write_text(mapping)
@@ -28,19 +28,19 @@ def judged(folder: Path, mapping: str = "", lines: str = LINES) -> Result:
 
 def test_model_values_are_known_by_their_names(tmp_path: Path) -> None:
     (tmp_path / "Courier.cfg").write_text(CONFIG)
-    assert judged(tmp_path).verdict is Verdict.CONFORMS
-    assert judged(tmp_path, lines=LINES.replace('"w":2', '"w":5')).verdict is Verdict.DOES_NOT_CONFORM
-    # The trace says that there is room for one parcel; the configuration would have room for seven.
+    assert validate_in(tmp_path).verdict is Verdict.CONFORMS
+    assert validate_in(tmp_path, lines=LINES.replace('"w":2', '"w":5')).verdict is Verdict.DOES_NOT_CONFORM
+    # The trace's `Room` of 1 overrides the configuration's 7, so a second parcel cannot be sent.
     third = '{"seq":3,"action":"Send","args":{"c":"bob","w":1}}\n'
-    assert judged(tmp_path, lines=LINES + third).explained == 2
+    assert validate_in(tmp_path, lines=LINES + third).explained == 2
 
 
 def test_the_mapping_may_name_another_configuration(tmp_path: Path) -> None:
     (tmp_path / "Courier.cfg").write_text("CONSTANTS Client = {eve}")
     (tmp_path / "Other.cfg").write_text(CONFIG)
     with pytest.raises(TraceError, match="the constant `Weight` has no value") as caught:
-        judged(tmp_path)
+        validate_in(tmp_path)
     assert "Courier.cfg" in str(caught.value.expected)
-    assert judged(tmp_path, 'constants_from = "Other.cfg"').verdict is Verdict.CONFORMS
+    assert validate_in(tmp_path, 'constants_from = "Other.cfg"').verdict is Verdict.CONFORMS
     with pytest.raises(TraceError, match="there is no configuration"):
-        judged(tmp_path, 'constants_from = "None.cfg"')
+        validate_in(tmp_path, 'constants_from = "None.cfg"')

@@ -1,4 +1,4 @@
-"""What traces cover of a specification, and whether changed traces would be refused."""
+"""Tests for the coverage of a specification by traces, and for mutation testing of traces."""
 
 from __future__ import annotations
 
@@ -48,7 +48,7 @@ def covered(trace: Trace) -> dict[str, object]:
 def test_actions_and_guards() -> None:
     module = covered(SOME)
     assert module["actions"] == {"Send": 1, "Lose": 0, "Open": 1, "Shut": 0, "Deliver": 0}
-    # The last of the same text is in Deliver.
+    # Reversed so that the first of two equal texts wins; the second one is in Deliver.
     guards = {entry["text"]: (entry["taken"], entry["false"]) for entry in reversed(module["expressions"])}
     assert guards['door[c] = "shut"'] == (1, 2)  # ann's door is open in two of the three states
     assert guards['door[c] = "open"'] == (0, 4)
@@ -60,14 +60,14 @@ def test_a_trace_that_does_not_conform_covers_nothing() -> None:
     assert Validator(load_module(COURIER)).validate(trace_of(OPEN, OPEN), covering=True).coverage == {}
 
 
-def test_each_trace_is_recorded_by_itself() -> None:
+def test_each_trace_is_recorded_separately() -> None:
     validator = Validator(load_module(COURIER))
     first = validator.validate(SOME, covering=True).coverage
     validator.validate(ALL, covering=True)
     assert validator.validate(SOME, covering=True).coverage == first
 
 
-def test_files_are_merged_and_held_against_a_minimum(folder: Path) -> None:
+def test_files_are_merged_and_compared_with_a_minimum(folder: Path) -> None:
     base = ("--spec", "Courier.tla")
     for name in ("some", "all"):
         assert run("validate", f"{name}.ndjson", *base, "--coverage", f"{name}.json").exit_code == 0
@@ -83,7 +83,7 @@ def test_files_are_merged_and_held_against_a_minimum(folder: Path) -> None:
     assert run("validate", "some.ndjson", *base, "--min-coverage", "90").exit_code == 2
 
 
-def test_coverage_of_another_text_is_not_merged(folder: Path) -> None:
+def test_coverage_of_different_versions_is_not_merged(folder: Path) -> None:
     run("validate", "some.ndjson", "--spec", "Courier.tla", "--coverage", "old.json")
     (folder / "Courier.tla").write_text(COURIER.read_text().replace("< Room", "< Room + 1"))
     run("validate", "some.ndjson", "--spec", "Courier.tla", "--coverage", "new.json")
@@ -96,15 +96,15 @@ def test_coverage_of_another_text_is_not_merged(folder: Path) -> None:
 # --- mutations -------------------------------------------------------------------------------------------------------
 
 
-def test_what_the_mapping_checks_is_refused_when_it_changes() -> None:
+def test_mutants_of_checked_values_are_refused() -> None:
     score = mutation_score(Validator(load_module(COURIER)), ALL, 1000)
     survivors = {(one["kind"], one["event"]) for one in score["survivors"]}
-    # Nobody sees the parcel after its delivery, and a door may be opened before or after one is sent.
+    # The delivery and the final Shut are not observed later, and Open and Send are independent.
     assert survivors == {("dropped", "Deliver"), ("dropped", "Shut"), ("swapped with the next", "Open")}
     assert score["refused"] == 20
 
 
-def test_what_is_not_observed_survives(folder: Path) -> None:
+def test_mutants_of_unobserved_values_survive(folder: Path) -> None:
     (folder / "all.ndjson").write_text(trace_of(event("Open", c="ann"), event("Send", c="ann", w=1)).source.text)
     result = run("validate", "all.ndjson", "--spec", "Courier.tla", "--mutations", "50")
     assert result.exit_code == 0
@@ -128,7 +128,7 @@ def test_a_mutant_differs_in_one_place(seed: int, is_ordered_in_part: bool) -> N
         assert all(one.after is None or all(0 <= at < place for at in one.after) for place, one in enumerate(events))
 
 
-def test_the_trace_itself_is_left_alone() -> None:
+def test_mutation_does_not_modify_the_original_trace() -> None:
     validator = Validator(load_module(COURIER))
     mutation_score(validator, ALL, 100)
     assert validator.validate(ALL).verdict is Verdict.CONFORMS

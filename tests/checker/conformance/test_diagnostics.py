@@ -1,4 +1,4 @@
-"""What is said of a run that does not conform, word for word; `--regenerate` writes the texts anew."""
+"""Golden-file tests for the report on a trace that does not conform. `--regenerate` rewrites the files."""
 
 from __future__ import annotations
 
@@ -66,7 +66,7 @@ def trace(case: Case) -> Trace:
 
 
 @pytest.mark.parametrize("name", CASES)
-def test_the_text(name: str, regenerate: bool) -> None:
+def test_the_report_matches_its_golden_file(name: str, regenerate: bool) -> None:
     case = CASES[name]
     result = validate(trace(case), case.mapping)
     assert result.exit_code == 1
@@ -78,11 +78,11 @@ def test_the_text(name: str, regenerate: bool) -> None:
     assert actual == golden.read_text(encoding="utf-8")
 
 
-def test_every_text_has_its_case() -> None:
+def test_every_golden_file_has_a_case() -> None:
     assert {path.stem for path in (TESTDATA / "diagnostics").iterdir()} == set(CASES)
 
 
-def test_the_object_says_the_same() -> None:
+def test_the_json_report_has_the_same_details() -> None:
     case = CASES["near_miss"]
     data = result_object(validate(trace(case), case.mapping))
     assert (data["verdict"], data["explained"], data["event"]["line"]) == ("does not conform", 3, 5)

@@ -1,4 +1,6 @@
-"""An action within Next: its steps are steps of Next, all of them, whatever lies between and whatever is given."""
+"""Tests that restricting Next to one action yields exactly that action's steps, for any nesting and supplied
+arguments.
+"""
 
 from __future__ import annotations
 
@@ -19,7 +21,7 @@ VALUES = range(-1, N + 3)
 TRACE = f'{{"kind":"header","format":1,"spec":"Shapes","constants":{{"N":{N}}}}}\n{{"seq":1}}'
 STATES = [(x, y) for x in range(N + 1) for y in range(N + 1)]
 
-# What each action may do from a state, from the text of Next by hand: the arguments of the call, and the states after.
+# An expected step, derived from the text of Next in Shapes.tla: the call's arguments and the next state.
 Call = tuple[tuple[int, ...], State]
 
 

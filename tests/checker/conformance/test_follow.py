@@ -1,4 +1,4 @@
-"""`comitia validate --follow`: the verdicts of a run that is judged while it is written are those on its file."""
+"""Tests that `comitia validate --follow` gives the same verdicts as validating the finished file."""
 
 from __future__ import annotations
 
@@ -13,7 +13,7 @@ from pathlib import Path
 import pytest
 from click.testing import CliRunner, Result
 from comitia.checker.cli import main
-from comitia.checker.conformance import follow as following
+from comitia.checker.conformance import follow as follow_module
 from comitia.checker.conformance.validation import Validator
 from comitia.model.modules.loader import load_module
 from hypothesis import given, settings
@@ -42,19 +42,19 @@ def follow(text: str, *arguments: str) -> Result:
 
 @settings(max_examples=60, deadline=None)
 @given(st.lists(st.sampled_from([OPEN, SHUT, SEND, DELIVER]), min_size=1, max_size=9), st.sampled_from(MAPPINGS))
-def test_the_verdict_is_that_on_the_whole_trace(events: list[dict[str, object]], mapping: str) -> None:
+def test_the_verdict_equals_that_of_the_finished_trace(events: list[dict[str, object]], mapping: str) -> None:
     trace = trace_of(*events)
     validator = Validator(load_module(COURIER), mapping_of(mapping))
     whole = validator.validate(trace)
     parts = [trace_of(*events[: at + 1]) for at in range(len(events))]
     pieces = [replace(part, events=part.events[-1:]) for part in parts]
-    result = following.follow(lambda _: validator, pieces)
+    result = follow_module.follow(lambda _: validator, pieces)
     assert result.verdict is whole.verdict
     if whole.violation is None and result.refused is not None:
         assert result.refused.seq == whole.refused.seq
 
 
-def test_total_budgets_are_those_of_the_whole_run(folder: Path) -> None:
+def test_total_budgets_span_the_whole_run(folder: Path) -> None:
     (folder / "Courier.trace.toml").write_text("[silent]\nLose = { gap = 1, total = 1 }\n")
     result = follow(trace_of(SEND, SEND, SEND, OPEN).source.text + "\n")
     assert result.exit_code == 1
@@ -69,7 +69,7 @@ def test_a_refusal_names_its_line(folder: Path) -> None:
     assert follow(trace_of(OPEN, SHUT).source.text + "\n").exit_code == 0
 
 
-def test_a_malformed_line_is_named_where_it_stands(folder: Path) -> None:
+def test_a_malformed_line_is_reported_with_its_location(folder: Path) -> None:
     lines = trace_of(OPEN, SHUT, OPEN).source.text.split("\n")
     result = follow("\n".join([*lines[:3], "", '{"seq": 3, "obs": null}', ""]))
     assert result.exit_code == 2 and "-:5:19: trace error: `obs` is malformed" in result.stderr
@@ -78,13 +78,13 @@ def test_a_malformed_line_is_named_where_it_stands(folder: Path) -> None:
 
 
 @pytest.mark.parametrize("order", ['order = "nodes"', 'message = "id"\nsending = ["Open"]'])
-def test_only_a_log_in_the_order_of_the_run_is_judged(folder: Path, order: str) -> None:
+def test_only_a_log_in_run_order_can_be_followed(folder: Path, order: str) -> None:
     (folder / "Courier.trace.toml").write_text(f'[events]\nOpen = "Open"\n[log]\nnode = "who"\n{order}\n')
     result = follow('{"event": "Open", "who": "ann", "id": 1}\n')
     assert result.exit_code == 255 and "cannot be judged while it is written" in result.stderr
 
 
-def test_what_proves_nothing(folder: Path) -> None:
+def test_a_run_that_checks_nothing_is_refused(folder: Path) -> None:
     head = trace_of(OPEN).source.text.split("\n")[0]
     assert follow("").exit_code == 2
     assert follow(f"{head}\n").exit_code == 2
@@ -92,8 +92,8 @@ def test_what_proves_nothing(folder: Path) -> None:
     assert follow(trace_of(OPEN).source.text + "\n", "--strict").exit_code == 2
 
 
-def test_too_many_states_are_no_pass(folder: Path, monkeypatch: pytest.MonkeyPatch) -> None:
-    monkeypatch.setattr(following, "MAX_FRONTIER", 2)
+def test_too_many_states_are_inconclusive(folder: Path, monkeypatch: pytest.MonkeyPatch) -> None:
+    monkeypatch.setattr(follow_module, "MAX_FRONTIER", 2)
     assert follow(trace_of(event("Send"), OPEN).source.text + "\n").exit_code == 3
 
 
@@ -117,7 +117,7 @@ def test_a_file_that_grows(folder: Path) -> None:
     assert process.returncode == 0
 
 
-def test_several_runs_are_judged_as_soon_as_they_are_decided(folder: Path) -> None:
+def test_each_run_is_reported_as_soon_as_it_is_decided(folder: Path) -> None:
     good, bad = folder / "good.ndjson", folder / "bad.ndjson"
     good.write_text(trace_of(OPEN, SHUT).source.text + "\n")
     bad.write_text(trace_of(OPEN, SHUT, SHUT).source.text + "\n")
@@ -132,7 +132,7 @@ def test_several_runs_are_judged_as_soon_as_they_are_decided(folder: Path) -> No
     assert verdicts == {"good.ndjson": "conforms", "bad.ndjson": "does not conform", "none.ndjson": "error"}
 
 
-def test_standard_input_is_followed_alone(folder: Path) -> None:
+def test_standard_input_cannot_be_combined_with_other_traces(folder: Path) -> None:
     result = follow("", "run.ndjson")
     assert result.exit_code == 2 and "standard input alone" in result.stderr
 

@@ -1,4 +1,4 @@
-"""Loops leave out what cannot matter to them: along a trace, an expression has the value that it has in a search."""
+"""Tests that the loop prefilters used in trace replay never change the value of an expression."""
 
 from __future__ import annotations
 
@@ -62,7 +62,7 @@ def book(random: Random) -> Value:
 
 
 @pytest.mark.parametrize("seed", range(10))
-def test_loops_leave_out_nothing_that_matters(seed: int, tmp_path: Path) -> None:
+def test_prefiltered_loops_agree_with_plain_evaluation(seed: int, tmp_path: Path) -> None:
     random = Random(seed)
     number = random.randrange(10)
     title = random.choice("abc")

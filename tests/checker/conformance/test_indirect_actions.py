@@ -1,4 +1,4 @@
-"""An event names an action however Next reaches it: through LET, arguments, or an implication."""
+"""Tests that an event can name an action that Next calls through LET, an operator argument or an implication."""
 
 from __future__ import annotations
 
@@ -22,7 +22,7 @@ Node(p) == LET Work == Add(p) IN Work \/ UNCHANGED x
 Next == %s
 ====
 """
-WAYS = [
+NEXT_ACTIONS = [
     r"\E i \in 2..3 : Node(i)",
     r"\E i \in 2..3 : LET D == Add(i) IN D",
     r"\E i \in 1..2 : LET E(j) == Add(j + i) IN \E k \in {1} : E(k)",
@@ -34,9 +34,9 @@ WAYS = [
 ]
 
 
-def judged(folder, following, n, after, action="Add"):
+def validate_step(folder, next_action, n, after, action="Add"):
     module = folder / "Adder.tla"
-    module.write_text(MODULE % following)
+    module.write_text(MODULE % next_action)
     header = {"kind": "header", "format": 1, "spec": "Adder", "constants": {}}
     event = {"seq": 1, "action": action, "args": {"n": n}, "obs": {"x": after}}
     return load_validator(module).validate(
@@ -44,28 +44,28 @@ def judged(folder, following, n, after, action="Add"):
     )
 
 
-@pytest.mark.parametrize("following", WAYS)
-def test_only_the_steps_of_next_conform(tmp_path, following):
-    assert judged(tmp_path, following, 2, 2).verdict is Verdict.CONFORMS
-    assert judged(tmp_path, following, 2, 3).verdict is Verdict.DOES_NOT_CONFORM
-    assert judged(tmp_path, following, 4, 4).verdict is Verdict.DOES_NOT_CONFORM
+@pytest.mark.parametrize("following", NEXT_ACTIONS)
+def test_only_the_steps_of_next_conform(tmp_path, next_action):
+    assert validate_step(tmp_path, next_action, 2, 2).verdict is Verdict.CONFORMS
+    assert validate_step(tmp_path, next_action, 2, 3).verdict is Verdict.DOES_NOT_CONFORM
+    assert validate_step(tmp_path, next_action, 4, 4).verdict is Verdict.DOES_NOT_CONFORM
 
 
 def test_an_argument_that_the_action_assigns(tmp_path):
-    following = "Pick(x')"
-    assert judged(tmp_path, following, 2, 2, "Pick").verdict is Verdict.CONFORMS
-    assert judged(tmp_path, following, 1, 2, "Pick").verdict is Verdict.DOES_NOT_CONFORM
+    next_action = "Pick(x')"
+    assert validate_step(tmp_path, next_action, 2, 2, "Pick").verdict is Verdict.CONFORMS
+    assert validate_step(tmp_path, next_action, 1, 2, "Pick").verdict is Verdict.DOES_NOT_CONFORM
 
 
 def test_a_replacement_of_the_configuration_is_reported(tmp_path):
     (tmp_path / "Adder.cfg").write_text("INIT Init NEXT Next CONSTANT Add <- Node")
-    assert judged(tmp_path, "Add(2)", 2, 2).warnings == (
+    assert validate_step(tmp_path, "Add(2)", 2, 2).warnings == (
         "Adder.cfg replaces Add; validation uses the module's own definitions",
     )
 
 
 def test_a_call_that_events_cannot_name_is_reported(tmp_path):
-    (warning,) = judged(tmp_path, r"Add(1) \/ \A k \in {2} : Add(k)", 2, 2).warnings
+    (warning,) = validate_step(tmp_path, r"Add(1) \/ \A k \in {2} : Add(k)", 2, 2).warnings
     assert warning.startswith("events cannot name the call of `Add` under `\\A`")
     with pytest.raises(TraceError, match="events cannot name the call of `Add`"):
-        judged(tmp_path, r"\A k \in {2} : Add(k)", 2, 2)
+        validate_step(tmp_path, r"\A k \in {2} : Add(k)", 2, 2)

@@ -1,4 +1,4 @@
-"""Invariants are evaluated in part after each step, with the same result as if all of them were evaluated anew."""
+"""Tests that incremental invariant checking gives the same results as evaluating each invariant in full."""
 
 from __future__ import annotations
 
@@ -56,11 +56,11 @@ CLAIMS = (
     r'~ \E m \in sent : m.type = "a" /\ m.n = {n} /\ m.from = {i} /\ m.text = 2',
     r"\A m \in sent : m.n < 9 \/ m.text = 0",
 )
-"""What they say of numbers has no value where a letter has none."""
+"""Invariant templates. Those that read `m.n` raise an error for a letter without that field."""
 
 
 def letter(random: Random, kinds: str) -> Value:
-    """Letters of type c have no number, and few others lack theirs."""
+    """Return a random letter record. Kind c has no field `n`; kind d is a b that sometimes lacks it."""
     kind = random.choice(kinds)
     number = {} if kind == "c" or (kind == "d" and random.random() < 0.3) else {"n": random.randrange(10)}
     kind = "b" if kind == "d" else kind
@@ -72,13 +72,13 @@ Change = Callable[[State], State]
 
 
 def written(log: Value, node: int, kept: int, entries: list[Value]) -> Value:
-    """The logs after one node has kept the first entries of its own, and appended others."""
+    """Return the logs after `node` truncates its log to `kept` entries and appends `entries`."""
     own = log[node][1 : kept + 1]
     return sequence(sequence((*own, *entries)) if at == node else log[at] for at in (1, 2))
 
 
 def random_changes(random: Random, kinds: str) -> Iterator[Change]:
-    """What each state has that the one before has not. Each letter that is seen was sent, but sent ones get lost."""
+    """Yield random state updates. Only letters that were sent can be seen, and sent letters may get lost."""
     sent: list[Value] = []
     is_lossy = random.random() < 0.5
     for _ in range(60):
@@ -128,21 +128,22 @@ def test_all_violations_are_found(seed: int, tmp_path: Path) -> None:
         )
         has_failed = False
         for number, change in enumerate([lambda state: state, *changes]):
-            following = change(state)
-            expected = outcome(lambda state=following, whole=whole: whole(state))
-            found = outcome(lambda state=following, invariant=invariant: invariants.holds(invariant, state))
+            successor = change(state)
+            expected = outcome(lambda state=successor, whole=whole: whole(state))
+            found = outcome(lambda state=successor, invariant=invariant: invariants.holds(invariant, state))
             claim = chosen[int(invariant.name[3:])]
             assert (found is True) == (expected is True), (claim, number)
-            assert found == expected or has_failed, (claim, number)  # later, the order of the elements may decide
+            # after a failure, FALSE or an error may depend on element order
+            assert found == expected or has_failed, (claim, number)
             if expected is True:
-                state = following
-            else:  # another state follows the same one, as where a trace has several branches
+                state = successor
+            else:  # continue from the old state, as the search does when it backtracks
                 has_failed = True
 
 
 def outcome(evaluate) -> object:
-    """TRUE, FALSE, or that there is no value."""
+    """Return the result of `evaluate`, or "no value" if it raises an evaluation error."""
     try:
         return evaluate()
-    except Exception as error:  # those of fast code are of several kinds
+    except Exception as error:  # unchecked generated code raises various exception types
         return "no value" if not isinstance(error, AssertionError) else error

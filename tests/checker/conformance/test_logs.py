@@ -1,4 +1,4 @@
-"""Logs as systems write them: formats, fields, several nodes, and the order that is sure."""
+"""Tests for reading a system's own logs: line formats, fields, and ordering the events of several nodes."""
 
 from __future__ import annotations
 
@@ -45,11 +45,11 @@ def read(path: Path, log: str = "") -> Trace:
     return read_run(path, mapping_of(MAPPING + log), "Courier")
 
 
-def judged(path: Path, log: str = "") -> Result:
+def validate_log(path: Path, log: str = "") -> Result:
     return Validator(load_module(COURIER), mapping_of(MAPPING + log)).validate(read(path, log))
 
 
-def written(folder: Path, *lines: str, name: str = "app.log") -> Path:
+def write_log(folder: Path, *lines: str, name: str = "app.log") -> Path:
     path = folder / name
     path.write_text("".join(line + "\n" for line in lines), encoding="utf-8")
     return path
@@ -99,28 +99,30 @@ leaving = '^leaving \\(was (?P<state>\\w+)\\)'
     [(JSON_LINES, "", 4), (LOGFMT, 'format = "logfmt"', 2), (TEXT, PATTERNS, 1)],
 )
 def test_a_log_is_read_in_its_own_format(lines: list[str], log: str, ignored: int, tmp_path: Path) -> None:
-    result = judged(written(tmp_path, *lines), log)
+    result = validate_log(write_log(tmp_path, *lines), log)
     assert (result.verdict, len(result.trace.events), result.trace.ignored) == (Verdict.CONFORMS, 3, ignored)
-    broken = judged(written(tmp_path, *(line.replace("open", "shut") for line in lines)), log)
+    broken = validate_log(write_log(tmp_path, *(line.replace("open", "shut") for line in lines)), log)
     assert (broken.verdict, broken.explained) == (Verdict.DOES_NOT_CONFORM, 0)
     assert (
         broken.refused is not None and broken.refused.source.line(broken.refused.line) != lines[0]
     ) or log == PATTERNS
 
 
-def test_an_event_may_be_known_by_several_fields(tmp_path: Path) -> None:
+def test_nested_event_fields_and_line_filters(tmp_path: Path) -> None:
     lines = [
         json.dumps({"tag": tag, "data": {"name": "ringing", "at": ["ann"]}, "state": "open"})
         for tag in ("trace", "debug", "trace")
     ]
-    trace = read(written(tmp_path, *lines), 'event = "data.name"\nonly = { tag = "trace" }'.replace('node = "who"', ""))
+    trace = read(
+        write_log(tmp_path, *lines), 'event = "data.name"\nonly = { tag = "trace" }'.replace('node = "who"', "")
+    )
     assert [event.line for event in trace.events] == [1, 3]
     assert trace.ignored == 1
 
 
-def test_a_cut_line_is_left_out_with_a_warning(tmp_path: Path) -> None:
+def test_a_truncated_line_is_skipped_with_a_warning(tmp_path: Path) -> None:
     lines = [entry("ringing", "ann"), entry("leaving", "ann"), entry("ringing", "ann")]
-    path = written(tmp_path, *lines)
+    path = write_log(tmp_path, *lines)
     path.write_bytes(path.read_bytes()[:-20])
     trace = read(path)
     assert (len(trace.events), trace.warnings) == (2, ("line 3 is cut and left out: later events may be missing too",))
@@ -129,24 +131,24 @@ def test_a_cut_line_is_left_out_with_a_warning(tmp_path: Path) -> None:
 
 
 def test_a_damaged_line_that_was_an_event_is_refused(tmp_path: Path) -> None:
-    path = written(tmp_path, entry("ringing", "ann")[:-9], entry("leaving", "ann"))
+    path = write_log(tmp_path, entry("ringing", "ann")[:-9], entry("leaving", "ann"))
     with pytest.raises(TraceError, match="not a line of JSON") as caught:
         read(path)
     assert caught.value.span is not None and caught.value.span.line == 1
 
 
-def test_a_log_without_events_says_what_it_holds(tmp_path: Path) -> None:
+def test_a_log_without_known_events_lists_the_names_found(tmp_path: Path) -> None:
     with pytest.raises(TraceError, match=r"no line of .* is an event that the mapping knows") as caught:
-        read(written(tmp_path, entry("rining", "ann")))
+        read(write_log(tmp_path, entry("rining", "ann")))
     assert (caught.value.got, caught.value.hint) == ("rining", "did you mean `ringing`?")
     with pytest.raises(TraceError) as caught:
-        read(written(tmp_path, "hello"))
+        read(write_log(tmp_path, "hello"))
     assert caught.value.got == "no line with the field `event`"
 
 
 def test_a_missing_field_is_named(tmp_path: Path) -> None:
     with pytest.raises(TraceError, match=r"no field `state`, from which the mapping takes `door\[\$node\]`"):
-        judged(written(tmp_path, json.dumps({"event": "ringing", "who": "ann"})))
+        validate_log(write_log(tmp_path, json.dumps({"event": "ringing", "who": "ann"})))
 
 
 @pytest.mark.parametrize(
@@ -214,16 +216,16 @@ def test_the_files_of_a_run(tmp_path: Path) -> None:
 
 @pytest.mark.parametrize("log", ['time = "ts"', ""])
 def test_logs_of_several_nodes_whose_clocks_differ(log: str, tmp_path: Path) -> None:
-    """The parcel is delivered after the door was opened, though the clock of the office is 4 ms behind."""
+    """The delivery must be ordered after the door opens, although the office's clock is 4 ms behind."""
     mapping = MAPPING + log + '\n[events.got]\naction = "Deliver"\nargs = { c = "who", p = "parcel" }\n'
     parcel = {"to": "ann", "weight": 2}
-    written(
+    write_log(
         tmp_path,
         entry("dispatched", "office", ts=10.000, parcel=parcel),
         entry("got", "office", ts=10.003, parcel=parcel).replace('"who": "office"', '"who": "ann", "by": "office"'),
         name="office.log",
     )
-    written(tmp_path, entry("ringing", "ann", ts=10.006), name="ann.log")
+    write_log(tmp_path, entry("ringing", "ann", ts=10.006), name="ann.log")
     mapping = mapping.replace('node = "who"', 'node = "$file"')
     read_mapping = mapping_of(mapping)
     trace = read_run(tmp_path, read_mapping, "Courier")
@@ -247,18 +249,18 @@ def test_vector_clocks_that_contradict_themselves(tmp_path: Path) -> None:
     ]:
         lines = [entry("ringing", who, vc=clock) for who, clock in zip(("ann", "bob"), clocks, strict=True)]
         with pytest.raises(TraceError, match=message):
-            read(written(tmp_path, *lines), log)
+            read(write_log(tmp_path, *lines), log)
     lines = [entry("ringing", "ann", vc={"ann": 2}), entry("leaving", "ann", vc={"ann": 1})]
     with pytest.raises(TraceError, match="the vector clock of `ann` goes back"):
-        read(written(tmp_path, *lines), log)
+        read(write_log(tmp_path, *lines), log)
 
 
 STEPS = st.lists(st.tuples(st.integers(0, 2), st.integers(0, 4), st.none() | st.integers(0, 2)), max_size=25)
-"""Node, time since the step before, and the node whose last message it has received."""
+"""Strategy for steps: (node, time since the previous step, node whose latest message it receives or None)."""
 
 
 @given(STEPS, st.tuples(*[st.integers(0, 5)] * 3), st.sampled_from(["time", "clocks", "nodes"]))
-def test_what_is_said_to_be_sure_is_true(
+def test_the_inferred_order_never_contradicts_the_real_order(
     steps: list[tuple[int, int, int | None]], offsets: tuple[int, ...], order: str
 ) -> None:
     clocks: list[dict[str, int]] = [{}, {}, {}]
@@ -281,7 +283,7 @@ def test_what_is_said_to_be_sure_is_true(
 
 
 def sent_and_received(folder: Path, *lines: tuple[str, str, str, str]) -> Path:
-    """One log for each node; an event is its node, its name, its parcel's weight and the id of its message."""
+    """Write one log per node. Each line is given as (node, event name, parcel weight, message id)."""
     for who, event, weight, message in lines:
         line = json.dumps({"event": event, "who": who, "parcel": {"to": who, "weight": int(weight)}, "id": message})
         with (folder / f"{who}.log").open("a") as file:
@@ -314,7 +316,7 @@ def test_a_message_that_is_sent_too_late(tmp_path: Path) -> None:
         read(sent_and_received(tmp_path, *lines), SENDING)
 
 
-def test_several_fields_may_name_an_event_and_all_may_observe_the_same(tmp_path: Path) -> None:
+def test_multi_field_event_names_and_default_observations(tmp_path: Path) -> None:
     mapping = MAPPING.replace('ringing = { action = "Open", args = { c = "$node" }, observe = ', '"ring ding" = { ')
     mapping = mapping.replace('{ { "door[$node]" = "state" } }', '{ action = "Open", args = { c = "$node" } }')
     mapping += 'event = ["event", "data.kind"]\n[log.observe]\n"door[$node]" = "state"\n"{door[$node]}" = "all"'
@@ -323,7 +325,7 @@ def test_several_fields_may_name_an_event_and_all_may_observe_the_same(tmp_path:
         {"event": "ring", "data": {"kind": "ding"}, "who": "ann", "state": "open", "all": {"#set": ["open"]}},
         {"event": "dispatched", "who": "office"},
     ]
-    path = written(tmp_path, *map(json.dumps, lines))
+    path = write_log(tmp_path, *map(json.dumps, lines))
     trace = read_run(path, mapping_of(mapping), "Courier")
     result = Validator(load_module(COURIER), mapping_of(mapping)).validate(trace)
     assert (result.verdict, [event.title for event in trace.events]) == (
@@ -335,21 +337,21 @@ def test_several_fields_may_name_an_event_and_all_may_observe_the_same(tmp_path:
     assert "cut" in str(read_run(path, mapping_of(mapping), "Courier").warnings)
 
 
-def test_a_misspelt_event_is_told(tmp_path: Path) -> None:
-    path = written(tmp_path, entry("ringing", "ann"), entry("dispatchd", "ann"), entry("greeting", "ann"))
+def test_a_misspelt_event_gives_a_warning(tmp_path: Path) -> None:
+    path = write_log(tmp_path, entry("ringing", "ann"), entry("dispatchd", "ann"), entry("greeting", "ann"))
     assert read(path).warnings == (
         "1 line ignored: the mapping does not know the event `dispatchd`; did you mean `dispatched`?",
     )
 
 
-def test_traces_of_which_only_the_order_of_each_node_holds(tmp_path: Path) -> None:
+def test_a_trace_can_be_ordered_per_node(tmp_path: Path) -> None:
     lines = [
         '{"kind":"header","format":1,"spec":"Courier","constants":{}}',
         '{"seq":1,"node":"door","action":"leaving","args":{"c":"ann"}}',
         '{"seq":2,"node":"bell","action":"Open","args":{"c":"ann"}}',
         '{"seq":3,"node":"door","action":"dispatched","args":{"c":"ann","w":1}}',
     ]
-    path = written(tmp_path, *lines, name="run.ndjson")
+    path = write_log(tmp_path, *lines, name="run.ndjson")
     constants = MAPPING.partition("[events]")[0] + '[events]\nleaving = "Shut"\ndispatched = "Send"\n'
     for order, verdict in [("file", Verdict.DOES_NOT_CONFORM), ("nodes", Verdict.CONFORMS)]:
         mapping = mapping_of(f'node_is = "*"\n{constants}\n[log]\nformat = "trace"\norder = "{order}"')
@@ -360,8 +362,8 @@ def test_traces_of_which_only_the_order_of_each_node_holds(tmp_path: Path) -> No
 def test_the_command_takes_the_logs_of_a_folder_as_one_run(tmp_path: Path) -> None:
     run = tmp_path / "run"
     run.mkdir()
-    written(run, json.dumps({"event": "ringing", "state": "open", "ts": 1}), name="ann.log")
-    written(run, json.dumps({"event": "ringing", "state": "open", "ts": 2}), name="bob.log")
+    write_log(run, json.dumps({"event": "ringing", "state": "open", "ts": 1}), name="ann.log")
+    write_log(run, json.dumps({"event": "ringing", "state": "open", "ts": 2}), name="bob.log")
     module, mapping = tmp_path / "Courier.tla", tmp_path / "Courier.trace.toml"
     module.write_text(COURIER.read_text())
     mapping.write_text(MAPPING.replace('"who"', '"$file"') + 'time = "ts"')

@@ -1,5 +1,4 @@
-"""In a long run too, the state that breaks an invariant is found: what was evaluated for the states before it does not
-hide it."""
+"""Tests that incremental checking finds the first invariant violation in a long run with long sequences."""
 
 from __future__ import annotations
 
@@ -68,7 +67,7 @@ INVARIANTS: dict[str, Callable[[Logs, set[Entry]], bool]] = {
 
 
 def _run(random: Random) -> tuple[list[dict[str, Any]], dict[str, int]]:
-    """A run of two nodes that mostly write the same; for each invariant after how many events it first is false."""
+    """Generate a run of two nodes with mostly equal logs. Also return the event at which each invariant first fails."""
     logs: Logs = {"n1": [], "n2": []}
     known: set[Entry] = set()
     events: list[dict[str, Any]] = []
@@ -89,7 +88,7 @@ def _run(random: Random) -> tuple[list[dict[str, Any]], dict[str, int]]:
         known.add(entry)
         add("Announce", e={"by": entry[0], "number": entry[1]})
         write("n1", entry)
-        if random.random() < 0.1 and number:  # a part is lost, and copied again
+        if random.random() < 0.1 and number:  # n2 loses the end of its log and copies it again from n1
             kept = random.randrange(len(logs["n2"]))
             del logs["n2"][kept:]
             add("Cut", i="n2", n=kept)

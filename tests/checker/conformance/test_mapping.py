@@ -1,8 +1,9 @@
-"""Mappings: what is malformed or does not fit the module is refused where it stands."""
+"""Tests that a malformed mapping, or one that does not match its module, is reported with its location."""
 
 from __future__ import annotations
 
 import json
+from pathlib import Path
 
 import pytest
 from comitia.checker.conformance.mapping import Mapping, MappingError, Member, parse_mapping
@@ -68,7 +69,7 @@ def test_malformed(text: str, place: str | None, message: str) -> None:
         ('[events]\nGot = { action = "Open", args = { d = "x" } }', "d", "has no parameter `d`"),
     ],
 )
-def test_what_does_not_fit(text: str, place: str, message: str) -> None:
+def test_a_mapping_that_does_not_match_the_module(text: str, place: str, message: str) -> None:
     with pytest.raises(TraceError) as caught:
         validate(trace_of(event("Open", c="ann")), text)
     assert message in caught.value.message
@@ -111,11 +112,8 @@ def test_arguments_that_an_event_lacks(mapping: str, message: str) -> None:
         validate(trace_of(event("Got", x={"y": 1})), mapping)
 
 
-def test_the_mapping_of_the_docstring_is_one() -> None:
-    from comitia.checker.conformance import mapping
-
-    assert mapping.__doc__ is not None
-    text = "\n".join(line for line in mapping.__doc__.splitlines() if line.startswith("    "))
-    parsed = parse_mapping(Source("doc", "\n".join(line[4:] for line in text.splitlines())))
+def test_the_example_in_the_manual_parses() -> None:
+    manual = (Path(__file__).parents[3] / "docs" / "traces.md").read_text(encoding="utf-8")
+    parsed = parse_mapping(Source("traces.md", manual.partition("```toml\n")[2].partition("```")[0]))
     assert set(parsed.events) == {"Elected", "Received", "Appended", "Flushed"}
     assert parsed.rule("Appended").alternatives == ((Member("UpdateTerm", {}, True), Member("HandleAppendRequest")),)

@@ -1,4 +1,4 @@
-"""Events say whose step they are and which message they speak of: what contradicts itself is refused."""
+"""Tests that an event's `node` and `msg_id` must be consistent with its arguments."""
 
 from __future__ import annotations
 
@@ -27,7 +27,7 @@ OPEN_BOB = event("Open", {"door[bob]": "open"}, c="bob")
 SHUT_ANN = event("Shut", {"door[ann]": "shut"}, c="ann")
 
 
-def test_an_event_of_another_node_than_the_parameter_names_is_refused() -> None:
+def test_a_node_that_contradicts_its_parameter_is_refused() -> None:
     declared = 'node_is = "c"'
     assert validate(trace_of(by("ann", OPEN_ANN)), declared).verdict is Verdict.CONFORMS
     with pytest.raises(TraceError, match="of the node `bob`, and its arguments are of another one") as caught:
@@ -53,7 +53,7 @@ def test_a_field_of_a_parameter_may_be_the_node() -> None:
         validate(trace_of(sent, by("bob", lost)), mapping)
 
 
-def test_only_the_meanings_of_an_event_that_fit_its_node_are_tried() -> None:
+def test_only_alternatives_that_match_the_node_are_tried() -> None:
     mapping = """node_is = "c"
     [events]
     Toggle = { any = [{ action = "Open", args = { c = "first" } }, { action = "Open", args = { c = "second" } }] }"""
@@ -71,7 +71,7 @@ def test_without_a_declaration_the_parameter_is_guessed() -> None:
     assert validate(swapped, 'node_is = "*"').verdict is Verdict.CONFORMS
 
 
-def test_a_guess_alone_refuses_no_trace_in_which_it_holds_once() -> None:
+def test_a_guess_that_holds_for_some_events_only_warns() -> None:
     result = validate(trace_of(by("ann", OPEN_ANN), by("ann", OPEN_BOB), by("bob", SHUT_ANN)))
     assert result.verdict is Verdict.CONFORMS
     assert any("another node than `c` names, the first in run.ndjson:3" in text for text in result.warnings)
@@ -104,7 +104,7 @@ def received(message_id: str, to: str, weight: int) -> dict[str, Any]:
 
 
 def test_one_message_id_is_one_message() -> None:
-    """The same parcel twice, then two parcels under one id."""
+    """The same parcel may be received twice under one id, but two different parcels may not."""
     start = [OPEN_ANN, event("Send", c="ann", w=1)]
     again = trace_of(*start, received("m1", "ann", 1), event("Send", c="ann", w=1), received("m1", "ann", 1))
     assert validate(again).verdict is Verdict.CONFORMS

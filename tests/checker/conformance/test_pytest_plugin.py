@@ -1,4 +1,4 @@
-"""The plugin for pytest, used as its users do: one test for each trace, and tests whose own run is judged."""
+"""End-to-end tests of the pytest plugin: one test per trace, and tests that record their own trace."""
 
 from __future__ import annotations
 
@@ -42,7 +42,7 @@ def test_a_folder_gives_one_test_for_each_trace(folder: pytest.Pytester) -> None
     strict.stdout.fnmatch_lines(["*checks too little: no event observes `way`*"])
 
 
-def test_a_folder_without_traces_is_no_success(folder: pytest.Pytester) -> None:
+def test_a_folder_without_traces_fails(folder: pytest.Pytester) -> None:
     folder.mkdir("void")
     folder.runpytest("--comitia-traces", "void", "--comitia-spec", "Courier.tla").assert_outcomes(failed=1)
 
@@ -71,16 +71,14 @@ def test_a_marker_gives_one_test_for_each_trace(folder: pytest.Pytester) -> None
         ("comitia('runs', spce='Courier.tla')", "comitia_trace", "takes no spce"),
     ],
 )
-def test_a_test_that_would_judge_nothing_is_refused(
-    folder: pytest.Pytester, marker: str, parameter: str, message: str
-) -> None:
+def test_a_misused_marker_is_an_error(folder: pytest.Pytester, marker: str, parameter: str, message: str) -> None:
     folder.makepyfile(f"import pytest\n\n@pytest.mark.{marker}\ndef test_it({parameter}): pass\n")
     result = folder.runpytest()
     assert result.ret != 0 and "passed" not in result.stdout.str()
     assert message in result.stdout.str() + result.stderr.str()
 
 
-def test_the_run_of_a_test_is_judged_at_its_end(folder: pytest.Pytester) -> None:
+def test_the_recorded_run_is_validated_after_the_test(folder: pytest.Pytester) -> None:
     folder.makepyfile(
         f"""
         import pytest
@@ -107,7 +105,7 @@ def test_the_run_of_a_test_is_judged_at_its_end(folder: pytest.Pytester) -> None
     assert kept.read_text() == BAD
 
 
-def test_nothing_heavy_is_loaded_with_every_pytest() -> None:
+def test_loading_the_plugin_imports_no_heavy_modules() -> None:
     program = "import sys, comitia.checker.conformance.pytest_plugin; print(*sys.modules)"
     loaded = subprocess.run([sys.executable, "-c", program], capture_output=True, text=True, check=True).stdout.split()
     assert not {"lark", "numpy", "scipy", "z3", "rich", "click", "comitia.model", "comitia.checker.cli"} & set(loaded)

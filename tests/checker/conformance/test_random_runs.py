@@ -1,5 +1,7 @@
-"""Random runs of the courier, recorded in part, in any order that fits, or wrongly: the verdict is that of a search
-through all behaviours, written here without the specification."""
+"""Compares the validator with a brute-force search over an independent Python model of the courier.
+
+The traces are random runs that may be partially observed, partially ordered or corrupted.
+"""
 
 from __future__ import annotations
 
@@ -57,7 +59,7 @@ def changed(values: tuple[Any, ...], index: int, value: Any) -> tuple[Any, ...]:
 
 
 def steps(state: State, action: str, args: dict[str, Any]) -> Iterator[tuple[State, dict[str, Any]]]:
-    """The steps of an action whose arguments are among `args`."""
+    """Yield (next state, arguments) for each step of `action` that is consistent with the known `args`."""
     for index, client in enumerate(CLIENTS):
         if args.get("c", client) != client or action == "Lose":
             continue
@@ -79,18 +81,18 @@ def steps(state: State, action: str, args: dict[str, Any]) -> Iterator[tuple[Sta
 
 
 def taken(state: State, meaning: list[tuple[str, bool]], args: dict[str, Any]) -> set[State]:
-    """The states after the steps that one meaning of an event has."""
+    """Return the states reachable by `meaning`, a sequence of (action, is_optional) pairs."""
     states = {state}
     for action, may_skip in meaning:
         known = {name: value for name, value in args.items() if action in ("Send", "Deliver") or name == "c"}
-        following = {after for before in states for after, _ in steps(before, action, known)}
-        states = following | (states if may_skip else set())
+        successors = {after for before in states for after, _ in steps(before, action, known)}
+        states = successors | (states if may_skip else set())
     return states
 
 
 @dataclass(frozen=True)
 class Budgets:
-    """Silent steps of Lose and of Open: for each gap, and in total."""
+    """The silent step budgets for (Lose, Open): between two events, and in total."""
 
     gap: tuple[int, int]
     total: tuple[int, int]
@@ -105,27 +107,27 @@ class Budgets:
 
 
 def has_behaviour(events: list[dict[str, Any]], after: list[tuple[int, ...]], budgets: Budgets) -> bool:
-    """Whether some order of the events is that of a behaviour: a search through everything."""
+    """Return True if some allowed order of the events matches a behaviour, using exhaustive search."""
     start = (frozenset[int](), State(), budgets.gap, budgets.total)
     seen, left = {start}, [start]
     while left:
-        come, state, gap, total = left.pop()
-        if len(come) == len(events):
+        done, state, gap, total = left.pop()
+        if len(done) == len(events):
             return True
         found = [
-            (come, following, changed(gap, kind, gap[kind] - 1), changed(total, kind, total[kind] - 1))
+            (done, successor, changed(gap, kind, gap[kind] - 1), changed(total, kind, total[kind] - 1))
             for kind, action in enumerate(("Lose", "Open"))
             if gap[kind] and total[kind]
-            for following, _ in steps(state, action, {})
+            for successor, _ in steps(state, action, {})
         ]
         for index, one in enumerate(events):
-            if index in come or not come.issuperset(after[index]):
+            if index in done or not done.issuperset(after[index]):
                 continue
             for meaning in MEANINGS[one["action"]]:
-                for following in taken(state, meaning, one.get("args", {})):
-                    parts = following.observed()
+                for successor in taken(state, meaning, one.get("args", {})):
+                    parts = successor.observed()
                     if all(parts[name] == value for name, value in one["obs"].items()):
-                        found.append((come | {index}, following, budgets.gap, total))
+                        found.append((done | {index}, successor, budgets.gap, total))
         new = [one for one in found if one not in seen]
         seen.update(new)
         left.extend(new)
@@ -133,7 +135,7 @@ def has_behaviour(events: list[dict[str, Any]], after: list[tuple[int, ...]], bu
 
 
 def run(random: Random, length: int) -> list[dict[str, Any]]:
-    """The events of a random run, in which some steps have left none."""
+    """Return the events of a random run. Some Lose and Open steps are silent and leave no event."""
     state, events = State(), []
     for _ in range(length):
         name = random.choice(["Lose", "Open", *MEANINGS])
@@ -160,8 +162,8 @@ def run(random: Random, length: int) -> list[dict[str, Any]]:
     return events
 
 
-def spoilt(random: Random, events: list[dict[str, Any]]) -> list[dict[str, Any]]:
-    """The same with one wrong value, one event missing, doubled, or moved."""
+def corrupted(random: Random, events: list[dict[str, Any]]) -> list[dict[str, Any]]:
+    """Return the events with one corruption: a wrong value, or a missing, duplicated or moved event."""
     index = random.randrange(len(events))
     match random.choice(["value", "missing", "doubled", "moved"]):
         case "missing" if len(events) > 1:
@@ -181,16 +183,16 @@ def spoilt(random: Random, events: list[dict[str, Any]]) -> list[dict[str, Any]]
 @given(st.integers(0, 1 << 30), st.booleans(), st.booleans())
 @example(0, False, False)
 @settings(max_examples=150, deadline=None, derandomize=True)
-def test_the_verdict_is_that_of_a_search_through_everything(seed: int, is_spoilt: bool, is_partial: bool) -> None:
+def test_the_verdict_equals_that_of_an_exhaustive_search(seed: int, is_corrupted: bool, is_partial: bool) -> None:
     random = Random(seed)
     events = run(random, random.randrange(2, 9))
     if not any(one["obs"] or MEANINGS[one["action"]][0] for one in events):
         return
-    if is_spoilt:
-        events = spoilt(random, events)
+    if is_corrupted:
+        events = corrupted(random, events)
     after: list[tuple[int, ...]] = [(index - 1,) if index else () for index in range(len(events))]
     if is_partial:
-        # Each event is in the log of one of two nodes; the logs are merged in a way that fits neither clock.
+        # Assign each event to one of two nodes' logs, and concatenate the logs so that only per-node order remains.
         logs = [random.randrange(2) for _ in events]
         order = sorted(range(len(events)), key=lambda index: (logs[index], index))
         if random.random() < 0.5:

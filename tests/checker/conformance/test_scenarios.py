@@ -1,4 +1,4 @@
-"""`comitia scenarios`: what it writes are behaviours of the model, and together they hold every event or edge."""
+"""Tests that `comitia scenarios` writes valid behaviours that together cover every event or edge."""
 
 from __future__ import annotations
 
@@ -54,7 +54,7 @@ def test_every_action_occurs(folder: Path) -> None:
 
 @pytest.mark.parametrize("edges", [(), ("--edges",)])
 def test_scenarios_are_traces_that_conform(folder: Path, edges: tuple[str, ...]) -> None:
-    """The same words in both directions: what a scenario asks for, a trace may report."""
+    """A scenario that is converted to a trace passes validation."""
     found = scenarios(*edges)
     for number, (_, *steps) in enumerate(found):
         events = [event(step["event"], step["changes"], **step["args"]) for step in steps]
@@ -73,12 +73,12 @@ def test_edges_are_those_of_the_state_graph(folder: Path) -> None:
             state = after
     report = json.loads(run("check", "Courier.tla", "--no-deadlock", "--no-vacuity", "--json", "-").stdout)
     states = {json.dumps(json.loads(edge)[index], sort_keys=True) for edge in edges for index in (0, 3)}
-    # Outside of the constraint there is nothing to play.
+    # Scenarios stay inside the state constraint.
     assert 0 < len(states) <= report["distinct"]
     assert len(edges) > len(states)
 
 
-def test_the_words_of_the_mapping(folder: Path) -> None:
+def test_scenarios_use_the_names_of_the_mapping(folder: Path) -> None:
     (folder / "Courier.trace.toml").write_text(MAPPING)
     steps = [step for scenario in scenarios() for step in scenario[1:]]
     by_event = {step["event"]: step for step in steps}
@@ -88,7 +88,7 @@ def test_the_words_of_the_mapping(folder: Path) -> None:
     assert by_event["got"]["args"]["p"]["to"] in ("ANN", "bob")
 
 
-def test_what_cannot_occur_is_named(folder: Path) -> None:
+def test_an_unreachable_event_gives_a_warning(folder: Path) -> None:
     (folder / "Courier.tla").write_text(COURIER.read_text().replace('door[c] = "open"\n', "FALSE\n"))
     result = run("scenarios", "Courier.tla", "--out", "out.jsonl")
     assert result.exit_code == 0 and result.stdout == ""

@@ -1,4 +1,4 @@
-"""What conforms and what does not: silent steps, sequences, alternatives, stuttering, partial observations."""
+"""Tests for the search behind a verdict: silent steps, sequences, alternatives, stuttering, partial observations."""
 
 from __future__ import annotations
 
@@ -40,7 +40,7 @@ def test_order_matters() -> None:
 
 
 def test_a_silent_step_is_taken_only_where_the_mapping_allows_it() -> None:
-    """There is room for one parcel: the second is sent only if the first has been lost."""
+    """There is room for only one parcel, so the second Send needs a silent Lose before it."""
     trace = trace_of(SEND_ANN, SEND_BOB)
     assert not conforms(validate(trace))
     result = validate(trace, "[silent]\nLose = 1")
@@ -49,8 +49,8 @@ def test_a_silent_step_is_taken_only_where_the_mapping_allows_it() -> None:
 
 
 @pytest.mark.parametrize(("budget", "expected"), [(1, False), (2, True), (3, True)])
-def test_a_budget_is_that_of_one_gap(budget: int, expected: bool) -> None:
-    """Two parcels have to be lost between the second and the third event, and again before the next pair."""
+def test_a_budget_applies_to_each_gap(budget: int, expected: bool) -> None:
+    """The trace needs two silent Lose steps before its third event, and two more before its fifth."""
     both = [
         event("Send", c="ann", w=1),
         event("Send", {"way": {"#set": [parcel("ann", 1), parcel("bob", 2)]}}, c="bob", w=2),
@@ -62,8 +62,8 @@ def test_a_budget_is_that_of_one_gap(budget: int, expected: bool) -> None:
 
 
 @pytest.mark.parametrize(("total", "expected"), [(1, False), (2, True)])
-def test_a_total_budget_is_that_of_the_whole_trace(total: int, expected: bool) -> None:
-    """A parcel has to be lost before the second event, and another one before the third."""
+def test_a_total_budget_applies_to_the_whole_trace(total: int, expected: bool) -> None:
+    """The trace needs one silent Lose before its second event, and another before its third."""
     trace = trace_of(SEND_ANN, SEND_BOB, SEND_ANN)
     assert conforms(validate(trace, f"[silent]\nLose = {{ gap = 1, total = {total} }}")) is expected
     assert conforms(validate(trace, f"[silent]\nLose = {{ total = {total} }}")) is expected
@@ -91,7 +91,7 @@ def test_silent_steps_may_come_before_the_first_event() -> None:
     assert conforms(validate(trace, "[silent]\nOpen = 1"))
 
 
-# --- what an event may stand for -------------------------------------------------------------------------------------
+# --- event rules -----------------------------------------------------------------------------------------------------
 
 
 def test_a_sequence_is_one_event() -> None:
@@ -142,7 +142,7 @@ def test_stuttering_changes_nothing_and_checks_what_is_observed(door: str, expec
     assert conforms(validate(trace_of(OPEN_ANN, ping, ping), mapping)) is expected
 
 
-def test_an_event_without_an_action_is_any_step_but_one_step() -> None:
+def test_an_event_without_an_action_matches_any_single_step() -> None:
     assert conforms(validate(trace_of(SEND_ANN, event(None, {"way": {"#set": []}}))))
     assert not conforms(validate(trace_of(SEND_ANN, event(None, {"way": {"#set": [parcel("bob", 1)]}}))))
     assert not conforms(validate(trace_of(SEND_ANN, event(None, {"way": {"#set": []}, "stock[ann]": 1}))))
@@ -151,7 +151,7 @@ def test_an_event_without_an_action_is_any_step_but_one_step() -> None:
 # --- arguments -------------------------------------------------------------------------------------------------------
 
 
-def test_what_is_not_given_is_chosen() -> None:
+def test_missing_arguments_are_chosen_by_the_search() -> None:
     trace = trace_of(event("Send", c="ann"), event("Open", {"door[ann]": "open"}), event("Deliver", {"stock[ann]": 5}))
     result = validate(trace)
     assert conforms(result)
@@ -159,13 +159,13 @@ def test_what_is_not_given_is_chosen() -> None:
     assert not conforms(validate(trace_of(event("Send", c="ann"), event("Deliver", {"stock[ann]": 5}))))
 
 
-def test_a_parameter_that_the_mapping_leaves_open_is_no_warning() -> None:
+def test_a_wildcard_parameter_gives_no_warning() -> None:
     mapping = '[events]\nSend = { action = "Send", args = { w = "*" } }'
     assert not [w for w in validate(trace_of(event("Send", c="ann")), mapping).warnings if "is not given" in w]
 
 
-def test_a_step_is_one_of_next_and_not_of_the_action_alone() -> None:
-    """Nothing in Send says that c is a client or w a weight: Next does, by what it chooses from."""
+def test_arguments_must_be_ones_that_next_can_choose() -> None:
+    """Send itself does not restrict `c` and `w`; only the quantifiers in Next do."""
     assert not conforms(validate(trace_of(event("Send", c="ann", w=3))))
     assert not conforms(validate(trace_of(event("Send", c="Courier", w=1))))
 
@@ -178,7 +178,7 @@ def test_arguments_by_the_mapping() -> None:
     assert conforms(validate(trace_of(SEND_ANN, opened, got, nodes=["ann"]), mapping))
 
 
-def test_arguments_that_have_no_value_refuse_the_step() -> None:
+def test_arguments_that_cause_an_error_refuse_the_step() -> None:
     result = validate(trace_of(SEND_ANN, OPEN_ANN, event("Deliver", c="ann", p=1)))
     assert not conforms(result)
     assert result.refusals[0].kind in ("evaluation", "guard")
@@ -223,7 +223,7 @@ def test_names_and_values_by_the_mapping() -> None:
 
 
 def test_every_choice_is_tried() -> None:
-    """What was sent first shows only when it is delivered: two wrong weights are tried on the way."""
+    """The weight sent is observed only at delivery, so the search must backtrack over the wrong weights."""
     for weight in (1, 2, 5):
         trace = trace_of(event("Send", c="ann"), OPEN_ANN, event("Deliver", {"stock[ann]": weight}, c="ann"))
         assert conforms(validate(trace))
@@ -231,19 +231,19 @@ def test_every_choice_is_tried() -> None:
 
 
 def test_a_dead_end_is_entered_once() -> None:
-    """Each of 40 events may be at either of two doors: 2^40 behaviours, through no more than four states each time."""
+    """Forty events with two choices each give 2^40 behaviours, but only four states per position need a visit."""
     toggles = [event(["Open", "Shut"]) for _ in range(40)]
     result = validate(trace_of(*toggles, event("Deliver", {"stock[ann]": 99})), max_steps=2_000)
     assert result.verdict is Verdict.DOES_NOT_CONFORM
 
 
-def test_a_bound_on_the_search_is_never_a_pass() -> None:
+def test_reaching_the_step_limit_is_inconclusive() -> None:
     trace = trace_of(SEND_ANN, OPEN_ANN, DELIVER_ANN)
     assert validate(trace, max_steps=4).verdict is Verdict.INCONCLUSIVE
     assert validate(trace, max_steps=40).verdict is Verdict.CONFORMS
 
 
-def test_a_long_trace_takes_time_in_proportion() -> None:
+def test_a_long_trace_takes_linear_time() -> None:
     pair = [OPEN_ANN, event("Shut", {"door[ann]": "shut"}, c="ann")]
     result = validate(trace_of(*pair * 1500))
     assert conforms(result)
@@ -261,13 +261,13 @@ def test_invariants_are_checked_on_the_behaviour_that_is_found() -> None:
 
 
 def test_invariants_are_not_checked_on_dead_ends() -> None:
-    """A weight of 5 sent twice would be too much; what was sent is known from what is delivered at last."""
+    """Sending weight 5 twice would violate the invariant, but the final observation rules that branch out."""
     send, deliver = event("Send", c="ann"), event("Deliver", c="ann")
     trace = trace_of(OPEN_ANN, send, deliver, send, event("Deliver", {"stock[ann]": 3}, c="ann"))
     assert conforms(validate(trace, 'invariants = ["Light"]'))
 
 
-# --- what proves nothing ---------------------------------------------------------------------------------------------
+# --- traces that check too little ------------------------------------------------------------------------------------
 
 
 @pytest.mark.parametrize("events", [[event()], [event("Ping"), event("Ping")], [event("Perhaps", c="ann")]])
@@ -290,30 +290,30 @@ def test_warnings() -> None:
 # --- partial order ---------------------------------------------------------------------------------------------------
 
 
-def in_part(*events: tuple[dict[str, Any], tuple[int, ...]]) -> Trace:
-    """A trace whose events come after those given by their indices."""
+def partially_ordered(*events: tuple[dict[str, Any], tuple[int, ...]]) -> Trace:
+    """Build a partially ordered trace from (event, indices of its predecessors) pairs."""
     trace = trace_of(*(one for one, _ in events))
     return replace(
         trace, events=[replace(one, after=after) for one, (_, after) in zip(trace.events, events, strict=True)]
     )
 
 
-def test_events_without_an_order_are_put_into_one() -> None:
-    """The delivery is logged first, by a clock that is behind."""
-    result = validate(in_part((DELIVER_ANN, ()), (SEND_ANN, ()), (OPEN_ANN, (1,))))
+def test_unordered_events_are_reordered() -> None:
+    """The delivery is logged first, as if its clock were behind, but the search moves it to the end."""
+    result = validate(partially_ordered((DELIVER_ANN, ()), (SEND_ANN, ()), (OPEN_ANN, (1,))))
     assert conforms(result)
     assert result.order == (1, 2, 0)
 
 
-def test_an_order_that_is_given_holds() -> None:
-    result = validate(in_part((DELIVER_ANN, ()), (SEND_ANN, (0,)), (OPEN_ANN, (1,))))
+def test_ordering_constraints_are_respected() -> None:
+    result = validate(partially_ordered((DELIVER_ANN, ()), (SEND_ANN, (0,)), (OPEN_ANN, (1,))))
     assert not conforms(result)
     assert (result.explained, result.refused) == (0, result.trace.events[0])
 
 
-def test_events_that_wait_for_each_other() -> None:
+def test_cyclic_ordering_constraints_are_refused() -> None:
     with pytest.raises(TraceError, match="no order of the events"):
-        validate(in_part((SEND_ANN, (1,)), (OPEN_ANN, (0,))))
+        validate(partially_ordered((SEND_ANN, (1,)), (OPEN_ANN, (0,))))
 
 
 # --- expressions -----------------------------------------------------------------------------------------------------
@@ -344,7 +344,7 @@ def test_an_expression_before_the_event() -> None:
     assert not conforms(validate(trace_of({**SEND_ANN, "pre": {"Cardinality(way)": 1}})))
 
 
-def test_a_change_is_that_of_the_whole_event() -> None:
+def test_a_primed_observation_spans_the_whole_event() -> None:
     mapping = '[events]\nTwice = { sequence = ["Send", "Send"] }'
     for count, expected in ((0, False), (2, True), (3, False)):
         trace = trace_of(event("Twice", {"Cardinality(way') - Cardinality(way)": count}), constants={"Room": 2})
@@ -354,7 +354,7 @@ def test_a_change_is_that_of_the_whole_event() -> None:
 
 
 @pytest.mark.parametrize("text", ["Cardinality(wey)", "1 + 1", "Cardinality(way"])
-def test_an_expression_without_a_meaning(text: str) -> None:
+def test_an_invalid_expression_is_refused(text: str) -> None:
     with pytest.raises(TraceError) as caught:
         validate(trace_of(event("Send", {text: 1}, c="ann", w=1)))
     assert caught.value.span is not None

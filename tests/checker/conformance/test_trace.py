@@ -1,4 +1,4 @@
-"""Malformed traces: each is refused at its line and column. The schema and the reader ask for the same."""
+"""Tests that malformed traces are reported with line and column, and that the reader agrees with the JSON schema."""
 
 from __future__ import annotations
 
@@ -55,7 +55,7 @@ def test_lines(text: str, place: tuple[int, int] | None, message: str) -> None:
 
 @pytest.mark.parametrize("encoding", ["utf-8", "utf-8-sig", "utf-16", "utf-16-be"])
 @pytest.mark.parametrize("end", ["\n", "\r\n", "\r", "\n\n"])
-def test_a_trace_and_its_mapping_saved_otherwise(encoding: str, end: str, tmp_path: Path) -> None:
+def test_other_encodings_and_line_endings(encoding: str, end: str, tmp_path: Path) -> None:
     trace, mapping = tmp_path / "run.ndjson", tmp_path / "names.toml"
     trace.write_bytes(end.join([HEADER, '{"seq":1,"action":"Öffnen","args":{"c":"ann"}}']).encode(encoding))
     mapping.write_bytes(end.join(["# Namen", "[events]", '"Öffnen" = "Open"', ""]).encode(encoding))
@@ -153,13 +153,13 @@ def test_sequence_numbers(numbers: tuple[int, int], message: str) -> None:
     assert error.span is not None and (error.span.line, error.span.column) == (3, 9)
 
 
-def test_numbers_may_start_anywhere_and_blank_lines_count_for_nothing() -> None:
+def test_the_parser_accepts_any_first_number_and_blank_lines() -> None:
     trace = parse_trace(Source("run.ndjson", f"{HEADER}\n\n{NUMBERED.replace('1', '7', 1)}\n\n"))
     assert [(one.line, one.seq) for one in trace.events] == [(3, 7)]
 
 
 def test_a_whole_number_may_have_a_point() -> None:
-    """As in JSON Schema: some writers of JSON know no integers."""
+    """JSON Schema counts `2.0` as an integer, and some JSON writers have no integer type."""
     (first,) = parse_trace(Source("run.ndjson", f'{HEADER}\n{{"seq":1e2,"obs":{{"way":2.0,"far":2.5}}}}')).events
     assert (first.seq, first.obs) == (100, {"way": 2, "far": 2.5})
     assert [type(value) for value in (first.seq, *first.obs.values())] == [int, int, float]
@@ -176,7 +176,7 @@ def test_a_trace_is_utf_8_and_may_have_a_byte_order_mark(tmp_path: Path) -> None
     assert (caught.value.span.line, caught.value.span.column) == (2, 40)
 
 
-def test_nodes_and_observed_are_kept_to() -> None:
+def test_nodes_and_observed_in_the_header_are_enforced() -> None:
     with pytest.raises(TraceError, match="the header names no node `cat`"):
         validate(trace_of({"node": "cat", **event("Open", c="ann")}, nodes=["ann", "bob"]))
     with pytest.raises(TraceError, match="`door` is not among the variables"):
@@ -193,7 +193,7 @@ def test_files(tmp_path: Path) -> None:
     assert caught.value.span is not None and caught.value.span.line == 2
 
 
-# --- places ----------------------------------------------------------------------------------------------------------
+# --- source locations ------------------------------------------------------------------------------------------------
 
 DATA = st.recursive(
     st.none() | st.booleans() | st.integers() | st.text(max_size=5),
@@ -203,7 +203,7 @@ DATA = st.recursive(
 
 
 @given(DATA, st.sampled_from([None, 1]), st.booleans())
-def test_every_element_is_found_where_it_stands(data: Any, indent: int | None, ascii_only: bool) -> None:
+def test_every_json_element_is_located(data: Any, indent: int | None, ascii_only: bool) -> None:
     text = json.dumps(data, indent=indent, ensure_ascii=ascii_only)
     for path, element in _elements(data):
         start, end = json_places.stretch(text, path)
@@ -246,7 +246,7 @@ BAD_LINES = [
 ]
 
 
-def test_the_schema_says_what_the_reader_takes() -> None:
+def test_the_schema_and_the_reader_agree() -> None:
     validation = pytest.importorskip("jsonschema")
     check = validation.Draft202012Validator(
         {"$defs": schema(), "oneOf": [{"$ref": f"#/$defs/{kind}"} for kind in ("header", "event", "end")]}

@@ -1,4 +1,4 @@
-"""Trace files as crashes, compressors and editors leave them."""
+"""Tests for trace files that are truncated, padded with zeros, gzipped or in other encodings."""
 
 from __future__ import annotations
 
@@ -48,7 +48,7 @@ def read(data: bytes, folder: Path) -> Trace:
         (TEXT[:-1].encode(), 3, None),
     ],
 )
-def test_what_is_whole_is_judged(data: bytes, events: int, warning: str | None, tmp_path: Path) -> None:
+def test_the_intact_events_are_validated(data: bytes, events: int, warning: str | None, tmp_path: Path) -> None:
     trace = read(data, tmp_path)
     assert len(trace.events) == events
     assert validate(trace).verdict is Verdict.CONFORMS
@@ -56,7 +56,7 @@ def test_what_is_whole_is_judged(data: bytes, events: int, warning: str | None, 
     assert any(warning in text for text in found) if warning else not found
 
 
-def test_a_gzip_file_that_holds_too_much_is_refused(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
+def test_an_oversized_gzip_file_is_refused(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
     path = tmp_path / "run.ndjson.gz"
     path.write_bytes(gzip.compress(TEXT.encode()) + gzip.compress(TEXT.encode()))
     monkeypatch.setattr(files, "MAX_UNPACKED", 2 * len(TEXT.encode()) - 1)
@@ -79,7 +79,7 @@ def test_standard_input(monkeypatch: pytest.MonkeyPatch) -> None:
     assert (trace.source.name, len(trace.events)) == ("<stdin>", 3)
 
 
-def test_lines_of_others_are_ignored_and_counted(tmp_path: Path) -> None:
+def test_non_json_lines_are_ignored_and_counted(tmp_path: Path) -> None:
     lines = ["[INFO] listening on 127.0.0.1:4000", HEADER, "J\xfcrg connects", *LINES, "-- bye"]
     trace = read("\n".join(lines).encode("latin-1"), tmp_path)
     assert (len(trace.events), trace.ignored) == (3, 3)
@@ -101,7 +101,7 @@ def test_a_trace_without_its_beginning_is_refused(first: int) -> None:
 
 
 @pytest.mark.parametrize("count", [2, 4])
-def test_a_trace_that_was_cut_at_a_line_is_known_by_its_count(count: int) -> None:
+def test_the_event_count_reveals_missing_lines(count: int) -> None:
     end = json.dumps({"kind": "end", "events": count})
     for lines in ([json.dumps(header(events=count)), *LINES], [HEADER, *LINES, end]):
         with pytest.raises(TraceError, match="the trace is not complete") as caught:

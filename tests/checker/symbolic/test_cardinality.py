@@ -1,4 +1,4 @@
-"""Statements about sizes of sets: z3's answers beside all sets of a few replicas, tried one by one."""
+"""Compares z3's answers about set sizes with a brute-force enumeration of small clusters."""
 
 from __future__ import annotations
 
@@ -13,7 +13,7 @@ MOST_REPLICAS = 5
 
 
 class Counted(Sizes):
-    """The sizes of sets that are given: the statements of claims, evaluated for them."""
+    """Concrete set sizes, so that a statement can be evaluated in plain Python."""
 
     def __init__(self, f: int, places: tuple[frozenset[str], ...]) -> None:
         self.f, self.places, self.n = f, places, len(places)
@@ -24,7 +24,7 @@ class Counted(Sizes):
 
 
 def refutes(claim: Claim, f: int, places: tuple[frozenset[str], ...]) -> bool:
-    """Whether the statement fails for replicas that are in those sets, each in one of `places`."""
+    """Return True if the claim is false for a cluster in which replica k belongs to the sets `places[k]`."""
     sizes = Counted(f, places)
     return all(claim.statement.assumed(sizes)) and not claim.statement.concluded(sizes)
 
@@ -46,7 +46,7 @@ def small_refutations(claim: Claim, most: int) -> list[tuple[int, tuple[frozense
 
 
 @pytest.mark.parametrize("claim", CLAIMS, ids=lambda claim: claim.text)
-def test_a_claim_turns_out_as_it_is_made(claim: Claim) -> None:
+def test_each_claim_has_its_expected_answer(claim: Claim) -> None:
     decision = decide(claim.statement)
     assert decision.answer is (Answer.PROVED if claim.holds else Answer.REFUTED)
     assert (decision.counter_model is None) is claim.holds
@@ -54,9 +54,9 @@ def test_a_claim_turns_out_as_it_is_made(claim: Claim) -> None:
 
 @pytest.mark.parametrize("claim", CLAIMS, ids=lambda claim: claim.text)
 def test_small_sets_agree(claim: Claim) -> None:
-    """Statements divide integers with `/`, which for z3 is exact division of naturals and in Python is not."""
+    """Claims with `div` are skipped: they use `/`, which is integer division in z3 but not in Python."""
     if "div" in claim.text:
-        pytest.skip("another operator in Python")
+        pytest.skip("`/` is not integer division in Python")
     found = small_refutations(claim, MOST_REPLICAS)
     assert bool(found) is not claim.holds
 
@@ -73,7 +73,7 @@ def test_a_counter_model_refutes_and_is_smallest(claim: Claim) -> None:
     assert small_refutations(claim, min(model.n - 1, MOST_REPLICAS)) == []
 
 
-def test_a_statement_that_assumes_too_much_proves_nothing() -> None:
+def test_unsatisfiable_assumptions_are_vacuous() -> None:
     statement = Statement("A", lambda s: [s.of("A") > s.n], lambda s: s.n == 1)
     assert decide(statement).answer is Answer.VACUOUS
 

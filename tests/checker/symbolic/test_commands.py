@@ -1,4 +1,4 @@
-"""`comitia prove` on the command line."""
+"""Tests for the `comitia prove` command."""
 
 from __future__ import annotations
 
@@ -47,11 +47,11 @@ def test_exit_codes(monkeypatch: pytest.MonkeyPatch, answer: Answer, claimed: bo
     assert ("claimed:" in result.stdout) is (code != commands.AS_CLAIMED)
 
 
-def test_what_was_not_decided_hides_nothing() -> None:
+def test_an_undecided_claim_does_not_hide_a_failed_one() -> None:
     assert commands.exit_code([None, False, True]) == commands.NOT_AS_CLAIMED
 
 
-def test_z3_is_loaded_when_something_is_proved() -> None:
+def test_importing_the_command_does_not_load_z3() -> None:
     program = (
         "import sys\nimport comitia.checker.symbolic.commands\nimport comitia.checker.cli\nprint('z3' in sys.modules)"
     )
