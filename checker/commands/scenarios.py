@@ -64,8 +64,8 @@ def scenarios(
         lines += [json.dumps(line, ensure_ascii=False) + "\n" for line in scenario]
     write_output(file, lines)
     found_in = f"was not found in {max_states:,} states" if planner.is_cut else "is possible in no state of the model"
-    for sequel in planner.missing:
-        click.echo(f"warning: {sequel.title} {found_in}", err=True)
+    for form in planner.missing:
+        click.echo(f"warning: {form.title} {found_in}", err=True)
     if planner.is_cut:
         click.echo("the search for further scenarios ended at --max-states", err=True)
         ctx.exit(LIMIT_REACHED)

@@ -95,7 +95,8 @@ class Judge:
         try:
             if is_folder(path) and self.log() is None:
                 raise InputError(
-                    f"there is no trace in the folder {path}", expected=f"files in {', '.join(TRACE_EXTENSIONS)}"
+                    f"there are no traces in the folder {path}",
+                    expected=f"files ending in {', '.join(TRACE_EXTENSIONS)}",
                 )
             return judged(path)
         except SpecError as error:

@@ -14,7 +14,7 @@ from .binding import BoundEvent
 from .subject import Subject
 
 
-def begun(subject: Subject, events: list[BoundEvent]) -> list[BoundEvent]:
+def start_mid_run(subject: Subject, events: list[BoundEvent]) -> list[BoundEvent]:
     """Set the subject's initial states from the first event, and return the events to replay.
 
     Raises TraceError if the events are only partially ordered, because then there is no single first event.
@@ -22,13 +22,13 @@ def begun(subject: Subject, events: list[BoundEvent]) -> list[BoundEvent]:
     first = events[0]
     if any(bound.event.after is not None for bound in events):
         raise TraceError(
-            "a trace that begins in the middle needs an order of all its events",
+            "a trace that begins in the middle of a run must be totally ordered",
             first.event.place(),
-            hint='`order = "file"` under [log] keeps that of the lines',
+            hint='`order = "file"` under [log] uses the order of the lines',
         )
     if not first.before:
         # Drop observations with primes: they relate two states, so they do not describe the start state.
-        states = tuple(observation for observation in first.after if not observation.is_of_step)
+        states = tuple(observation for observation in first.after if not observation.has_primes)
         first = replace(first, alternatives=((),), before=states, after=states)
     names = list(subject.variables)
     subject.begin_with(

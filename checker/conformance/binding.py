@@ -41,14 +41,14 @@ class Observation:
     value: Value
     compute: Callable[..., Value] | None = None
     """Evaluates the observed expression. None if a path is observed."""
-    is_of_step: bool = False
+    has_primes: bool = False
     r"""True if the expression also reads the state before the event, as in `messages' \ messages`."""
 
     def since(self, before: State) -> Observation:
         """Fix the previous state to `before`, so that the observation can be checked against the next state alone."""
-        if not self.is_of_step:
+        if not self.has_primes:
             return self
-        return replace(self, compute=partial(self.compute, before), is_of_step=False)  # type: ignore[arg-type]
+        return replace(self, compute=partial(self.compute, before), has_primes=False)  # type: ignore[arg-type]
 
     def found(self, state: State) -> Value:
         """Return the value of the observed path or expression in `state`, or MISSING if it is undefined."""
@@ -180,7 +180,7 @@ class Binder:
     def _no_action(self, name: str, place: Span | None) -> tuple[str, Span | None]:
         subject = self.subject
         if name in subject.module.definitions:
-            unused = f"`{name}` is defined in {subject.module.name}, but no step of its next-state action is one"
+            unused = f"`{name}` is defined in {subject.module.name}, but its next-state action never calls it"
             return subject.unfollowed(name) or unused, place
         return f"module {subject.module.name} has no action `{name}`", place
 
@@ -190,7 +190,7 @@ class Binder:
         nodes = self.trace.header.nodes
         if event.node is not None and nodes is not None and event.node not in nodes:
             raise TraceError(
-                f"the header names no node `{event.node}`",
+                f"the header does not list the node `{event.node}`",
                 event.place(("node",)),
                 expected=", ".join(nodes),
                 hint=did_you_mean(event.node, nodes),
@@ -283,7 +283,7 @@ class Binder:
                 given.append(position)
                 values.append(self._argument(event, origin or param.name, args, used))
         left_open = frozenset(name for name, origin in member.args.items() if origin == OPEN)
-        positions, known, is_same = self._nodes.tied(event, action, tuple(given), tuple(values), left_open)
+        positions, known, is_same = self._nodes.with_node(event, action, tuple(given), tuple(values), left_open)
         if not is_same:
             return None
         if member.condition is not None:
@@ -298,7 +298,7 @@ class Binder:
             return self.subject.restricted(action, condition, fields)
         except SpecError as error:
             place = self.subject.mapping.place(action.name)
-            message = f"`where` of `{action.name}` has no meaning: {error.message}"
+            message = f"`where` of `{action.name}` is invalid: {error.message}"
             raise MappingError(message, place, got=condition, hint=error.hint) from error
 
     def _fields_of(self, event: Event, action: ir.Definition, condition: str, used: set[str]) -> dict[str, Value]:
@@ -317,7 +317,7 @@ class Binder:
         """Resolve an entry of the mapping's `args` table, such as `$node`, `m` or `m.mterm`, for this event."""
         if origin == NODE:
             if event.node is None:
-                raise TraceError("the event names no node", event.place(), expected="`node`")
+                raise TraceError("the event has no node", event.place(), expected="`node`")
             return self.subject.node(event.node)
         match = NAME.match(origin)
         name = match[0] if match and origin not in args else origin
@@ -349,10 +349,10 @@ class Binder:
                 self.observed |= expression.reads
                 read = self.subject.reading.value(value, self._value_locator(event, kind, text))
                 first = min(self.subject.variables[name] for name in expression.reads)
-                if expression.is_of_step and kind == "pre":
+                if expression.has_primes and kind == "pre":
                     message = f"`{text}` cannot be observed before the event"
                     raise TraceError(message, self._key_locator(event, kind, text)(), expected="no prime")
-                yield Observation(text, first, (), read, expression.compute, expression.is_of_step)
+                yield Observation(text, first, (), read, expression.compute, expression.has_primes)
                 continue
             path = self._path(event, kind, text)
             self.observed.add(path.variable)

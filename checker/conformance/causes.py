@@ -6,9 +6,9 @@ from dataclasses import dataclass, field
 
 from .explanation import Explainer, Location, Refusal
 from .hints import Hint, find_hints
-from .past import Past, Setting
+from .history import History, LastWrite
 from .search import Search
-from .shortest import Part, Shrinker
+from .shrinking import Part, Shrinker
 
 
 @dataclass(frozen=True, slots=True)
@@ -17,7 +17,7 @@ class Causes:
 
     refusals: tuple[Refusal, ...] = ()
     """The reasons for refusing the event, closest match first."""
-    settings: dict[Location, Setting] = field(default_factory=dict)
+    last_writes: dict[Location, LastWrite] = field(default_factory=dict)
     """For each value that the closest refusal shows, the event that last set it."""
     hints: tuple[Hint, ...] = ()
     """Single edits that fix the trace, most helpful first."""
@@ -32,7 +32,7 @@ def find_causes(search: Search) -> Causes:
         return Causes()
     nearest = refusals[0]
     locations = {location: None for one in refusals if one.state == nearest.state for _, location in one.locations}
-    past = Past(search, nearest, tuple(locations))
-    if not past.replay():
+    history = History(search, nearest, tuple(locations))
+    if not history.replay():
         return Causes(refusals)
-    return Causes(refusals, past.settings, find_hints(search, past, nearest), Shrinker(search, past).part())
+    return Causes(refusals, history.last_writes, find_hints(search, history, nearest), Shrinker(search, history).part())

@@ -30,7 +30,7 @@ class Choices:
         """Return each successor of `state` under `action` with its arguments. Evaluation errors go to `failed`."""
         if action not in self._functions:
             calls = occurrences(self.problem, action, (), register=ARGUMENTS_REGISTER)
-            self._functions[action] = [(call, self.program.compile_action(call.expr, call.handed)) for call in calls]
+            self._functions[action] = [(call, self.program.compile_action(call.expr, call.inputs)) for call in calls]
         found: dict[tuple[State, tuple[Value, ...]], None] = {}
         registers = self.program.registers.values
 

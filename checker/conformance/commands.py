@@ -46,23 +46,23 @@ INCONCLUSIVE = 3
 @click.option(
     "--github/--no-github",
     default=None,
-    help="Annotate the lines of traces that fail, as GitHub Actions shows it.  [default: on if GITHUB_ACTIONS is set]",
+    help="Print a GitHub Actions annotation for each failing trace.  [default: on if GITHUB_ACTIONS is set]",
 )
 @click.option(
-    "--coverage", "coverage_file", metavar="FILE", help="Write what the traces cover of the specification to FILE."
+    "--coverage", "coverage_file", metavar="FILE", help="Write the traces' coverage of the specification to FILE."
 )
 @click.option(
-    "--min-coverage", type=click.FloatRange(0, 100), metavar="PERCENT", help="Fail if less is covered: exit code 2."
+    "--min-coverage", type=click.FloatRange(0, 100), metavar="PERCENT", help="Exit with 2 if coverage is below PERCENT."
 )
 @click.option(
     "--mutations",
     type=click.IntRange(min=0),
     default=0,
     metavar="N",
-    help="Change each trace that conforms in N small ways, and list the changed traces that conform too.",
+    help="Make N small changes to each conforming trace, one at a time, and list those that still conform.",
 )
 @click.option(
-    "--follow", is_flag=True, help="Judge traces while they are written, until they end or an event does not conform."
+    "--follow", is_flag=True, help="Validate traces while they are written, until they end or an event fails."
 )
 @workers_option_with("Number of traces replayed at the same time.")
 @click.option(
@@ -103,9 +103,9 @@ def validate(
     is_covering = coverage_file is not None or min_coverage is not None
     judge = Judge(target, mapping, library, max_steps, strict, is_covering, mutations)
     if follow and (is_covering or mutations):
-        raise click.UsageError("--follow goes without --coverage, --min-coverage and --mutations")
+        raise click.UsageError("--follow cannot be combined with --coverage, --min-coverage or --mutations")
     if follow and len(traces) > 1 and STANDARD_INPUT in traces:
-        raise click.UsageError("--follow judges standard input alone, without other traces")
+        raise click.UsageError("--follow cannot read standard input together with other traces")
     paths = list(map(Path, traces)) if follow else list(traces_of(traces, judge.log()))
     summary = Summary(len(paths), is_quiet=json_file == STANDARD_OUTPUT)
     found: list[Judgement] = []

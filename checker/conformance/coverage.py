@@ -143,7 +143,8 @@ def merged(parts: Iterable[dict[str, Any]]) -> dict[str, Any]:
             into = modules.setdefault(name, {"digest": module["digest"], "traces": 0, "actions": {}, "expressions": []})
             if into["digest"] != module["digest"]:
                 raise InputError(
-                    f"the coverage is of different versions of {name}", hint="validate all traces with the same one"
+                    f"the coverage files are for different versions of {name}",
+                    hint="validate all traces against the same version",
                 )
             into["traces"] += module["traces"]
             for action, count in module["actions"].items():
@@ -170,8 +171,8 @@ def read_coverage(path: Path) -> dict[str, Any]:
         if data["format"] == FORMAT:
             return merged([data["modules"]])
     except (ValueError, KeyError, TypeError, AttributeError) as error:
-        raise InputError(f"{path} holds no coverage", expected="a file that --coverage has written") from error
-    raise InputError(f"{path} is of another version of Comitia", expected=f"format {FORMAT}", got=str(data["format"]))
+        raise InputError(f"{path} is not a coverage file", expected="a file written by --coverage") from error
+    raise InputError(f"{path} is from another version of Comitia", expected=f"format {FORMAT}", got=str(data["format"]))
 
 
 def coverage_object(modules: dict[str, Any]) -> dict[str, object]:

@@ -13,11 +13,11 @@ BELOW_MINIMUM = 2
 """Exit code for a total coverage below `--min-coverage`."""
 
 
-@click.command(short_help="Merge files that `comitia validate --coverage` has written.")
+@click.command(short_help="Merge files written by `comitia validate --coverage`.")
 @click.argument("files", metavar="FILE…", nargs=-1, required=True, type=click.Path(path_type=Path, dir_okay=False))
-@click.option("--out", "out", metavar="FILE|-", help="Write what they cover together as JSON to FILE.")
+@click.option("--out", "out", metavar="FILE|-", help="Write the merged coverage as JSON to FILE.")
 @click.option(
-    "--min-coverage", type=click.FloatRange(0, 100), metavar="PERCENT", help="Fail if less is covered: exit code 2."
+    "--min-coverage", type=click.FloatRange(0, 100), metavar="PERCENT", help="Exit with 2 if coverage is below PERCENT."
 )
 @click.pass_context
 def coverage(ctx: click.Context, files: tuple[Path, ...], out: str | None, min_coverage: float | None) -> None:
@@ -36,5 +36,5 @@ def is_too_low(percent: float, minimum: float | None) -> bool:
     """Print a message and return True if `percent` is below `minimum`."""
     if minimum is None or percent >= minimum:
         return False
-    click.echo(f"the coverage is {percent:.1f} %, less than the {minimum:g} % asked for", err=True)
+    click.echo(f"the coverage is {percent:.1f} %, less than the required {minimum:g} %", err=True)
     return True

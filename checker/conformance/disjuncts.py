@@ -39,13 +39,13 @@ class Occurrence:
     """Next restricted to one call of an action. `inputs` are the free locals that receive the supplied arguments."""
 
     expr: ir.Expr
-    handed: tuple[ir.Local, ...]
+    inputs: tuple[ir.Local, ...]
 
 
 @dataclass(frozen=True, slots=True)
 class _Found:
     expr: ir.Expr
-    handed: dict[int, ir.Local]
+    inputs: dict[int, ir.Local]
     """Position of a supplied parameter → the local that receives its value."""
 
 
@@ -64,7 +64,7 @@ def occurrences(
     assert problem.next is not None
     finder = _Finder(problem, action, given, register, restricted)
     return [
-        Occurrence(found.expr, tuple(found.handed[position] for position in given))
+        Occurrence(found.expr, tuple(found.inputs[position] for position in given))
         for found in finder.find(problem.next, {}, frozenset())
     ]
 
@@ -129,7 +129,7 @@ class _Finder:
             case ir.Let():
                 self.let_bound.update(expr.definitions)
                 for found in self.find(expr.body, names, chosen):
-                    yield _Found(ir.Let(expr.span, expr.definitions, found.expr), found.handed)
+                    yield _Found(ir.Let(expr.span, expr.definitions, found.expr), found.inputs)
             case ir.If():
                 for found in self.find(expr.then, names, chosen):
                     yield _conjoined(expr, [expr.condition], found)
@@ -140,7 +140,7 @@ class _Finder:
                 yield from self._case(expr, names, chosen)
             case ir.ActionSubscript():
                 for found in self.find(expr.action, names, chosen):
-                    yield _Found(replace(expr, action=found.expr) if expr.is_angle else found.expr, found.handed)
+                    yield _Found(replace(expr, action=found.expr) if expr.is_angle else found.expr, found.inputs)
             case ir.Call():
                 yield from self._call(expr, names, chosen)
             case ir.Quantifier() | ir.FunctionApplication() | ir.TemporalOperator():
@@ -155,7 +155,7 @@ class _Finder:
             for found in self.find(item, names, chosen):
                 if expr.is_and:
                     items = (*expr.items[:index], found.expr, *expr.items[index + 1 :])
-                    yield _Found(ir.Junction(expr.span, True, items), found.handed)
+                    yield _Found(ir.Junction(expr.span, True, items), found.inputs)
                 else:
                     yield found
 
@@ -164,16 +164,16 @@ class _Finder:
     ) -> Iterator[_Found]:
         new = {local for bound in expr.bounds if not bound.is_tuple for local in bound.locals}
         for found in self.find(expr.body, names, chosen | new):
-            handed = set(found.handed.values())
+            inputs = set(found.inputs.values())
             tests = [
                 ir.Builtin(bound.span, _ROWS[r"\in"], (ir.LocalRef(bound.span, local), bound.set))
                 for bound in expr.bounds
                 for local in bound.locals
-                if local in handed
+                if local in inputs
             ]
-            bounds = tuple(_without(bound, handed) for bound in expr.bounds if not handed.issuperset(bound.locals))
+            bounds = tuple(_without(bound, inputs) for bound in expr.bounds if not inputs.issuperset(bound.locals))
             inner = replace(expr, bounds=bounds, body=found.expr) if bounds else found.expr
-            yield _conjoined(expr, tests, _Found(inner, found.handed))
+            yield _conjoined(expr, tests, _Found(inner, found.inputs))
 
     def _case(
         self, expr: ir.Case, names: Mapping[ir.Local, ir.Argument], chosen: frozenset[ir.Local]
@@ -186,10 +186,10 @@ class _Finder:
         for index, (condition, body) in enumerate(expr.arms):
             for found in self.find(body, names, chosen):
                 changed = (*arms[:index], (condition, found.expr), *arms[index + 1 :])
-                yield _Found(ir.Case(expr.span, changed, others), found.handed)
+                yield _Found(ir.Case(expr.span, changed, others), found.inputs)
         if expr.other is not None:
             for found in self.find(expr.other, names, chosen):
-                yield _Found(ir.Case(expr.span, tuple(arms), found.expr), found.handed)
+                yield _Found(ir.Case(expr.span, tuple(arms), found.expr), found.inputs)
 
     def _call(
         self, expr: ir.Call, names: Mapping[ir.Local, ir.Argument], chosen: frozenset[ir.Local]
@@ -213,10 +213,10 @@ class _Finder:
         for found in self.find(definition.body, inner, chosen):
             is_dead_end = False
             # Pass the supplied values down to the action as extra parameters.
-            passed = tuple(local for local in dict.fromkeys(found.handed.values()) if local not in definition.params)
+            passed = tuple(local for local in dict.fromkeys(found.inputs.values()) if local not in definition.params)
             narrowed = replace(definition, params=(*definition.params, *passed), body=found.expr)
             args = (*expr.args, *(ir.LocalRef(expr.span, local) for local in passed))
-            yield _Found(ir.Call(expr.span, narrowed, args), found.handed)
+            yield _Found(ir.Call(expr.span, narrowed, args), found.inputs)
         if is_dead_end:
             self.dead_ends.add(definition)
 
@@ -225,24 +225,24 @@ class _Finder:
 
     def _action(self, expr: ir.Call, names: Mapping[ir.Local, ir.Argument], chosen: frozenset[ir.Local]) -> _Found:
         r"""Rewrite a call of the action. A supplied value replaces an `\E` variable, or must equal the argument."""
-        handed: dict[int, ir.Local] = {}
+        inputs: dict[int, ir.Local] = {}
         tests: list[ir.Expr] = []
         if self.restricted is not None:
             for position in range(len(expr.args), len(self.restricted.params)):
-                handed[position] = ir.Local(self.restricted.params[position].name, 0, expr.span)
-            fields = (ir.LocalRef(expr.span, local) for local in handed.values())
+                inputs[position] = ir.Local(self.restricted.params[position].name, 0, expr.span)
+            fields = (ir.LocalRef(expr.span, local) for local in inputs.values())
             expr = ir.Call(expr.span, self.restricted, (*expr.args, *fields))
         for position in self.given:
-            if position in handed:
+            if position in inputs:
                 continue
             argument = expr.args[position]
             origin: ir.Argument = argument
             while isinstance(origin, ir.LocalRef) and origin.local in names:
                 origin = names[origin.local]
-            if isinstance(origin, ir.LocalRef) and origin.local in chosen and origin.local not in handed.values():
-                handed[position] = origin.local
+            if isinstance(origin, ir.LocalRef) and origin.local in chosen and origin.local not in inputs.values():
+                inputs[position] = origin.local
                 continue
-            local = handed[position] = ir.Local(self.action.params[position].name, 0, expr.span)
+            local = inputs[position] = ir.Local(self.action.params[position].name, 0, expr.span)
             tests.append(equality(ir.LocalRef(argument.span, local), argument))
         if self.register is not None:
             number = ir.Literal(expr.span, self.register)
@@ -250,15 +250,15 @@ class _Finder:
             tests.append(ir.Builtin(expr.span, _TLC_SET, (number, ir.Tuple(expr.span, args))))
         if any(isinstance(arg, ir.Expr) and self._may_be_action(arg) for arg in expr.args):
             # Test after the call, because the action may assign a primed variable that an argument reads.
-            return _Found(ir.Junction(expr.span, True, (expr, *tests)), handed)
-        return _conjoined(expr, tests, _Found(expr, handed))
+            return _Found(ir.Junction(expr.span, True, (expr, *tests)), inputs)
+        return _conjoined(expr, tests, _Found(expr, inputs))
 
 
-def _without(bound: ir.Bound, handed: set[ir.Local]) -> ir.Bound:
-    return bound if bound.is_tuple else replace(bound, locals=tuple(x for x in bound.locals if x not in handed))
+def _without(bound: ir.Bound, inputs: set[ir.Local]) -> ir.Bound:
+    return bound if bound.is_tuple else replace(bound, locals=tuple(x for x in bound.locals if x not in inputs))
 
 
 def _conjoined(node: ir.Node, tests: list[ir.Expr] | list[ir.Builtin], found: _Found) -> _Found:
     if not tests:
         return found
-    return _Found(ir.Junction(node.span, True, (*tests, found.expr)), found.handed)
+    return _Found(ir.Junction(node.span, True, (*tests, found.expr)), found.inputs)

@@ -22,7 +22,7 @@ from ..difference import Change, changes
 from ..interpreted.program import Program, State
 from .binding import BoundEvent, Observation, Step
 from .reading import MISSING, Keys, look_up
-from .search import Overflow, Search, Taken
+from .search import Search, StepLimitReached, Taken
 from .subject import Given, Steps
 
 MEMBERSHIP = next(row for row in LANGUAGE if row.name == r"\in")
@@ -94,7 +94,7 @@ class Refusal:
     """The step that is disabled or has the wrong effect. None for stuttering."""
     done: tuple[Step, ...] = ()
     """The earlier steps of the event's sequence, which succeeded."""
-    silenced: Taken | None = None
+    after_silent: Taken | None = None
     """The last of the silent steps taken before the event."""
     place: Span | None = None
     values: tuple[tuple[str, Value], ...] = ()
@@ -111,12 +111,12 @@ class Refusal:
     @property
     def silent(self) -> tuple[Step, ...]:
         """Return the silent steps taken before the event."""
-        return tuple(taken.step for taken in steps_of(self.silenced))
+        return tuple(taken.step for taken in steps_of(self.after_silent))
 
     @property
     def state(self) -> State:
         """Return the state just before the event, after any silent steps."""
-        return self.start if self.silenced is None else self.silenced.state
+        return self.start if self.after_silent is None else self.after_silent.state
 
     @property
     def key(self) -> tuple[object, ...]:
@@ -141,7 +141,7 @@ class _Attempt(NamedTuple):
     """The progress of one attempt to replay an event."""
 
     start: State
-    silenced: Taken | None
+    after_silent: Taken | None
     before: State
     """The state before the event, after the silent steps."""
     state: State
@@ -149,7 +149,7 @@ class _Attempt(NamedTuple):
 
     def refusal(self, kind: Kind, rank: tuple[float, ...], step: Step | None, **more: Any) -> Refusal:
         """Build a refusal of the next step of this attempt."""
-        return Refusal(kind, rank, step, self.done, self.silenced, start=self.start, **more)
+        return Refusal(kind, rank, step, self.done, self.after_silent, start=self.start, **more)
 
 
 @dataclass(slots=True)
@@ -171,7 +171,7 @@ class Explainer:
 
     def refusals(self) -> list[Refusal]:
         """Return the reasons for refusing the event at which the search stopped, closest match first."""
-        event = self.search.events[self.search.figures.refused]
+        event = self.search.events[self.search.findings.refused]
         found: dict[tuple[object, ...], Refusal] = {}
         for start, taken in self._states():
             for refusal in self._refusals_in(event, start, taken):
@@ -181,22 +181,22 @@ class Explainer:
 
     def _states(self) -> Iterator[tuple[State, Taken | None]]:
         """Yield the possible states before the event: first without silent steps, then with them."""
-        frontier = self.search.figures.frontier[:MAX_STATES]
+        frontier = self.search.findings.frontier[:MAX_STATES]
         yield from ((state, None) for state in frontier)
         left = MAX_STATES - len(frontier)
         for state in frontier:
             try:
-                for _, taken in self.search.after_silence(state):
+                for _, taken in self.search.silent_successors(state):
                     if left == 0:
                         return
                     left -= 1
                     yield state, taken
-            except Overflow:
+            except StepLimitReached:
                 return
 
-    def _refusals_in(self, event: BoundEvent, start: State, silenced: Taken | None) -> Iterator[Refusal]:
-        state = start if silenced is None else silenced.state
-        at = _Attempt(start, silenced, state, state, ())
+    def _refusals_in(self, event: BoundEvent, start: State, after_silent: Taken | None) -> Iterator[Refusal]:
+        state = start if after_silent is None else after_silent.state
+        at = _Attempt(start, after_silent, state, state, ())
         differing = [observation for observation in event.before if not observation.holds(state)]
         if differing:
             mismatches = tuple(self._mismatch(observation, state, None) for observation in differing)
@@ -383,9 +383,7 @@ class Explainer:
         return Mismatch(observation.text, expected, observation.value, place, step is not None and not places)
 
     def _assignments(self, step: Step, variable: int) -> list[Span]:
-        r"""Return the locations of `v' = …` and `v' \in …` for a variable in the step's action. UNCHANGED is
-        ignored.
-        """
+        r"""Return the locations of `v' = …` and `v' \in …` for a variable in the step's action."""
         found: dict[object, Span] = {}
         for expr in self._expressions(step):
             for node in self._nodes(expr, set()):

@@ -16,7 +16,7 @@ from ..interpreted.program import State
 from .binding import Binder, BoundEvent
 from .invariants import Invariants
 from .mapping import MappingError
-from .search import MAX_FRONTIER, Left, Overflow, Search, Taken, Violation
+from .search import MAX_FRONTIER, BudgetsLeft, Search, StepLimitReached, Taken, Violation
 from .trace import Event, Trace
 from .validation import Result, Validator, Verdict, refuse_vacuous, trace_warnings
 
@@ -30,7 +30,7 @@ class Follower:
     """Number of events matched so far."""
     _binder: Binder | None = None
     _invariants: Invariants | None = None
-    _frontier: dict[tuple[State, Left], None] = field(default_factory=dict)
+    _frontier: dict[tuple[State, BudgetsLeft], None] = field(default_factory=dict)
     _last: Event | None = None
     _checks: bool = False
     """True once an event has constrained the behaviour in any way."""
@@ -59,7 +59,7 @@ class Follower:
             refuse_vacuous(trace, [self._idle])
         warnings = list(trace_warnings(self._binder, []))
         if self._idle is not None:
-            warnings.append((f"events check nothing, the first in line {self._idle.event.line}", True))
+            warnings.append((f"some events check nothing, the first in line {self._idle.event.line}", True))
         return Result(
             Verdict.CONFORMS,
             replace(trace, events=[]),
@@ -80,7 +80,9 @@ class Follower:
         if self._binder is None:
             mapping = self.validator.mapping
             if mapping.begins_anywhere:
-                raise MappingError("a trace that is followed begins with its run", mapping.place("init"))
+                raise MappingError(
+                    "--follow needs a trace that starts at the beginning of its run", mapping.place("init")
+                )
             subject = self.validator.subject_for(trace)
             self._binder = Binder(subject, trace)
             self._invariants = Invariants(subject)
@@ -110,7 +112,7 @@ class Follower:
                 return Result(Verdict.DOES_NOT_CONFORM, trace, 0, violation=violation)
         before = [state for state, _ in self._frontier]
         search = Search(binder.subject, [event], binder.silent(), self.validator.max_steps, initial=before)
-        successors: dict[tuple[State, Left], None] = {}
+        successors: dict[tuple[State, BudgetsLeft], None] = {}
         violation: Violation | None = None
         try:
             for candidate in search.outcomes(self._frontier):
@@ -119,9 +121,9 @@ class Follower:
                 if violated is None:
                     successors[candidate.state, candidate.left] = None
                 if len(successors) > MAX_FRONTIER:
-                    raise Overflow
-        except Overflow:
-            return Result(Verdict.INCONCLUSIVE, trace, 0, evaluated=search.figures.evaluated, earlier=self.events)
+                    raise StepLimitReached
+        except StepLimitReached:
+            return Result(Verdict.INCONCLUSIVE, trace, 0, evaluated=search.findings.evaluated, earlier=self.events)
         if successors:
             self._frontier = successors
             return None

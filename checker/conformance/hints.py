@@ -21,9 +21,9 @@ from ..interpreted.program import State
 from .binding import BoundEvent, Step
 from .choices import Choices
 from .explanation import Kind, Refusal
-from .past import Past
+from .history import History
 from .reading import MISSING
-from .search import Overflow, Search
+from .search import Search, StepLimitReached
 
 LOOKBACK = 12
 """Number of events before the refused one that may be edited."""
@@ -65,7 +65,7 @@ class HintFinder:
     """Tries single edits on one refused trace."""
 
     search: Search
-    past: Past
+    history: History
     refusal: Refusal
     events: list[BoundEvent] = field(init=False)
     """The window for trials, totally ordered: the last matched events, the refused event, and the events after it."""
@@ -75,11 +75,11 @@ class HintFinder:
     _spent: int = 0
 
     def __post_init__(self) -> None:
-        search, past = self.search, self.past
-        before = past.order[len(past.order) - min(LOOKBACK, len(past.order), len(past.states) - 1) :]
-        taken = {*past.order, search.figures.refused}
+        search, history = self.search, self.history
+        before = history.order[len(history.order) - min(LOOKBACK, len(history.order), len(history.states) - 1) :]
+        taken = {*history.order, search.findings.refused}
         after = [index for index in range(len(search.events)) if index not in taken][:LOOKAHEAD]
-        order = [*before, search.figures.refused, *after]
+        order = [*before, search.findings.refused, *after]
         # Trials use a total order, even if the trace is only partially ordered.
         self.events = [
             replace(one, event=replace(one.event, after=None)) for one in (search.events[index] for index in order)
@@ -125,23 +125,23 @@ class HintFinder:
 
     def _state(self, at: int) -> State:
         """Return the state before `events[at]` and before any silent steps that precede it."""
-        return self.past.states[at - self.refused - 1]
+        return self.history.states[at - self.refused - 1]
 
     def _count_matched(self, at: int, edited: Iterable[BoundEvent], following: int) -> int:
         """Replace `events[at:following]` with `edited`, and count the events that match from the refused one on.
 
-        Return 0 if the replay does not get past both the edit and the refused event.
+        Return 0 if the replay does not get history both the edit and the refused event.
         """
         events = [*edited]
         first = len(events) + max(0, self.refused + 1 - following)
         events += self.events[following:]
         trial = Search(self.search.subject, events, self.search.silent, MAX_TRIAL_STEPS, initial=[self._state(at)])
-        with suppress(Overflow, SpecError):  # the prefix matched so far still counts
+        with suppress(StepLimitReached, SpecError):  # the prefix matched so far still counts
             trial.run()
-        self._spent += trial.figures.evaluated
-        if trial.figures.deepest < first:
+        self._spent += trial.findings.evaluated
+        if trial.findings.deepest < first:
             return 0
-        return len(self.events) - self.refused - (len(events) - trial.figures.deepest)
+        return len(self.events) - self.refused - (len(events) - trial.findings.deepest)
 
     def _hint(self, edit: Edit, text: str, at: int, carried: int, step: Step | None = None) -> Iterator[Hint]:
         if carried > 0:
@@ -159,7 +159,7 @@ class HintFinder:
         for earlier in range(at - 1, max(-1, at - 1 - LOOKBACK), -1):
             other = self.events[earlier].event
             if replace(other, seq=event.seq, line=event.line) == event:
-                text = f"event {event.seq} is event {other.seq} once more: the trace goes on without it"
+                text = f"event {event.seq} is a duplicate of event {other.seq} and can be removed"
                 yield from self._hint(Edit.TWICE, text, at, self._count_matched(at, (), at + 1))
                 return
 
@@ -186,7 +186,7 @@ class HintFinder:
             yield from self._hint(Edit.MOVED, text, at, carried)
 
     def _extra(self) -> Iterator[Hint]:
-        text = f"the trace goes on without {self._name(self.refused)}"
+        text = f"{self._name(self.refused)}, may be spurious and can be removed"
         yield from self._hint(Edit.EXTRA, text, self.refused, self._count_matched(self.refused, (), self.refused + 1))
 
     def _missing(self, at: int) -> Iterator[Hint]:
@@ -211,8 +211,8 @@ class HintFinder:
         state = self._state(at)
         scout = Search(self.search.subject, [], self.search.silent, MAX_TRIAL_STEPS, initial=[])
         states = [state]
-        with suppress(Overflow, SpecError):
-            states += [after for after, _ in islice(scout.after_silence(state), 8)]
+        with suppress(StepLimitReached, SpecError):
+            states += [after for after, _ in islice(scout.silent_successors(state), 8)]
         return states
 
     def _enabled_steps(self, action: ir.Definition, at: int) -> list[Step]:
@@ -226,7 +226,7 @@ class HintFinder:
 
     def _observations(self) -> Iterator[Hint]:
         """Try replacing the refused event's failed observations with the values that the specification has."""
-        if self.refusal.kind not in (Kind.EFFECT, Kind.BEFORE) or self.refusal.silenced is not None:
+        if self.refusal.kind not in (Kind.EFFECT, Kind.BEFORE) or self.refusal.after_silent is not None:
             return
         wrong = {mismatch.path: mismatch.expected for mismatch in self.refusal.mismatches}
         event = self.events[self.refused]
@@ -279,6 +279,6 @@ class HintFinder:
         return name
 
 
-def find_hints(search: Search, past: Past, refusal: Refusal) -> tuple[Hint, ...]:
+def find_hints(search: Search, history: History, refusal: Refusal) -> tuple[Hint, ...]:
     """Return the single edits that fix the trace, most helpful first."""
-    return tuple(HintFinder(search, past, refusal).hints())
+    return tuple(HintFinder(search, history, refusal).hints())

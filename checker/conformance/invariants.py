@@ -15,14 +15,14 @@ from ...model.semantics import ir
 from ...model.structs import replace
 from ...model.values import Value
 from ...model.values.groups import Path, field_of
-from ...model.values.persistent_sets import PersistentSet, Reads
 from ...model.values.persistent_sequences import PersistentSequence
+from ...model.values.persistent_sets import PersistentSet, Reads
 from ..interpreted.failures import checked_program, reproduced
 from ..interpreted.program import State
 from ..interpreted.runtime import EVALUATION_FAILURES, iterate
 from .entries import Positions, Sequences, entries_read, sequences_of
-from .growth import entry
 from .subject import Subject
+from .trace_program import entry
 
 MAX_INSTANCES = 64
 """Maximum number of instances into which quantifiers over constant sets are expanded."""

@@ -12,7 +12,7 @@ _SPACE = re.compile(r"[ \t\r\n]*")
 _DECODER = json.JSONDecoder()
 
 
-def stretch(text: str, path: Path, *, key: bool = False) -> tuple[int, int]:
+def element_range(text: str, path: Path, *, key: bool = False) -> tuple[int, int]:
     """Return the start and end (exclusive) of the element at `path` in the JSON `text`; with `key`, of its key."""
     at = _skip_space(text, 0)
     found = (at, _end_of(text, at))

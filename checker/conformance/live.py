@@ -111,7 +111,7 @@ def _growing(file: BinaryIO, path: Path) -> Iterator[str]:
         data = file.read(CHUNK_BYTES)
         if not data:
             if path.stat().st_size < file.tell():
-                raise InputError(f"{path} has become shorter while it was read")
+                raise InputError(f"{path} was truncated while it was being read")
             time.sleep(POLL_SECONDS)
             continue
         whole, end, rest = (partial_line + data).rpartition(b"\n")

@@ -115,7 +115,7 @@ def read_mapping(path: Path) -> Mapping:
     """
     source = read_source(path)
     if source.undecoded:
-        raise MappingError("this is not UTF-8, in which TOML is written", source.place(source.undecoded[0]))
+        raise MappingError("this is not UTF-8, which TOML requires", source.place(source.undecoded[0]))
     return parse_mapping(source)
 
 
@@ -201,7 +201,7 @@ class _Reader:
         if not isinstance(form, dict):
             raise self._error(
                 event,
-                f"the event `{event}` stands for nothing",
+                f"the event `{event}` is not mapped to an action",
                 "an action, { sequence = […] }, { any = […] } or { stutter = true }",
             )
         forms = [name for name in EVENT_FORMS if name in form]
@@ -257,7 +257,7 @@ class _Reader:
 
     def _count(self, action: str, number: object) -> int:
         if type(number) is not int or number < 1:
-            raise self._error(action, f"the budget of `{action}` makes no sense", "a whole number of steps, 1 or more")
+            raise self._error(action, f"the budget of `{action}` is invalid", "a whole number of steps, 1 or more")
         return number
 
     def _only(self, table: dict[str, Any], known: list[str], what: str) -> None:

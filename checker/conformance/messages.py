@@ -25,10 +25,10 @@ def check_messages(trace: Trace) -> None:
             earlier, expected = known.setdefault((event.message_id, event.actions, name), (event, message))
             if message != expected:
                 raise TraceError(
-                    f"the message id `{event.message_id}` is that of two messages",
+                    f"the message id `{event.message_id}` is used for two different messages",
                     event.place(("msg_id",)),
                     expected=f"the message in {earlier.where}, which has the same id",
-                    notes=[("this is another one", event.place(("args", name)))],
+                    notes=[("this message differs", event.place(("args", name)))],
                 )
 
 

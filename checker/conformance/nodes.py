@@ -50,7 +50,7 @@ class Nodes:
                     hint=did_you_mean(name, known),
                 )
 
-    def tied(
+    def with_node(
         self, event: Event, action: ir.Definition, given: Given, values: tuple[Value, ...], left_open: frozenset[str]
     ) -> tuple[Given, tuple[Value, ...], bool]:
         """Add the event's node to a step's known arguments. Return (positions, values, True if they match the node).
@@ -83,9 +83,10 @@ class Nodes:
         """Raise TraceError for an event whose `node` contradicts its arguments."""
         names = " or ".join(f"`{name}`" for name in self.declared or ())
         raise TraceError(
-            f"the event is of the node `{event.node}`, and its arguments are of another one",
+            f"the event's node `{event.node}` does not match its arguments",
             event.place(("node",)),
-            expected=f"the node that {names} names" + (" in one of its meanings" if alternatives > 1 else ""),
+            expected=f"the node that {names} names"
+            + (" in one of the event's alternatives" if alternatives > 1 else ""),
             got=event.node,
         )
 
@@ -101,16 +102,16 @@ class Nodes:
         agrees = any(claim.value == claim.node for claim in claims)
         if not agrees and len({claim.action for claim in differing}) > 1:
             raise TraceError(
-                f"no event is of the node that its argument `{self.guessed}` names",
+                f"no event's node matches its argument `{self.guessed}`",
                 first.event.place(("node",)),
                 expected=show(first.value),
                 got=first.event.node,
-                hint=f'if `{self.guessed}` is not the node that takes the step, say `node_is = "*"` in the mapping',
+                hint=f'if `{self.guessed}` is not the node that takes the step, set `node_is = "*"` in the mapping',
             )
-        words = "1 event is" if len(differing) == 1 else f"{len(differing)} events are"
+        words = "1 event has" if len(differing) == 1 else f"{len(differing)} events have"
         yield (
-            f"{words} of another node than `{self.guessed}` names, the first in {first.event.where}:"
-            f' say `node_is = "{self.guessed}"` in the mapping to refuse this, or `node_is = "*"` if it is right'
+            f"{words} a node that differs from the argument `{self.guessed}`, the first in {first.event.where}:"
+            f' set `node_is = "{self.guessed}"` in the mapping to refuse this, or `node_is = "*"` if it is intended'
         )
 
 

@@ -8,15 +8,11 @@ from ...model.diagnostics import TraceError
 from .trace import Event
 
 Ready = tuple[int, ...]
-"""Indices of the events that may come next. This identifies the progress: all but these and their successors are
-taken.
-"""
+"""Indices of the events that may come next. All events except these and their successors are already taken."""
 
 
 class Precedence:
-    """The total or partial order of a trace's events. The search marks events as taken, and undoes that to
-    backtrack.
-    """
+    """The total or partial order of a trace's events, and the events that the search has taken so far."""
 
     def __init__(self, events: Sequence[Event]) -> None:
         self._before = _predecessors(events)
@@ -40,7 +36,7 @@ class Precedence:
                     taken.append(later)
         if len(taken) < len(events):
             stuck = next(index for index, count in enumerate(waiting) if count)
-            raise TraceError("no order of the events has all those before this one that must be", events[stuck].place())
+            raise TraceError("the ordering constraints before this event form a cycle", events[stuck].place())
 
     def take(self, ready: Ready, index: int) -> Ready:
         """Mark event `index` as taken, and return the events that may come next."""

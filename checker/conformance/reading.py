@@ -61,15 +61,6 @@ def look_up(value: Value, keys: Keys) -> Value:
     return value
 
 
-def first_gap(value: Value, keys: Keys) -> tuple[Value, int]:
-    """Return the last value on a path that `look_up` cannot follow, and the number of keys that lead to it."""
-    for taken in range(len(keys)):
-        inner = look_up(value, keys[: taken + 1])
-        if inner is MISSING:
-            return look_up(value, keys[:taken]), taken
-    raise AssertionError("nothing is missing")
-
-
 class Reading:
     """Converts the data of one trace to values. `values.set_string_order` must be called first."""
 
@@ -98,7 +89,7 @@ class Reading:
         """Parse an observation path. Raises TraceError without a location."""
         match = NAME.match(text)
         if match is None:
-            raise TraceError(f"`{text}` is no path", expected="a variable, then [key] or .field: currentTerm[n1]")
+            raise TraceError(f"`{text}` is not a path", expected="a variable, then [key] or .field: currentTerm[n1]")
         name = self.mapping.variables.get(match[0], match[0])
         return ObservationPath(name, tuple(self._keys(text, match.end())))
 
@@ -111,7 +102,7 @@ class Reading:
                 continue
             end = text.find("]", at)
             if text[at] != "[" or end < 0:
-                raise TraceError(f"`{text}` is no path: `{text[at:]}`", expected="[key] or .field")
+                raise TraceError(f"`{text}` is not a path: `{text[at:]}`", expected="[key] or .field")
             if text[at + 1] in '"[{':
                 key, end = self._json_key(text, at + 1)
                 yield (key,)
@@ -123,14 +114,14 @@ class Reading:
         try:
             data, end = _DECODER.raw_decode(text, at)
         except json.JSONDecodeError as error:
-            raise TraceError(f"`{text}` is no path: {error.msg}", expected="a key in JSON") from error
+            raise TraceError(f"`{text}` is not a path: {error.msg}", expected="a key in JSON") from error
         if text[end : end + 1] != "]":
-            raise TraceError(f"`{text}` is no path", expected="`]` after the key")
+            raise TraceError(f"`{text}` is not a path", expected="`]` after the key")
         return from_itf(renamed(data, self.meaning)), end
 
     def _bare_key(self, text: str, key: str) -> tuple[Value, ...]:
         if not key:
-            raise TraceError(f"`{text}` is no path: a key is empty", expected="[key]")
+            raise TraceError(f"`{text}` is not a path: a key is empty", expected="[key]")
         if key in self.mapping.values:
             return (from_itf(self.meaning(key)),)
         if key in self.model_values:

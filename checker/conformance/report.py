@@ -12,9 +12,9 @@ from ..difference import Change
 from .binding import Step
 from .explanation import Kind, Mismatch, Nearest, Refusal
 from .hints import Hint
-from .past import Setting
+from .history import LastWrite
 from .reading import MISSING
-from .shortest import Part
+from .shrinking import Part
 from .trace import Event
 from .validation import Result, Verdict
 
@@ -41,8 +41,8 @@ def _lines(result: Result) -> Iterator[str]:
         yield from _silent_step_lines(result)
     elif result.verdict is Verdict.INCONCLUSIVE:
         yield (
-            f"{name}: inconclusive: the bound on the search was reached after {result.evaluated:,} steps;"
-            f" the first {result.explained + result.earlier} of {total} events have a behaviour"
+            f"{name}: inconclusive: the search reached its limit after {result.evaluated:,} steps;"
+            f" the first {result.explained + result.earlier} of {total} events match"
         )
         event = result.refused
         if event is not None:
@@ -51,7 +51,7 @@ def _lines(result: Result) -> Iterator[str]:
     elif result.error is not None:
         event = result.refused
         place = f"{event.where}:1: error: event {event.seq}, {event.title}" if event else f"{name}: error"
-        yield f"{place}: the specification has no value"
+        yield f"{place}: the specification cannot be evaluated"
         yield from (INDENT + line for line in str(result.error).split("\n"))
     elif result.violation is not None:
         violation = result.violation
@@ -80,14 +80,14 @@ def _statistics(result: Result) -> str:
 
 def _silent_step_lines(result: Result) -> Iterator[str]:
     """List the silent steps that the search inserted, because the verdict `conforms` depends on them."""
-    if result.made_up:
+    if result.silent_steps:
         yield f"{INDENT}steps without an event:"
-    for step in result.made_up[:MAX_SILENT_STEPS]:
+    for step in result.silent_steps[:MAX_SILENT_STEPS]:
         event = result.trace.events[step.event]
         changed = ", ".join(dict.fromkeys(change.path for change in step.changes))
         yield f"{INDENT * 2}{event.where}: {step.action} before event {event.seq}, changes {changed}"
-    if len(result.made_up) > MAX_SILENT_STEPS:
-        yield f"{INDENT * 2}and {len(result.made_up) - MAX_SILENT_STEPS} more, all in the JSON report"
+    if len(result.silent_steps) > MAX_SILENT_STEPS:
+        yield f"{INDENT * 2}and {len(result.silent_steps) - MAX_SILENT_STEPS} more, all in the JSON report"
 
 
 def _refusal_lines(result: Result) -> Iterator[str]:
@@ -96,7 +96,7 @@ def _refusal_lines(result: Result) -> Iterator[str]:
     total, explained = len(result.trace.events) + result.earlier, result.explained + result.earlier
     yield f"{event.where}:1: does not conform: event {event.seq}, {event.title}"
     prefixes = f", in {result.prefixes} different states" if result.prefixes > 1 else ""
-    yield f"{INDENT}{explained} of {total} events have a behaviour{prefixes}; this one cannot follow."
+    yield f"{INDENT}{explained} of {total} events match{prefixes}; this one does not."
     yield from _cause_lines(result)
 
 
@@ -110,7 +110,7 @@ def _cause_lines(result: Result) -> Iterator[str]:
         yield from (INDENT + line if line else "" for line in _one_refusal(refusal, _Origins(result, refusal)))
     if len(refusals) > MAX_SHOWN:
         yield ""
-        yield f"{INDENT}And {len(refusals) - MAX_SHOWN} more ways, further from it."
+        yield f"{INDENT}And {len(refusals) - MAX_SHOWN} more interpretations that match less closely."
     if result.causes.hints:
         yield ""
         yield from (f"{INDENT}Hint: {hint.text}{_reach(result, hint)}." for hint in result.causes.hints)
@@ -132,7 +132,7 @@ def _part_lines(part: Part) -> Iterator[str]:
     """List the events of the minimal failing part, one per line."""
     first = part.claims[0].event.seq
     since = f" (those before event {part.since.seq} are taken as recorded)" if part.since is not None else ""
-    yield f"It matters from event {first} on. This part fails, even if any other event is left out{since}:"
+    yield f"The failure starts at event {first}. These events fail even if any others are left out{since}:"
     for claim in part.claims:
         observed = ", ".join(f"{one.text} = {brief(one.value)}" for one in claim.observed)
         yield f"{INDENT}event {claim.event.seq}, {claim.event.title}{': ' if observed else ''}{observed}"
@@ -151,19 +151,19 @@ class _Origins:
     """Describes which event last set each value that a refusal shows."""
 
     def __init__(self, result: Result, refusal: Refusal) -> None:
-        known = result.causes.settings if refusal.state == result.refusals[0].state else {}
-        self.settings = {text: known[location] for text, location in refusal.locations if location in known}
+        known = result.causes.last_writes if refusal.state == result.refusals[0].state else {}
+        self.last_writes = {text: known[location] for text, location in refusal.locations if location in known}
 
     def after(self, text: str) -> str:
         """Return the note to print after the value of `text`, such as `(set by event 3, Vote)`."""
-        setting = self.settings.get(text)
-        if setting is None:
+        last_write = self.last_writes.get(text)
+        if last_write is None:
             return ""
-        if setting.event is None:
+        if last_write.event is None:
             return "  (since the initial state)"
-        if setting.is_silent and setting.step is not None:
-            return f"  (set by {setting.step.title} before event {setting.event.seq})"
-        return f"  (set by event {setting.event.seq}, {setting.event.title})"
+        if last_write.is_silent and last_write.step is not None:
+            return f"  (set by {last_write.step.title} before event {last_write.event.seq})"
+        return f"  (set by event {last_write.event.seq}, {last_write.event.title})"
 
 
 def _one_refusal(refusal: Refusal, origins: _Origins) -> Iterator[str]:
@@ -181,10 +181,14 @@ def _one_refusal(refusal: Refusal, origins: _Origins) -> Iterator[str]:
             yield "is not possible: there is nothing to choose its parameters from"
         case Kind.EVALUATION:
             assert refusal.error is not None
-            yield f"has no value: {refusal.error.message}{_at(refusal.place)}"
+            yield f"cannot be evaluated: {refusal.error.message}{_at(refusal.place)}"
             yield from (f"{INDENT}{name}: {text}" for name, text in _error_details(refusal.error))
         case Kind.EFFECT:
-            yield "is possible, and leads to another state:" if refusal.step else "changes nothing, and this differs:"
+            yield (
+                "is possible, but leads to a different state:"
+                if refusal.step
+                else "changes nothing, but these observations differ:"
+            )
             yield from _mismatch_lines(refusal, origins)
         case Kind.BEFORE:
             yield from _mismatch_lines(refusal, origins)
@@ -221,7 +225,7 @@ def _nearest_lines(nearest: Nearest) -> Iterator[str]:
     if not nearest.size:
         yield f"{INDENT}the set is empty"
     elif not nearest.differences:
-        yield f"{INDENT}none of its elements is alike"
+        yield f"{INDENT}none of its elements has the same fields"
     else:
         nearest_is = "its only element" if nearest.size == 1 else f"the nearest of its {nearest.size} elements"
         yield f"{INDENT}{nearest_is} differs in"
@@ -302,7 +306,7 @@ def result_object(result: Result) -> dict[str, Any]:
                     for change in step.changes
                 ],
             }
-            for step in result.made_up
+            for step in result.silent_steps
         ],
         "actions": dict(sorted(result.actions.items())),
         "seconds": round(result.seconds, 6),
@@ -351,7 +355,7 @@ def _refusal_object(refusal: Refusal, origins: _Origins) -> dict[str, Any]:
         "place": _place_object(refusal.place),
         "conjunct": None if refusal.place is None else refusal.place.text,
         "values": {name: to_itf(value) for name, value in refusal.values},
-        "set_by": {text: _setting_object(setting) for text, setting in origins.settings.items()},
+        "set_by": {text: _last_write_object(last_write) for text, last_write in origins.last_writes.items()},
         "nearest": None if refusal.nearest is None else _nearest_object(refusal.nearest),
         "mismatches": [_mismatch_object(mismatch) for mismatch in refusal.mismatches],
         "agreeing": refusal.agreeing,
@@ -359,15 +363,13 @@ def _refusal_object(refusal: Refusal, origins: _Origins) -> dict[str, Any]:
     }
 
 
-def _setting_object(setting: Setting) -> dict[str, Any]:
-    """Describe the step that set a value. `event` is the next event for a silent step, and null for the initial
-    state.
-    """
-    event = setting.event
+def _last_write_object(last_write: LastWrite) -> dict[str, Any]:
+    """Describe the step that set a value. `event` is the next event for a silent step, and null for Init."""
+    event = last_write.event
     return {
         "event": None if event is None else _event_object(event),
-        "step": None if setting.step is None else _step_object(setting.step),
-        "is_silent": setting.is_silent,
+        "step": None if last_write.step is None else _step_object(last_write.step),
+        "is_silent": last_write.is_silent,
     }
 
 

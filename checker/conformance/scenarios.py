@@ -28,7 +28,7 @@ MAX_LENGTH = 100
 
 
 @dataclass(frozen=True, eq=False, slots=True)
-class Sequel:
+class EventForm:
     """An event name and one sequence of steps that it stands for. `event` is None for a silent step."""
 
     event: str | None
@@ -43,7 +43,7 @@ class Sequel:
 class Move(NamedTuple):
     """An event taken from one state, with its arguments named as in the mapping."""
 
-    sequel: Sequel
+    form: EventForm
     actions: tuple[str, ...]
     fields: dict[str, Any]
     after: State
@@ -56,7 +56,7 @@ class Graph:
     problem: Problem
     mapping: Mapping
     program: Program = field(init=False)
-    sequels: list[Sequel] = field(init=False)
+    forms: list[EventForm] = field(init=False)
     _is_inside: Callable[[State, State], bool] = field(init=False)
     _choices: Choices = field(init=False)
     _moves: dict[State, list[Move]] = field(default_factory=dict)
@@ -75,21 +75,21 @@ class Graph:
             predicates.constraints(after) < 0 and predicates.step_constraints(before, after) < 0
         )
         self._names = {value: name for name, value in self.mapping.values.items() if isinstance(value, str)}
-        self.sequels = list(self._sequels())
+        self.forms = list(self._forms())
 
-    def _sequels(self) -> Iterator[Sequel]:
+    def _forms(self) -> Iterator[EventForm]:
         named: set[str] = set(self.mapping.silent)
         for event, rule in self.mapping.events.items():
             for members in rule.alternatives:
                 if members:
                     named.update(member.action for member in members)
-                    yield Sequel(event, members)
+                    yield EventForm(event, members)
         for action in self.mapping.silent:
-            yield Sequel(None, (Member(action),))
+            yield EventForm(None, (Member(action),))
         for index in self.program.action_labels:
             name = self.program.labels[index].name
             if name not in named and name in self.problem.module.definitions:
-                yield Sequel(name, (Member(name),))
+                yield EventForm(name, (Member(name),))
 
     def initial(self) -> list[State]:
         return initial_states(self.program)
@@ -99,13 +99,13 @@ class Graph:
         found = self._moves.get(state)
         if found is None:
             found = self._moves[state] = [
-                move for sequel in self.sequels for move in self._expanded(Move(sequel, (), {}, state), 0)
+                move for form in self.forms for move in self._expanded(Move(form, (), {}, state), 0)
             ]
         return found
 
     def _expanded(self, move: Move, index: int) -> Iterator[Move]:
         """Yield every way to complete `move` with its event's steps from `index` on."""
-        members = move.sequel.members
+        members = move.form.members
         if index == len(members):
             if move.actions:
                 yield move
@@ -113,7 +113,7 @@ class Graph:
         member = members[index]
         for after, values in self._successors(member.action, move.after):
             fields = _joined(move.fields, self._fields(member, values))
-            yield from self._expanded(Move(move.sequel, (*move.actions, member.action), fields, after), index + 1)
+            yield from self._expanded(Move(move.form, (*move.actions, member.action), fields, after), index + 1)
         if member.is_optional:
             yield from self._expanded(move, index + 1)
 
@@ -170,9 +170,9 @@ class Planner:
     """True if the search for an uncovered move stopped at `max_states`."""
 
     @property
-    def missing(self) -> list[Sequel]:
+    def missing(self) -> list[EventForm]:
         """Return the events that no path covers yet."""
-        return [sequel for sequel in self.graph.sequels if sequel not in self.covered]
+        return [form for form in self.graph.forms if form not in self.covered]
 
     def paths(self) -> Iterator[tuple[State, list[Move]]]:
         """Yield each path together with its initial state."""
@@ -206,7 +206,7 @@ class Planner:
         return None
 
     def _key(self, state: State, index: int) -> object:
-        return (state, index) if self.each_edge else self.graph.moves(state)[index].sequel
+        return (state, index) if self.each_edge else self.graph.moves(state)[index].form
 
     def _cover(
         self, parents: dict[State, tuple[State, int] | None], state: State, index: int
@@ -217,7 +217,7 @@ class Planner:
             state, index = step
             move = self.graph.moves(state)[index]
             path.append(move)
-            self.covered |= {self._key(state, index), move.sequel}
+            self.covered |= {self._key(state, index), move.form}
             step = parents[state]
         return state, path[::-1]
 
@@ -239,7 +239,7 @@ def scenario_lines(graph: Graph, number: int, start: State, path: list[Move]) ->
         yield {
             "scenario": number,
             "step": step,
-            "event": move.sequel.event,
+            "event": move.form.event,
             **node,
             "args": args,
             "actions": list(move.actions),

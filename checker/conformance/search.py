@@ -33,11 +33,11 @@ MAX_FRONTIER = 1_000
 """Maximum number of states before the refused event that are kept for the explanation."""
 
 
-class Overflow(Exception):
+class StepLimitReached(Exception):
     """The search reached its step limit."""
 
 
-Left = tuple[int, ...]
+BudgetsLeft = tuple[int, ...]
 """The remaining total budget of each silent action that has one."""
 
 
@@ -56,7 +56,7 @@ class Candidate(NamedTuple):
     state: State
     taken: Taken | None
     event: int
-    left: Left
+    left: BudgetsLeft
 
 
 class Frame:
@@ -68,7 +68,12 @@ class Frame:
     __slots__ = ("chosen", "later", "left", "now", "ready", "state")
 
     def __init__(
-        self, state: State | None, ready: Ready, left: Left, now: list[Candidate], later: Iterator[Candidate] | None
+        self,
+        state: State | None,
+        ready: Ready,
+        left: BudgetsLeft,
+        now: list[Candidate],
+        later: Iterator[Candidate] | None,
     ) -> None:
         self.state = state
         self.ready = ready
@@ -102,7 +107,7 @@ class Violation:
 
 
 @dataclass(frozen=True, slots=True)
-class MadeUp:
+class SilentStep:
     """A step that the search inserted without a trace event. `event` is the index of the event that follows it."""
 
     action: str
@@ -111,7 +116,7 @@ class MadeUp:
 
 
 @dataclass(slots=True)
-class Figures:
+class Findings:
     """The findings of a search. `deepest` is the length of the longest prefix of events that matches a behaviour."""
 
     deepest: int = 0
@@ -124,16 +129,14 @@ class Figures:
     evaluated: int = 0
     """Work done so far: the number of steps evaluated plus the successor states that they produced."""
     silent: int = 0
-    made_up: list[MadeUp] = field(default_factory=list)
+    silent_steps: list[SilentStep] = field(default_factory=list)
     actions: Counter[str] = field(default_factory=Counter)
     """Number of steps of each action in the behaviour, including silent steps."""
     violation: Violation | None = None
 
 
 Observer = Callable[[int, list[Taken], State], None]
-"""Callback for each committed event. It receives the event's index (-1 for the initial state), the steps taken, and the
-resulting state.
-"""
+"""Callback for each committed event: (event index or -1 for the initial state, steps taken, resulting state)."""
 
 
 class Search:
@@ -158,7 +161,7 @@ class Search:
         self.events = events
         self.silent = silent
         self.max_steps = max_steps
-        self.figures = Figures()
+        self.findings = Findings()
         self.initial = initial
         self.observer = observer
         self.until = until
@@ -166,14 +169,14 @@ class Search:
         self.precedence = Precedence([event.event for event in events])
         self._limited = [index for index, (_, budget) in enumerate(silent) if budget.total is not None]
         """Indices of the silent actions that have a total budget."""
-        self.budgets: Left = tuple(silent[index][1].total or 0 for index in self._limited)
+        self.budgets: BudgetsLeft = tuple(silent[index][1].total or 0 for index in self._limited)
         """The total budgets at the start of the trace."""
         self._left = self.budgets
         """The remaining budgets at the first frontier state; the full budgets until there is a frontier."""
-        self._dead: dict[Ready, dict[State, list[Left]]] = {}
+        self._dead: dict[Ready, dict[State, list[BudgetsLeft]]] = {}
         self._frames: list[Frame] = []
         self._committed = 0
-        self._frontier: dict[State, Left] = {}
+        self._frontier: dict[State, BudgetsLeft] = {}
 
     def run(self) -> bool:
         """Return True if a behaviour matches the trace. Raises StepLimitReached, or SpecError if evaluation fails."""
@@ -202,7 +205,7 @@ class Search:
             self._frames.append(self._frame(ready, candidate.state, candidate.left))
         return False
 
-    def outcomes(self, states: Iterable[tuple[State, Left]]) -> Iterator[Candidate]:
+    def outcomes(self, states: Iterable[tuple[State, BudgetsLeft]]) -> Iterator[Candidate]:
         """Yield every candidate for the first event from each of `states`, allowing silent steps before the event."""
         for state, left in states:
             frame = self._frame(self.precedence.first, state, left)
@@ -216,7 +219,7 @@ class Search:
 
     # --- frames -------------------------------------------------------------------------------------------------------
 
-    def _frame(self, ready: Ready, state: State, left: Left) -> Frame:
+    def _frame(self, ready: Ready, state: State, left: BudgetsLeft) -> Frame:
         if not ready:  # no event can come next
             return Frame(state, ready, left, [], None)
         now = [
@@ -226,13 +229,13 @@ class Search:
         later = self._later(ready, state, left) if self.silent or len(ready) > 1 else None
         return Frame(state, ready, left, now, later)
 
-    def _later(self, ready: Ready, state: State, left: Left) -> Iterator[Candidate]:
+    def _later(self, ready: Ready, state: State, left: BudgetsLeft) -> Iterator[Candidate]:
         for index in ready[1:]:
             for after, taken in self._after(self.events[index], state, None):
                 yield Candidate(after, taken, index, left)
-        for silenced, steps, rest in self._silence(state, left):
+        for after_silent, steps, rest in self._silent_successors(state, left):
             for index in ready:
-                for after, taken in self._after(self.events[index], silenced, steps):
+                for after, taken in self._after(self.events[index], after_silent, steps):
                     yield Candidate(after, taken, index, rest)
 
     def _backtrack(self, frame: Frame) -> None:
@@ -257,22 +260,22 @@ class Search:
         return any(all(map(operator.le, candidate.left, left)) for left in failed)
 
     def _reached(self, taken: int, ready: Ready, candidate: Candidate) -> None:
-        figures = self.figures
-        if taken > figures.deepest or not figures.frontier:
-            figures.deepest = taken
-            figures.refused = ready[0] if ready else len(self.events)
+        findings = self.findings
+        if taken > findings.deepest or not findings.frontier:
+            findings.deepest = taken
+            findings.refused = ready[0] if ready else len(self.events)
             self._frontier = {}
-            figures.frontier = [candidate.state]
+            findings.frontier = [candidate.state]
             self._left = candidate.left
             return
-        if taken < figures.deepest or len(figures.frontier) == MAX_FRONTIER:
+        if taken < findings.deepest or len(findings.frontier) == MAX_FRONTIER:
             return
         # Hashing a state takes time proportional to its size, so do it only once the frontier has a second state.
         if not self._frontier:
-            self._frontier[figures.frontier[0]] = self._left
+            self._frontier[findings.frontier[0]] = self._left
         if candidate.state not in self._frontier:
             self._frontier[candidate.state] = candidate.left
-            figures.frontier.append(candidate.state)
+            findings.frontier.append(candidate.state)
 
     def _commit_what_is_settled(self) -> None:
         settled = self._committed
@@ -299,41 +302,39 @@ class Search:
         if self.observer is not None:
             self.observer(candidate.event, steps, candidate.state)
         if events:
-            self.figures.order.append(candidate.event)
+            self.findings.order.append(candidate.event)
         else:
             self._check_invariants(events, candidate.state)
         for taken in steps:
             name = "" if taken.step.action is None else taken.step.action.name
-            self.figures.actions[name] += 1
+            self.findings.actions[name] += 1
             if taken.is_silent:
                 assert before is not None
-                self.figures.silent += 1
+                self.findings.silent += 1
                 changes, _ = state_changes(self._values(before), self._values(taken.state))
-                self.figures.made_up.append(MadeUp(name, candidate.event, tuple(changes)))
+                self.findings.silent_steps.append(SilentStep(name, candidate.event, tuple(changes)))
             self._check_invariants(events, taken.state)
             before = taken.state
 
     def _check_invariants(self, events: int, state: State) -> None:
-        if self.invariants is None or self.figures.violation is not None:
+        if self.invariants is None or self.findings.violation is not None:
             return
         name = self.invariants.false_in(state)
         if name is not None:
-            self.figures.violation = Violation(name, events, self._values(state))
+            self.findings.violation = Violation(name, events, self._values(state))
 
     def _values(self, state: State) -> dict[str, Value]:
         return dict(zip(self.subject.variables, state, strict=True))
 
     # --- candidates ---------------------------------------------------------------------------------------------------
 
-    def after_silence(self, state: State) -> Iterator[tuple[State, Taken]]:
+    def silent_successors(self, state: State) -> Iterator[tuple[State, Taken]]:
         """Yield the states reachable from a frontier state by silent steps within the budgets, fewest steps first."""
         left = self._frontier.get(state, self._left) if self._frontier else self._left
-        return ((after, taken) for after, taken, _ in self._silence(state, left))
+        return ((after, taken) for after, taken, _ in self._silent_successors(state, left))
 
-    def _silence(self, state: State, left: Left) -> Iterator[tuple[State, Taken, Left]]:
-        """Yield the states reachable by silent steps, breadth first, each with its steps and remaining total
-        budgets.
-        """
+    def _silent_successors(self, state: State, left: BudgetsLeft) -> Iterator[tuple[State, Taken, BudgetsLeft]]:
+        """Yield the states reachable by silent steps, breadth first, with their steps and remaining budgets."""
         totals = dict(zip(self._limited, left, strict=True))
         budgets = tuple(min(budget.gap, totals.get(index, budget.gap)) for index, (_, budget) in enumerate(self.silent))
         seen = {(state, budgets)}
@@ -395,9 +396,9 @@ class Search:
             if not step.values:
                 raise error from failure
             found = []
-        self.figures.evaluated += 1 + len(found)
-        if self.figures.evaluated > self.max_steps:
-            raise Overflow
+        self.findings.evaluated += 1 + len(found)
+        if self.findings.evaluated > self.max_steps:
+            raise StepLimitReached
         return found
 
     def error(self, failure: Exception, step: Step, state: State) -> SpecError:

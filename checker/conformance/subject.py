@@ -18,21 +18,21 @@ from ..interpreted.runtime import EVALUATION_FAILURES
 from ..interpreted.startup import create_startup_strings
 from .constants import Constants, constants_of, unused_replacements
 from .disjuncts import Occurrence, equality, occurrences, unfollowed_call
-from .growth import TraceProgram
 from .mapping import Mapping, MappingError
 from .reading import INTEGER, NAME, Reading
 from .trace import Trace
+from .trace_program import TraceProgram
 
 Given = tuple[int, ...]
 """Positions of the parameters whose values the trace gives."""
 
 
 class Expression(NamedTuple):
-    """A compiled expression over one state (or two, if `is_of_step`), with the names of the variables that it reads."""
+    """A compiled expression over one state (or two, if `has_primes`), with the names of the variables that it reads."""
 
     compute: Callable[..., Value]
     reads: frozenset[str]
-    is_of_step: bool
+    has_primes: bool
 
 
 class Steps:
@@ -44,7 +44,7 @@ class Steps:
         if action is None:
             self._functions = [program.compile_next(problem.next)]
         else:
-            self._functions = [program.compile_action(one.expr, one.handed) for one in found]
+            self._functions = [program.compile_action(one.expr, one.inputs) for one in found]
 
     def __call__(self, state: State, values: tuple[Value, ...]) -> list[State]:
         """Return the distinct successors of `state` for these arguments. May raise any of EVALUATION_FAILURES."""
@@ -132,9 +132,9 @@ class Subject:
             init = mapping.init if not mapping.begins_anywhere else next(iter(mapping.invariants), "")
             if not init:
                 raise MappingError(
-                    "nothing says which states a trace may begin in",
+                    "the mapping does not define the states in which a trace may begin",
                     mapping.place("init"),
-                    expected="an invariant that gives the values of each variable, such as TypeOK, under `invariants`",
+                    expected="an invariant under `invariants` that bounds every variable, such as TypeOK",
                 )
             config.init, config.next = self._named(init, trace), self._named(mapping.next, trace)
         config.invariants = [self._named(name, trace) for name in mapping.invariants]
@@ -146,7 +146,7 @@ class Subject:
             raise MappingError(
                 f"module {self.module.name} does not define `{name}`",
                 place,
-                expected="init, next or specification, and invariants, of the mapping to be definitions of the module",
+                expected="a definition of the module for each of init, next, specification and invariants",
                 hint=did_you_mean(name, self.module.definitions),
             )
         return ConfigName(name, place or trace.place())
@@ -160,7 +160,7 @@ class Subject:
         fixed = self.reading.value(self.mapping.constants[name], lambda path: fixed_place)
         if value != fixed:
             raise TraceError(
-                f"the mapping fixes the constant `{name}`, and the trace gives another value",
+                f"the mapping fixes the constant `{name}`, but the trace gives a different value",
                 place,
                 expected=show(fixed),
                 got=show(value),
@@ -194,7 +194,7 @@ class Subject:
             self.problem.constants[constant] = self.node(name)
         facts = self.program.analysis.facts(definition.body)
         if not facts.reads:
-            raise TraceError("it is no expression of a state", hint="it has to read a variable")
+            raise TraceError("it does not depend on the state", hint="it has to read a variable")
         reads = frozenset(name for name, index in self.variables.items() if index in facts.reads)
         return Expression(self.program.compile_value(definition.body, action=facts.primed), reads, facts.primed)
 
@@ -277,7 +277,7 @@ class Subject:
 def _check_spec(module: ir.ResolvedModule, trace: Trace) -> None:
     if trace.header.spec != module.name:
         raise TraceError(
-            "the trace is of another specification",
+            "the trace is for a different specification",
             trace.place(("spec",)),
             expected=module.name,
             got=trace.header.spec,

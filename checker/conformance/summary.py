@@ -68,7 +68,7 @@ class Summary:
             click.echo(f"{name}: warning: {text}{more}", err=True)
         if len(groups) > MAX_WARNINGS:
             more = len(groups) - MAX_WARNINGS
-            click.echo(f"and {more} more warning{'s' if more > 1 else ''}, which `--json` has", err=True)
+            click.echo(f"and {more} more warning{'s' if more > 1 else ''}; `--json` shows all", err=True)
         for line in (*score_lines(self._scores), *coverage_lines(coverage)):
             self._print(line)
         if self.total > 1:

@@ -16,14 +16,14 @@ from typing import Any, NoReturn
 
 from ...model.diagnostics import TraceError, did_you_mean
 from ...model.source import Source, Span
-from .json_places import Path, stretch
+from .json_places import Path, element_range
 from .logs.files import Recording, cut_line, read_recording
 from .logs.json_lines import JsonLines
 
 SCHEMA = "trace-schema.json"
 TYPES: dict[str, type] = {"object": dict, "array": list, "string": str, "integer": int}
 ARTICLES = {"object": "an object", "array": "an array", "string": "a string", "integer": "an integer"}
-UNORDERED = {"vc": "a vector clock", "t": "a time box"}
+UNORDERED = {"vc": "a vector clock", "t": "a time interval"}
 """Keys of partially ordered logs. They are rejected, because replay in file order would ignore their meaning."""
 
 
@@ -119,7 +119,7 @@ class Trace:
 
 def place_in(source: Source, line: int, path: Path = (), *, key: bool = False) -> Span:
     """Return the source location of the element at `path` in a line of JSON; with `key`, of its key."""
-    start, end = stretch(source.line(line), path, key=key)
+    start, end = element_range(source.line(line), path, key=key)
     return Span(source, line, start + 1, line, end)
 
 
@@ -143,7 +143,7 @@ def _parse(recording: Recording) -> Trace:
     lines = JsonLines(recording)
     objects = list(lines)
     if not objects:
-        raise TraceError("the trace is empty", expected="a header line, then one event a line")
+        raise TraceError("the trace is empty", expected="a header line, then one event per line")
     header = reader.header(*objects[0])
     count = header.events
     if objects[-1][1].get("kind") == "end":
@@ -153,7 +153,7 @@ def _parse(recording: Recording) -> Trace:
         raise TraceError(
             "the trace has no events",
             reader.place(header.line),
-            hint="a trace that says nothing conforms to everything, so it proves nothing",
+            hint="an empty trace would conform to any specification",
         )
     reader.check_order(events)
     if count is not None and count != len(events):
@@ -219,7 +219,7 @@ class _Reader:
     def event(self, line: int, data: dict[str, Any]) -> Event:
         if data.get("kind") == "header":
             raise TraceError(
-                "a second header", self.place(line, ("kind",)), expected="one run a file, its header first"
+                "a second header", self.place(line, ("kind",)), expected="one run per file, with the header first"
             )
         self._check_shape(line, data, "event")
         action = data.get("action")

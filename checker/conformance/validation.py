@@ -18,7 +18,7 @@ from ...model.semantics import ir
 from ...model.values import Domain, domain_of
 from ..interpreted.failures import prepared_interpreter
 from ..interpreted.program import State
-from .beginning import begun
+from .beginning import start_mid_run
 from .binding import Binder, BoundEvent
 from .causes import Causes, find_causes
 from .coverage import Recorder
@@ -26,7 +26,7 @@ from .explanation import Explainer, Refusal
 from .logs.mapped import mapped
 from .logs.runs import read_run
 from .mapping import SUFFIX, Mapping, mapping_beside, read_mapping
-from .search import MadeUp, Overflow, Search, Violation
+from .search import Search, SilentStep, StepLimitReached, Violation
 from .subject import Subject
 from .trace import Event, Trace, check_beginning
 
@@ -77,7 +77,7 @@ class Result:
     """The warnings about unchecked parts. `--strict` fails on them unless the mapping declares them intended."""
     error: SpecError | None = None
     """The evaluation error that stopped the search at the refused event."""
-    made_up: tuple[MadeUp, ...] = ()
+    silent_steps: tuple[SilentStep, ...] = ()
     """The silent steps in the behaviour found, each with the event that follows it."""
     order: tuple[int, ...] = ()
     """Indices of the events in the order of the behaviour. Only a partially ordered trace can be reordered."""
@@ -156,7 +156,7 @@ class Validator:
             events = binder.events()
             refuse_vacuous(trace, events)
             if initial is None and self.mapping.begins_anywhere:
-                events = begun(subject, events)
+                events = start_mid_run(subject, events)
             recorder = self._recorder_of(subject) if covering else None
             observer = None if recorder is None else recorder.observe
             search = Search(subject, events, binder.silent(), self.max_steps, initial=initial, observer=observer)
@@ -164,34 +164,34 @@ class Validator:
             error: SpecError | None = None
             try:
                 verdict = Verdict.CONFORMS if search.run() else Verdict.DOES_NOT_CONFORM
-            except Overflow:
+            except StepLimitReached:
                 verdict = Verdict.INCONCLUSIVE
             except SpecError as caught:
-                if not search.figures.frontier:
+                if not search.findings.frontier:
                     raise
                 verdict, error = Verdict.ERROR, caught
             if verdict in (Verdict.DOES_NOT_CONFORM, Verdict.INCONCLUSIVE) and explained:
                 causes = find_causes(search) if hinted else Causes(tuple(Explainer(search).refusals()))
-        figures = search.figures
-        violation = figures.violation if verdict is Verdict.CONFORMS else None
+        findings = search.findings
+        violation = findings.violation if verdict is Verdict.CONFORMS else None
         warnings = list(trace_warnings(binder, events))
         return Result(
             verdict if violation is None else Verdict.DOES_NOT_CONFORM,
             trace,
-            figures.deepest,
+            findings.deepest,
             causes,
-            len(figures.frontier),
+            len(findings.frontier),
             violation,
-            figures.actions,
-            figures.silent,
-            figures.evaluated,
+            findings.actions,
+            findings.silent,
+            findings.evaluated,
             time.perf_counter() - started,
             (*trace.warnings, *(text for text, _ in warnings)),
             tuple(text for text, is_gap in warnings if is_gap),
             error,
-            tuple(figures.made_up),
-            tuple(figures.order),
-            figures.refused,
+            tuple(findings.silent_steps),
+            tuple(findings.order),
+            findings.refused,
             tuple(subject.variables),
             coverage=recorder.data() if recorder and verdict is Verdict.CONFORMS and violation is None else {},
         )
@@ -271,7 +271,7 @@ def refuse_vacuous(trace: Trace, events: list[BoundEvent]) -> None:
             "the trace checks nothing",
             trace.place(),
             expected="events that observe a variable, or name an action that has to be possible",
-            hint="what would fit any run proves nothing",
+            hint="such a trace would match any run",
         )
 
 
@@ -301,7 +301,7 @@ def trace_warnings(binder: Binder, events: list[BoundEvent]) -> Iterator[tuple[s
     for (action, parameter), event in binder.open.items():
         text = (
             f"`{parameter}` of {action} is not given ({_line(binder, event)}): any value that fits will do;"
-            f' say `args = {{ {parameter} = "*" }}` in the mapping if that is meant'
+            f' set `args = {{ {parameter} = "*" }}` in the mapping if that is intended'
         )
         yield text, True
 

@@ -36,7 +36,7 @@ def why_lines(report: ActionReport) -> Iterator[Text]:
     for guard in report.guards:
         line = _line((guard.evaluated, guard.false, guard.alone), guard.span, is_highlighted=not guard.true)
         if guard is blocking:
-            line.append("  <- held it up" if guard.true else "  <- never TRUE", style=NEVER_STYLE)
+            line.append("  <- blocked the action" if guard.true else "  <- never TRUE", style=NEVER_STYLE)
         yield line
 
 

@@ -59,7 +59,7 @@ def print_result(stream: TextIO, result: CheckResult, model: str, *, changes_onl
         title = HEADLINES[other.verdict].format(violated=other.violated or UNNAMED)
         printer.print(Text(f"{model}: {title}", style=VIOLATION_STYLE))
         _print_counterexample(printer, other.counterexample, changes_only)
-    printer.print(figures(result.stats, result.engine, result.seed))
+    printer.print(statistics_line(result.stats, result.engine, result.seed))
     if result.stats.fingerprints is not None:
         printer.print(collision_line(result.stats.fingerprints))
     if result.coverage is not None:
@@ -97,7 +97,7 @@ def _print_counterexample(printer: Printer, counterexample: Counterexample | Non
     printer.print()
 
 
-def figures(stats: Stats, engine: str, seed: int | None = None) -> str:
+def statistics_line(stats: Stats, engine: str, seed: int | None = None) -> str:
     """Format statistics as `12 states generated, 7 distinct, depth 4, 0 on queue; 0.1 s, 120 states/s, interpreted`.
 
     For a simulation: `5 behaviours of up to 11 states, 300 states generated, seed 42; 0.1 s, …`.

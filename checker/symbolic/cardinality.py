@@ -73,9 +73,7 @@ class Statement:
 
 @dataclass(frozen=True, slots=True)
 class CounterModel:
-    """Concrete sets that refute a statement. Replicas are numbered 1..n, and `members` maps each set to its
-    replicas.
-    """
+    """Concrete sets that refute a statement. `members` maps each set to its replicas, numbered 1..n."""
 
     n: int
     f: int

@@ -16,7 +16,7 @@ AS_CLAIMED, NOT_AS_CLAIMED, UNDECIDED = 0, 1, 3
 SET_NAMES = {"A": "A", "B": "B", "X": "faulty"}
 ASSUMED = (
     "Of n replicas at most f are faulty; n, f and the groups are arbitrary. Decided by z3 in linear integer\n"
-    "arithmetic over the sizes of the regions into which groups and faulty replicas cut each other; nothing\n"
+    "arithmetic over the sizes of the regions of the Venn diagram of the groups and the faulty replicas; nothing\n"
     "else is assumed."
 )
 
@@ -26,7 +26,7 @@ def prove() -> None:
     """Prove statements for clusters of any size, with z3."""
 
 
-@prove.command(short_help="Prove that quorums intersect as the protocols need it.")
+@prove.command(short_help="Prove that quorums intersect as the protocols require.")
 @click.pass_context
 def quorums(ctx: click.Context) -> None:
     """Prove for all n and f that quorums intersect as the protocols require, and show cases where they do not.
@@ -39,13 +39,13 @@ def quorums(ctx: click.Context) -> None:
         click.echo(f"\n{title}")
         for claim in claims:
             decision = decide(claim.statement)
-            answers.append(turned_out(claim, decision))
+            answers.append(is_as_claimed(claim, decision))
             for line in report_lines(claim, decision):
                 click.echo(line)
     ctx.exit(exit_code(answers))
 
 
-def turned_out(claim: Claim, decision: Decision) -> bool | None:
+def is_as_claimed(claim: Claim, decision: Decision) -> bool | None:
     """Return True if the solver's answer is the one that the claim expects, or None if it is undecided."""
     if decision.answer is Answer.UNDECIDED:
         return None
@@ -62,7 +62,7 @@ def exit_code(answers: Iterable[bool | None]) -> int:
 
 def report_lines(claim: Claim, decision: Decision) -> list[str]:
     """Return the report lines for one claim: the answer, and the counter-model if there is one."""
-    mark = "" if turned_out(claim, decision) else f"   (claimed: {'it holds' if claim.holds else 'it fails'})"
+    mark = "" if is_as_claimed(claim, decision) else f"   (claimed: {'it holds' if claim.holds else 'it fails'})"
     lines = [f"  {decision.answer:9}  {claim.text}{mark}"]
     if decision.counter_model is not None:
         lines.append(f"  {'':9}  {counter_model_line(decision.counter_model)}")

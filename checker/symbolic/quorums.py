@@ -112,7 +112,7 @@ CRASH = (
 
 FAILING = (
     Claim(
-        "n = 3f: any two groups of n - f, for more cannot be waited for, share a correct replica",
+        "n = 3f: any two groups of n - f (the most that can be awaited) share a correct replica",
         Statement(
             "ABX",
             lambda s: [
@@ -127,7 +127,7 @@ FAILING = (
         holds=False,
     ),
     Claim(
-        "n = 2f: any two groups of n - f, for more cannot be waited for, share a replica",
+        "n = 2f: any two groups of n - f (the most that can be awaited) share a replica",
         Statement(
             "AB",
             lambda s: [s.f >= 1, s.n == 2 * s.f, s.of("A") == s.n - s.f, s.of("B") == s.n - s.f],
@@ -178,6 +178,6 @@ FAILING = (
 SECTIONS = {
     "Byzantine faults": BYZANTINE,
     "Crash faults": CRASH,
-    "What is not so": FAILING,
+    "Statements that are false": FAILING,
 }
 """Section title → claims, in report order."""

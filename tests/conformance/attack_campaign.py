@@ -33,15 +33,15 @@ def run_campaign(protocol: str, seeds: range) -> Campaign:
     runs: list[Any] = []
     attacked = attack(len(seeds), seeds.start, finished=runs.append)
     campaign = Campaign(attacked.runs, faults=list(map(str, attacked.violations)))
-    campaign.figures.update({"decisions": attacked.decided, "refused messages": attacked.refusals.total()})
+    campaign.counts.update({"decisions": attacked.decided, "refused messages": attacked.refusals.total()})
     if isinstance(attacked, pbft.Campaign):
-        campaign.figures["views"] = attacked.views
+        campaign.counts["views"] = attacked.views
     validator = load_validator()
     # Group runs by their faulty replicas, because the validator recompiles whenever the constants change.
     for run in sorted(runs, key=lambda run: sorted(run.faulty)):
         result = replay(validator, run.trace_lines, f"{run.scenario.name}-{run.seed}")
         campaign.judge(replace(result, warnings=unexpected_warnings(run, result)))
-        campaign.figures.update(event.action for event in run.recorder.events)
+        campaign.counts.update(event.action for event in run.recorder.events)
     return campaign
 
 
@@ -56,11 +56,11 @@ def assert_all_conform(protocol: str, seeds: range) -> Counter[str]:
     campaign = run_campaign(protocol, seeds)
     assert not campaign.faults, campaign.faults[0]
     assert campaign.runs == len(seeds)
-    return campaign.figures
+    return campaign.counts
 
 
-def actions_in(figures: Counter[str]) -> set[str]:
-    return set(figures) - {"decisions", "refused messages", "views"}
+def actions_in(counts: Counter[str]) -> set[str]:
+    return set(counts) - {"decisions", "refused messages", "views"}
 
 
 def main() -> None:

@@ -13,19 +13,17 @@ from .harness import SPECS, numbered, replay
 from .kill_table import (
     NONE,
     PROTOCOLS,
-    is_well_without,
-    oracle_objects,
+    correct_core_passes,
+    failed_oracle,
     published,
+    refused_action,
     scenario_of,
     simulate,
-    specification_objects,
 )
 
 
-def seeds_show(protocol: str, guard: str) -> None:
-    """Assert that the seeds in the README's table expose the bug that drops `guard`, and that the correct core
-    passes.
-    """
+def assert_published_seeds_expose(protocol: str, guard: str) -> None:
+    """Assert that the seeds in the README's table expose the missing `guard`, and that the correct core passes."""
     bug, scenario = PROTOCOLS[protocol].bugs[guard], scenario_of(protocol, PROTOCOLS[protocol].bugs[guard])
     validator = PROTOCOLS[protocol].load()
     text, attack, by_oracle, by_trace = published(SPECS / protocol / "README.md")[guard]
@@ -33,16 +31,16 @@ def seeds_show(protocol: str, guard: str) -> None:
     assert (by_oracle, by_trace) != (NONE, NONE), f"nothing notices that {guard} is missing"
     if by_oracle != NONE:
         oracle, _, seed = by_oracle.partition(": ")
-        assert oracle_objects(bug, scenario, int(seed)) == oracle
-        assert is_well_without(scenario, int(seed))
+        assert failed_oracle(bug, scenario, int(seed)) == oracle
+        assert correct_core_passes(scenario, int(seed))
     if by_trace != NONE:
         action, _, seed = by_trace.partition(": ")
-        assert specification_objects(validator, bug, scenario, int(seed)) == action
+        assert refused_action(validator, bug, scenario, int(seed)) == action
         correct = simulate(int(seed), scenario, judge=False)
         assert replay(validator, correct.trace_lines).verdict is Verdict.CONFORMS
 
 
-def changes_are_refused(validator: Validator, lines: Iterable[str], changes: int) -> None:
+def assert_changes_are_refused(validator: Validator, lines: Iterable[str], changes: int) -> None:
     """Assert that corrupting an observation makes validation fail at exactly that event."""
     header, *events = map(json.loads, lines)
     paths = [(index, path) for index, event in enumerate(events) for path in event["obs"]]

@@ -21,12 +21,12 @@ class Campaign:
     """The combined results of some runs. `faults` lists the failures that oracles or trace validation reported."""
 
     runs: int = 0
-    figures: Counter[str] = field(default_factory=Counter)
+    counts: Counter[str] = field(default_factory=Counter)
     faults: list[str] = field(default_factory=list)
 
     def add(self, other: Campaign) -> None:
         self.runs += other.runs
-        self.figures += other.figures
+        self.counts += other.counts
         self.faults += other.faults
 
     def judge(self, result: Result) -> None:
@@ -53,7 +53,7 @@ def run_command(arguments: argparse.Namespace, run_campaign: Callable[[range], C
             print(*done.faults, sep="\n", end="\n" if done.faults else "", flush=True)
             if sys.stderr.isatty():
                 print(f"\r{campaign.runs} runs", end="", file=sys.stderr)
-    figures = ", ".join(f"{figure} {name}" for name, figure in campaign.figures.items())
+    counts = ", ".join(f"{count} {name}" for name, count in campaign.counts.items())
     seconds = time.perf_counter() - start
-    print(f"{campaign.runs} runs in {seconds:.0f} s: {len(campaign.faults)} faults; {figures}")
+    print(f"{campaign.runs} runs in {seconds:.0f} s: {len(campaign.faults)} faults; {counts}")
     sys.exit(1 if campaign.faults else 0)

@@ -107,7 +107,7 @@ def simulate(seed: int, scenario: AnyScenario, bug: SeededBug | None = None, *, 
     return run(seed, scenario, judge=judge, **cores)
 
 
-def oracle_objects(bug: SeededBug | None, scenario: AnyScenario, seed: int) -> str | None:
+def failed_oracle(bug: SeededBug | None, scenario: AnyScenario, seed: int) -> str | None:
     """Return the name of the oracle that fails in this run, or None if all pass."""
     try:
         simulate(seed, scenario, bug)
@@ -116,7 +116,7 @@ def oracle_objects(bug: SeededBug | None, scenario: AnyScenario, seed: int) -> s
     return None
 
 
-def specification_objects(validator: Validator, bug: SeededBug, scenario: AnyScenario, seed: int) -> str | None:
+def refused_action(validator: Validator, bug: SeededBug, scenario: AnyScenario, seed: int) -> str | None:
     """Return the action at which trace validation refuses the buggy run, or None if it conforms."""
     run = simulate(seed, scenario, bug, judge=False)
     result = replay(validator, run.trace_lines)
@@ -126,9 +126,9 @@ def specification_objects(validator: Validator, bug: SeededBug, scenario: AnySce
     return run.recorder.events[min(result.explained, len(run.recorder.events) - 1)].action
 
 
-def is_well_without(scenario: AnyScenario, seed: int) -> bool:
+def correct_core_passes(scenario: AnyScenario, seed: int) -> bool:
     """Return True if the correct core passes all oracles with this seed."""
-    return oracle_objects(None, scenario, seed) is None
+    return failed_oracle(None, scenario, seed) is None
 
 
 def rows(protocol: str, max_seeds: int = MAX_SEEDS) -> Iterator[Row]:
@@ -143,11 +143,11 @@ def row_of(protocol: str, validator: Validator, bug: SeededBug, max_seeds: int) 
     by_oracle = by_trace = NONE
     for seed in range(max_seeds):
         if by_oracle == NONE:
-            oracle = oracle_objects(bug, scenario, seed)
-            if oracle is not None and is_well_without(scenario, seed):
+            oracle = failed_oracle(bug, scenario, seed)
+            if oracle is not None and correct_core_passes(scenario, seed):
                 by_oracle = f"{oracle}: {seed}"
         if by_trace == NONE:
-            action = specification_objects(validator, bug, scenario, seed)
+            action = refused_action(validator, bug, scenario, seed)
             by_trace = NONE if action is None else f"{action}: {seed}"
         if NONE not in (by_oracle, by_trace):
             break

@@ -34,7 +34,7 @@ def run_campaign(seeds: Iterable[int]) -> Campaign:
         except OracleViolation as violation:
             campaign.faults.append(f"{scenario}: {violation}")
             continue
-        campaign.figures.update(
+        campaign.counts.update(
             {"terms": run.terms, "acknowledged commands": run.acknowledged, "events": len(run.recorder.events)}
         )
         campaign.judge(replay(validator_of(scenario), run.trace_lines, f"{scenario}-{seed}"))

@@ -48,7 +48,7 @@ def run_campaign(protocol: ReplicationProtocol, seeds: Iterable[int]) -> Campaig
         except OracleViolation as violation:
             campaign.faults.append(f"{scenario_of(seed)}: {violation}")
             continue
-        campaign.figures.update(
+        campaign.counts.update(
             {
                 "applied commands": run.applied,
                 "answered operations": run.answered,
@@ -60,14 +60,14 @@ def run_campaign(protocol: ReplicationProtocol, seeds: Iterable[int]) -> Campaig
     return campaign
 
 
-def assert_all_well(protocol: ReplicationProtocol, runs: int = CI_RUNS) -> None:
+def assert_campaign_passes(protocol: ReplicationProtocol, runs: int = CI_RUNS) -> None:
     """Assert that the protocol serves its clients, passes the oracles and conforms to its specification."""
     campaign = run_campaign(protocol, range(runs))
     assert not campaign.faults, "\n".join(campaign.faults)
-    assert all(campaign.figures.values()), campaign.figures
+    assert all(campaign.counts.values()), campaign.counts
 
 
-def find_objection(protocol: ReplicationProtocol, make_core: CoreFactory, seeds: Iterable[int] = SEEDS) -> str | None:
+def find_failure(protocol: ReplicationProtocol, make_core: CoreFactory, seeds: Iterable[int] = SEEDS) -> str | None:
     """Simulate a buggy core until a check fails.
 
     Return the name of the failed oracle (such as `agreement`) or of the refused action (such as `Accept`). Return None

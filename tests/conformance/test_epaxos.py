@@ -6,12 +6,12 @@ import pytest
 from comitia.impl.epaxos import PROTOCOL
 
 from ..impl.epaxos.seeded import SEEDED
-from .replication_campaign import find_objection, run_campaign
+from .replication_campaign import find_failure, run_campaign
 
 
 @pytest.mark.parametrize("bug", SEEDED)
 def test_a_missing_rule_is_noticed(bug: str) -> None:
-    assert find_objection(PROTOCOL, SEEDED[bug])
+    assert find_failure(PROTOCOL, SEEDED[bug])
 
 
 def test_older_saved_state_does_not_overwrite_a_snapshot():

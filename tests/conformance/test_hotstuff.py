@@ -7,7 +7,7 @@ from comitia.impl.simulator.hotstuff import simulate
 
 from ..impl.hotstuff.seeded import SEEDED_BUGS
 from .attack_campaign import actions_in, assert_all_conform
-from .attacks import changes_are_refused, seeds_show
+from .attacks import assert_changes_are_refused, assert_published_seeds_expose
 from .harness import hotstuff_validator
 
 RUNS, BASIC_RUNS = 78, 22
@@ -15,9 +15,9 @@ ACTIONS = {"EnterView", "Propose", "SendVote", "SendTimeout", "Learn", "Commit",
 
 
 def test_under_every_attack_correct_replicas_agree_progress_and_conform() -> None:
-    figures = assert_all_conform("hotstuff", range(RUNS))
-    assert figures["decisions"] > 3 * RUNS
-    assert actions_in(figures) == ACTIONS
+    counts = assert_all_conform("hotstuff", range(RUNS))
+    assert counts["decisions"] > 3 * RUNS
+    assert actions_in(counts) == ACTIONS
 
 
 def test_basic_hotstuff_conforms_under_every_attack_too() -> None:
@@ -30,8 +30,8 @@ def test_a_leader_that_is_behind_does_not_extend_a_block_of_a_later_view() -> No
 
 @pytest.mark.parametrize("guard", SEEDED_BUGS)
 def test_the_seeds_of_the_published_table_show_the_bug(guard: str) -> None:
-    seeds_show("hotstuff", guard)
+    assert_published_seeds_expose("hotstuff", guard)
 
 
 def test_a_changed_observation_is_refused_where_it_is_made() -> None:
-    changes_are_refused(hotstuff_validator(), simulate(2, "mixed").trace_lines, 12)
+    assert_changes_are_refused(hotstuff_validator(), simulate(2, "mixed").trace_lines, 12)

@@ -14,7 +14,7 @@ from comitia.impl.trace import TraceRecorder
 
 from ..impl.multipaxos.seeded import SEEDED
 from .harness import replay
-from .replication_campaign import find_objection, run_campaign, validator_of
+from .replication_campaign import find_failure, run_campaign, validator_of
 
 ELECTION = [Tick()] * 5
 
@@ -98,7 +98,7 @@ def test_the_core_conforms(play: Callable[[Script], None]) -> None:
 @pytest.mark.parametrize("bug", SEEDED)
 def test_a_missing_rule_is_noticed(bug: str) -> None:
     if bug not in SCRIPTS:
-        assert find_objection(PROTOCOL, SEEDED[bug]) is not None
+        assert find_failure(PROTOCOL, SEEDED[bug]) is not None
         return
     script = Script(SEEDED[bug])
     SCRIPTS[bug](script)

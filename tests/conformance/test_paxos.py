@@ -18,7 +18,7 @@ from comitia.impl.simulator.paxos import SCENARIOS, simulate
 
 from ..impl.paxos.seeded import SEEDED
 from .harness import SPECS, replay
-from .replication_campaign import find_objection
+from .replication_campaign import find_failure
 
 RUNS = 60
 MAX_SEEDS = 80
@@ -57,7 +57,7 @@ def test_a_missing_rule_is_noticed(bug: str, validator: Validator) -> None:
 
 @pytest.mark.parametrize("bug", [bug for bug in SEEDED if bug != "half is enough"])
 def test_a_missing_rule_is_noticed_in_a_service(bug: str) -> None:
-    assert find_objection(PROTOCOL, partial(PaxosLog, make_slot=SEEDED[bug]))
+    assert find_failure(PROTOCOL, partial(PaxosLog, make_slot=SEEDED[bug]))
 
 
 @pytest.mark.parametrize("bug", SHOWN_BY_RUNS)

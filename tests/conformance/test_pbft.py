@@ -11,7 +11,7 @@ from comitia.model.diagnostics import TraceError
 
 from ..impl.pbft.seeded import SEEDED_BUGS
 from .attack_campaign import assert_all_conform, unexpected_warnings
-from .attacks import changes_are_refused, seeds_show
+from .attacks import assert_changes_are_refused, assert_published_seeds_expose
 from .harness import PBFT, pbft_validator, replay
 from .kill_table import published
 
@@ -28,9 +28,9 @@ ACTIONS = {
 @pytest.mark.sampled(2)
 def test_under_every_attack_correct_replicas_agree_progress_and_conform(chunk: int) -> None:
     seeds = range(chunk * RUNS // CHUNKS, (chunk + 1) * RUNS // CHUNKS)
-    figures = assert_all_conform("pbft", seeds)
-    assert figures["views"] > len(seeds), "views do change"
-    assert figures["refused messages"] > len(seeds)
+    counts = assert_all_conform("pbft", seeds)
+    assert counts["views"] > len(seeds), "views do change"
+    assert counts["refused messages"] > len(seeds)
 
 
 def test_every_step_is_in_the_traces_and_every_event_is_explained() -> None:
@@ -54,11 +54,11 @@ def test_the_published_table_has_every_seeded_bug() -> None:
 @pytest.mark.parametrize("guard", SEEDED_BUGS)
 @pytest.mark.sampled(2)
 def test_the_seeds_of_the_published_table_show_the_bug(guard: str) -> None:
-    seeds_show("pbft", guard)
+    assert_published_seeds_expose("pbft", guard)
 
 
 def test_a_changed_observation_is_refused_where_it_is_made() -> None:
-    changes_are_refused(pbft_validator(), simulate(2, "mixed").trace_lines, 15)
+    assert_changes_are_refused(pbft_validator(), simulate(2, "mixed").trace_lines, 15)
 
 
 def test_a_trace_cannot_choose_the_guards_it_is_checked_against() -> None:

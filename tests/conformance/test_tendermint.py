@@ -7,7 +7,7 @@ from comitia.impl.simulator.tendermint import simulate
 
 from ..impl.tendermint.seeded import SEEDED_BUGS
 from .attack_campaign import actions_in, assert_all_conform
-from .attacks import changes_are_refused, seeds_show
+from .attacks import assert_changes_are_refused, assert_published_seeds_expose
 from .harness import tendermint_validator
 
 RUNS = 100
@@ -15,15 +15,15 @@ ACTIONS = {"StartRound", "SendProposal", "SendPrevote", "SendPrecommit", "LearnP
 
 
 def test_under_every_attack_correct_replicas_agree_progress_and_conform() -> None:
-    figures = assert_all_conform("tendermint", range(RUNS))
-    assert figures["decisions"] > 3 * RUNS
-    assert actions_in(figures) == ACTIONS
+    counts = assert_all_conform("tendermint", range(RUNS))
+    assert counts["decisions"] > 3 * RUNS
+    assert actions_in(counts) == ACTIONS
 
 
 @pytest.mark.parametrize("guard", SEEDED_BUGS)
 def test_the_seeds_of_the_published_table_show_the_bug(guard: str) -> None:
-    seeds_show("tendermint", guard)
+    assert_published_seeds_expose("tendermint", guard)
 
 
 def test_a_changed_observation_is_refused_where_it_is_made() -> None:
-    changes_are_refused(tendermint_validator(), simulate(2, "mixed").trace_lines, 12)
+    assert_changes_are_refused(tendermint_validator(), simulate(2, "mixed").trace_lines, 12)

@@ -9,7 +9,7 @@ import pytest
 from comitia.impl.zab import PROTOCOL, ZabCore
 
 from ..impl.zab.seeded import SEEDED
-from .replication_campaign import assert_all_well, find_objection
+from .replication_campaign import assert_campaign_passes, find_failure
 
 LIMITS = {"retained": 1, "max_message_bytes": 60, "max_unanswered": 2, "max_applied": 3}
 """Limits low enough that snapshots and histories are sent in several parts."""
@@ -17,9 +17,9 @@ LIMITS = {"retained": 1, "max_message_bytes": 60, "max_unanswered": 2, "max_appl
 
 @pytest.mark.parametrize("limits", [{}, LIMITS], ids=["default", "low"])
 def test_runs_serve_clients_and_conform(limits: dict[str, int]) -> None:
-    assert_all_well(replace(PROTOCOL, make_core=partial(ZabCore, **limits)), 25)
+    assert_campaign_passes(replace(PROTOCOL, make_core=partial(ZabCore, **limits)), 25)
 
 
 @pytest.mark.parametrize("bug", SEEDED)
 def test_a_missing_rule_is_noticed(bug: str) -> None:
-    assert find_objection(PROTOCOL, SEEDED[bug]) is not None
+    assert find_failure(PROTOCOL, SEEDED[bug]) is not None

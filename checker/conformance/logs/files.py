@@ -44,12 +44,12 @@ class Recording:
     def check_encoding(self, line: int) -> None:
         """Raise TraceError if the line is not valid UTF-8."""
         if line in self._undecoded:
-            raise TraceError("this is not UTF-8, in which JSON is written", self.source.place(self._undecoded[line]))
+            raise TraceError("this is not UTF-8, which JSON requires", self.source.place(self._undecoded[line]))
 
 
 def cut_line(recording: Recording) -> str:
     """Return the warning for a truncated last line."""
-    return f"line {recording.last_line} is cut and left out: later events may be missing too"
+    return f"line {recording.last_line} is truncated and was skipped: later events may be missing too"
 
 
 def read_recording(path: Path) -> Recording:
@@ -64,13 +64,13 @@ def read_recording(path: Path) -> Recording:
     if data.startswith(GZIP):
         data, is_whole = _unpacked(data, name)
         if not is_whole:
-            warnings.append("the compressed file is cut: its end is missing")
+            warnings.append("the compressed file is truncated: its end is missing")
     source = decode(data, name, None if is_standard_input else path)
     zeros = ZEROS.search(source.text)
     if zeros is not None:
         # After a power loss, blocks that were allocated but not yet written read as zeros.
         count, line = source.text.count("\0"), source.place(zeros.start()).line
-        warnings.append(f"{count:,} zero bytes from line {line} on, as a crash leaves them: events may be missing")
+        warnings.append(f"{count:,} zero bytes from line {line} on, probably left by a crash: events may be missing")
         source = Source(name, source.text.replace("\0", " "), source.path, source.undecoded)
     return Recording(source, warnings)
 
@@ -87,7 +87,7 @@ def _unpacked(data: bytes, name: str) -> tuple[bytes, bool]:
             raise InputError(f"cannot read {name}: the gzip file is damaged", hint=str(error)) from error
         left -= len(parts[-1])
         if left < 0:
-            raise InputError(f"{name} holds too much", expected=f"{MAX_UNPACKED:,} bytes unpacked at most")
+            raise InputError(f"{name} is too large", expected=f"at most {MAX_UNPACKED:,} bytes unpacked")
         if not unpacker.eof:
             return b"".join(parts), False
         data = unpacker.unused_data.lstrip(b"\0")

@@ -116,6 +116,6 @@ def nanoseconds(value: Any) -> int:
             since = (moment if moment.tzinfo else moment.replace(tzinfo=UTC)) - datetime(1970, 1, 1, tzinfo=UTC)
             return ((since.days * 86_400 + since.seconds) * 1_000_000 + since.microseconds) * 1_000
     raise TraceError(
-        f"{json.dumps(value, ensure_ascii=False)} is no time",
+        f"{json.dumps(value, ensure_ascii=False)} is not a time",
         expected="a number of seconds, or a time such as 2026-05-01T12:00:00.123Z",
     )

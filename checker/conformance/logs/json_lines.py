@@ -12,7 +12,7 @@ from typing import Any
 from ....model.diagnostics import TraceError
 from ....model.source import Source, Span
 from ....model.values.core import PYTHON_DIGITS
-from ..json_places import stretch
+from ..json_places import element_range
 from .files import Recording
 
 ESCAPE = re.compile(r"\\u[dD][89abAB]\w\w\\u[dD][c-fC-F]\w\w|(?P<half>\\u[dD][89a-fA-F]\w\w)|\\.")
@@ -59,9 +59,9 @@ class JsonLines:
             self.recording.check_encoding(number)
             check_characters(source, number)
             if not isinstance(data, dict):
-                start, end = stretch(text, ())
+                start, end = element_range(text, ())
                 place = Span(source, number, start + 1, number, end)
-                raise TraceError("a line of a trace is a JSON object", place, got=type(data).__name__)
+                raise TraceError("each line of a trace must be a JSON object", place, got=type(data).__name__)
             has_objects = True
             yield number, data
         if not has_objects and self._first_ignored is not None and self.mentions_event is None:
@@ -82,7 +82,7 @@ class JsonLines:
             raise _no_json(source, number, error.colno, error.msg) from error
         except _DuplicateKey as error:
             column = max(0, text.rfind(json.dumps(str(error), ensure_ascii=False))) + 1
-            raise _no_json(source, number, column, f"the key `{error}` stands twice in one object") from error
+            raise _no_json(source, number, column, f"the key `{error}` occurs twice in one object") from error
         except RecursionError as error:
             raise _no_json(source, number, 1, "it is nested too deeply") from error
         except ValueError as error:
@@ -95,9 +95,9 @@ def check_characters(source: Source, line: int) -> None:
     for escape in ESCAPE.finditer(text) if "\\u" in text else ():
         if escape["half"]:
             raise TraceError(
-                f"`{escape['half']}` is half a character",
+                f"`{escape['half']}` is an unpaired surrogate",
                 Span(source, line, escape.start() + 1, line, escape.end()),
-                expected="both halves of its surrogate pair",
+                expected="a complete surrogate pair",
             )
 
 

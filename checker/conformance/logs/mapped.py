@@ -67,7 +67,7 @@ def _observed(event: Event, origins: MappingType[str, str]) -> dict[str, Any]:
             )
         if NODE in path:
             if event.node is None:
-                raise TraceError(f"the event names no node, which `{path}` needs", event.place())
+                raise TraceError(f"the event has no node, which `{path}` needs", event.place())
             plain = event.node if PLAIN_KEY.fullmatch(event.node) else json.dumps(event.node)
             path = path.replace(NODE, plain)
         found[path] = value

@@ -114,7 +114,7 @@ def _before_by_clocks(chains: list[list[Line]]) -> list[list[list[Place]]]:
         for line in chain:
             assert line.clock is not None and line.node is not None
             if line.node not in line.clock:
-                raise TraceError(f"the vector clock has no entry of its own node `{line.node}`", line.place)
+                raise TraceError(f"the vector clock has no entry for its own node `{line.node}`", line.place)
             ticks.append(line.clock[line.node])
             if len(ticks) > 1 and ticks[-1] < ticks[-2]:
                 raise TraceError(

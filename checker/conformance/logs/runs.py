@@ -93,7 +93,7 @@ def read_lines(recording: Recording, path: Path, mapping: Mapping, spec: str, fi
     assert log is not None
     if _order(log, 1) != "file" or log.sending:
         expected = 'order = "file" in the mapping, and no `sending`'
-        raise InputError(f"{path} cannot be judged while it is written", expected=expected)
+        raise InputError(f"{path} cannot be validated while it is written", expected=expected)
     reader = _Reader(log, mapping, is_alone=True)
     root = () if log.format == "json" else None
     events = [_event(line, seq, None, root) for seq, line in enumerate(reader.lines(path, recording), first)]
@@ -119,7 +119,7 @@ def _order(log: Log, files: int) -> str:
 def _reordered(traces: Sequence[Trace], log: Log) -> Trace:
     """Return the run's single format 1 trace. With `order = "nodes"`, keep only the order within each node."""
     if len(traces) > 1:
-        raise InputError(f"{traces[1].source.name} is a second trace", expected="one run a trace")
+        raise InputError(f"{traces[1].source.name} is a second trace", expected="one trace file per run")
     (trace,) = traces
     if log.order != "nodes":
         return trace
@@ -215,16 +215,18 @@ class _Reader:
         try:
             return nanoseconds(field_at(line.fields, name))
         except TraceError as error:
-            raise TraceError(f"the field `{name}` holds no time", line.place, expected=error.expected) from None
+            raise TraceError(f"the field `{name}` does not hold a time", line.place, expected=error.expected) from None
 
     def _clock(self, line: Line, name: str) -> dict[str, int]:
         clock = field_at(line.fields, name)
         if not isinstance(clock, dict) or not all(type(tick) is int for tick in clock.values()):
             raise TraceError(
-                f"the field `{name}` holds no vector clock", line.place, expected='an object such as {"n1": 3, "n2": 1}'
+                f"the field `{name}` does not hold a vector clock",
+                line.place,
+                expected='an object such as {"n1": 3, "n2": 1}',
             )
         if line.node is None:
-            raise TraceError("the event names no node, to which its vector clock belongs", line.place)
+            raise TraceError("the event has a vector clock but no node", line.place)
         return clock
 
     def misspelt(self, found: set[str]) -> Iterator[str]:

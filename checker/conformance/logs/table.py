@@ -84,7 +84,7 @@ def read_log(data: dict[str, Any], make_error: ErrorFactory) -> Log:
             raise make_error(key, f"`{key}` is not a table", f"[log.{key}], or {{ … }}")
     for path, name in [*data.get("observe", {}).items(), *data.get("before", {}).items()]:
         if not isinstance(name, str) or not name:
-            raise make_error(path, f"what `{path}` takes its value from is malformed", "the name of a field")
+            raise make_error(path, f"the source of `{path}` is malformed", "the name of a field")
     skew = data.get("skew", SKEW)
     if isinstance(skew, bool) or not isinstance(skew, int | float) or not 0 <= skew < float("inf"):
         raise make_error("skew", "`skew` is malformed", "a number of seconds")
@@ -98,16 +98,16 @@ def read_log(data: dict[str, Any], make_error: ErrorFactory) -> Log:
 
 def _check(log: Log, make_error: ErrorFactory) -> None:
     if log.pattern is not None and log.format != "text":
-        raise make_error("pattern", f"`pattern` is of no use with the format {log.format}", 'format = "text"')
+        raise make_error("pattern", f"`pattern` cannot be used with the format {log.format}", 'format = "text"')
     if log.format == "text" and log.pattern is None and not log.patterns:
-        raise make_error("format", "nothing says what the lines of text mean", "pattern = '''…''', or [log.patterns]")
+        raise make_error("format", "the text format needs a pattern", "pattern = '''…''', or [log.patterns]")
     for order, key, value in (("time", "time", log.time), ("clocks", "clock", log.clock)):
         if log.order == order and value is None:
-            raise make_error("order", f"the order `{order}` needs to know the field", f'{key} = "…"')
+            raise make_error("order", f"the order `{order}` needs a field name", f'{key} = "…"')
     if log.sending and log.message is None:
-        raise make_error("sending", "nothing says which field holds the id of a message", 'message = "…"')
+        raise make_error("sending", "`sending` needs the field that holds the message id", 'message = "…"')
     if log.format == "trace" and log.order not in (None, "file", "nodes"):
-        raise make_error("order", f"traces have no order `{log.order}`", "file or nodes")
+        raise make_error("order", f"the trace format does not support the order `{log.order}`", "file or nodes")
 
 
 def _pattern(key: str, text: object, make_error: ErrorFactory) -> re.Pattern[str]:
@@ -117,5 +117,5 @@ def _pattern(key: str, text: object, make_error: ErrorFactory) -> re.Pattern[str
         return re.compile(text)
     except re.error as error:
         raise make_error(
-            key, f"`{key}` is no regular expression: {error}", "named groups such as (?P<node>\\S+)"
+            key, f"`{key}` is not a regular expression: {error}", "named groups such as (?P<node>\\S+)"
         ) from error

@@ -81,7 +81,7 @@ def test_without_the_mapping_a_part_of_a_run_is_refused(module):
 
 
 def test_an_observed_start_needs_an_invariant(module):
-    with pytest.raises(TraceError, match="nothing says which states"):
+    with pytest.raises(TraceError, match="does not define the states"):
         validate(part({"action": "Send"}), 'init = "observed"', module=module)
 
 

@@ -195,7 +195,7 @@ def test_junit_and_github(folder: Path, monkeypatch: pytest.MonkeyPatch) -> None
         "::error file=odd%2Cname.ndjson,line=2,title=odd%2Cname.ndjson%3A does not conform::"
     )
     assert annotations[1].startswith("::error file=none.ndjson,line=1,")
-    assert len(annotations) == 2 and "%0A  0 of 1 events have a behaviour" in annotations[0]
+    assert len(annotations) == 2 and "%0A  0 of 1 events match" in annotations[0]
     assert "::error" not in run(*names, "--spec", "Courier.tla", "--no-github").stderr
     suite = ElementTree.parse(folder / "out.xml").getroot()[0]
     assert {key: suite.get(key) for key in ("tests", "failures", "errors")} == {
@@ -207,4 +207,4 @@ def test_junit_and_github(folder: Path, monkeypatch: pytest.MonkeyPatch) -> None
     assert [case.get("name") for case in suite] == names
     assert good.find("failure") is None and none.find("error") is not None
     failure = bad.find("failure")
-    assert failure is not None and failure.text is not None and "this one cannot follow" in failure.text
+    assert failure is not None and failure.text is not None and "this one does not" in failure.text

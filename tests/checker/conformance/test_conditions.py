@@ -34,6 +34,6 @@ def test_a_different_message_does_not_match(stock, weight):
 
 def test_an_invalid_condition_is_reported_with_its_location():
     trace = trace_of(*SENT, event("Delivered", c="ann"), constants=ROOM)
-    with pytest.raises(TraceError, match=r"`where` of `Deliver` has no meaning: .*weight") as caught:
+    with pytest.raises(TraceError, match=r"`where` of `Deliver` is invalid: .*weight") as caught:
         validate(trace, MAPPING)
     assert caught.value.span is not None and caught.value.span.line == 3

@@ -90,7 +90,7 @@ def test_coverage_of_different_versions_is_not_merged(folder: Path) -> None:
     result = run("coverage", "old.json", "new.json")
     assert result.exit_code == 255 and "different versions of Courier" in result.stderr
     (folder / "odd.json").write_text("[]")
-    assert "odd.json holds no coverage" in run("coverage", "odd.json").stderr
+    assert "odd.json is not a coverage file" in run("coverage", "odd.json").stderr
 
 
 # --- mutations -------------------------------------------------------------------------------------------------------

@@ -1,6 +1,4 @@
-"""Tests that restricting Next to one action yields exactly that action's steps, for any nesting and supplied
-arguments.
-"""
+"""Tests that restricting Next to one action yields exactly that action's steps, however the call is nested."""
 
 from __future__ import annotations
 

@@ -65,7 +65,7 @@ def test_total_budgets_span_the_whole_run(folder: Path) -> None:
 def test_a_refusal_names_its_line(folder: Path) -> None:
     result = follow(trace_of(OPEN, SHUT, SHUT, OPEN).source.text + "\n")
     assert result.exit_code == 1
-    assert result.stdout.startswith("-:4:1: does not conform: event 3, Shut\n  2 of 3 events have a behaviour")
+    assert result.stdout.startswith("-:4:1: does not conform: event 3, Shut\n  2 of 3 events match")
     assert follow(trace_of(OPEN, SHUT).source.text + "\n").exit_code == 0
 
 
@@ -81,7 +81,7 @@ def test_a_malformed_line_is_reported_with_its_location(folder: Path) -> None:
 def test_only_a_log_in_run_order_can_be_followed(folder: Path, order: str) -> None:
     (folder / "Courier.trace.toml").write_text(f'[events]\nOpen = "Open"\n[log]\nnode = "who"\n{order}\n')
     result = follow('{"event": "Open", "who": "ann", "id": 1}\n')
-    assert result.exit_code == 255 and "cannot be judged while it is written" in result.stderr
+    assert result.exit_code == 255 and "cannot be validated while it is written" in result.stderr
 
 
 def test_a_run_that_checks_nothing_is_refused(folder: Path) -> None:
@@ -134,7 +134,7 @@ def test_each_run_is_reported_as_soon_as_it_is_decided(folder: Path) -> None:
 
 def test_standard_input_cannot_be_combined_with_other_traces(folder: Path) -> None:
     result = follow("", "run.ndjson")
-    assert result.exit_code == 2 and "standard input alone" in result.stderr
+    assert result.exit_code == 2 and "standard input together with other traces" in result.stderr
 
 
 def _append(path: Path, text: str) -> None:

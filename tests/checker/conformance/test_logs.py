@@ -125,7 +125,10 @@ def test_a_truncated_line_is_skipped_with_a_warning(tmp_path: Path) -> None:
     path = write_log(tmp_path, *lines)
     path.write_bytes(path.read_bytes()[:-20])
     trace = read(path)
-    assert (len(trace.events), trace.warnings) == (2, ("line 3 is cut and left out: later events may be missing too",))
+    assert (len(trace.events), trace.warnings) == (
+        2,
+        ("line 3 is truncated and was skipped: later events may be missing too",),
+    )
     path.write_text("\n".join([*LOGFMT, "event=ringing who=a"]))
     assert [event.line for event in read(path, 'format = "logfmt"').events] == [2, 4, 5]
 
@@ -168,7 +171,7 @@ def test_times(value: Any) -> None:
     assert nanoseconds(value) == int(datetime(2026, 5, 1, 12, tzinfo=UTC).timestamp()) * SECOND + SECOND // 2
     assert nanoseconds("12:00:00.5") == 12 * 3600 * SECOND + SECOND // 2
     for no_time in ("soon", None, True, [1], "2026-13-01"):
-        with pytest.raises(TraceError, match="is no time"):
+        with pytest.raises(TraceError, match="is not a time"):
             nanoseconds(no_time)
 
 
@@ -180,12 +183,12 @@ def test_times(value: Any) -> None:
         ("time = 7", "`time` is malformed"),
         ("skew = -1", "`skew` is malformed"),
         ("only = 7", "`only` is not a table"),
-        ('format = "text"', "nothing says what the lines of text mean"),
-        ('format = "text"\npattern = "("', "`pattern` is no regular expression"),
-        ('pattern = "x"', "`pattern` is of no use with the format json"),
-        ('order = "time"', "the order `time` needs to know the field"),
-        ('order = "clocks"', "the order `clocks` needs to know the field"),
-        ('format = "trace"\ntime = "t"\norder = "time"', "traces have no order `time`"),
+        ('format = "text"', "the text format needs a pattern"),
+        ('format = "text"\npattern = "("', "`pattern` is not a regular expression"),
+        ('pattern = "x"', "`pattern` cannot be used with the format json"),
+        ('order = "time"', "the order `time` needs a field name"),
+        ('order = "clocks"', "the order `clocks` needs a field name"),
+        ('format = "trace"\ntime = "t"\norder = "time"', "the trace format does not support the order `time`"),
     ],
 )
 def test_a_malformed_table_is_refused(log: str, message: str) -> None:
@@ -244,8 +247,8 @@ def test_vector_clocks_that_contradict_themselves(tmp_path: Path) -> None:
     log = 'clock = "vc"'
     for clocks, message in [
         ([{"ann": 1, "bob": 1}, {"ann": 1, "bob": 1}], "contradict each other"),
-        ([{"bob": 1}, {"bob": 1}], "no entry of its own node `ann`"),
-        ([7, {"bob": 1}], "holds no vector clock"),
+        ([{"bob": 1}, {"bob": 1}], "no entry for its own node `ann`"),
+        ([7, {"bob": 1}], "does not hold a vector clock"),
     ]:
         lines = [entry("ringing", who, vc=clock) for who, clock in zip(("ann", "bob"), clocks, strict=True)]
         with pytest.raises(TraceError, match=message):
@@ -306,7 +309,7 @@ def test_a_message_is_received_after_it_was_sent(tmp_path: Path) -> None:
     sent_and_received(run, ("ann", "leaving", "1", "m2"))
     with pytest.raises(TraceError, match="no event sends the message `m2`"):
         read(run, SENDING)
-    with pytest.raises(TraceError, match="nothing says which field"):
+    with pytest.raises(TraceError, match="needs the field that holds the message id"):
         read(run, 'sending = ["dispatched"]')
 
 
@@ -334,7 +337,7 @@ def test_multi_field_event_names_and_default_observations(tmp_path: Path) -> Non
     )
     with path.open("a") as file:
         file.write('{"event": "ring", "data": {"kind": "ding"}, "who": "bob", "state"')
-    assert "cut" in str(read_run(path, mapping_of(mapping), "Courier").warnings)
+    assert "truncated" in str(read_run(path, mapping_of(mapping), "Courier").warnings)
 
 
 def test_a_misspelt_event_gives_a_warning(tmp_path: Path) -> None:

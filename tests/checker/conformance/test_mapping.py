@@ -30,9 +30,9 @@ def test_the_empty_mapping() -> None:
         ('init = "Init"\nspecification = "Spec"', "specification", "both a specification and init or next"),
         ("invariants = [1]", "invariants", "`invariants` is malformed"),
         ("silent = 1", "silent", "`silent` is not a table"),
-        ("[silent]\nLose = 0", "Lose", "the budget of `Lose` makes no sense"),
-        ("[silent]\nLose = true", "Lose", "the budget of `Lose` makes no sense"),
-        ("[events]\nGot = []", "Got", "the event `Got` stands for nothing"),
+        ("[silent]\nLose = 0", "Lose", "the budget of `Lose` is invalid"),
+        ("[silent]\nLose = true", "Lose", "the budget of `Lose` is invalid"),
+        ("[events]\nGot = []", "Got", "the event `Got` is not mapped to an action"),
         ("[events]\nGot = {}", "Got", "the event `Got` is malformed"),
         ("[events]\nGot = { any = [] }", "Got", "`Got` is malformed"),
         ("[events]\nGot = { stutter = false }", "Got", "the event `Got` is malformed"),
@@ -65,7 +65,11 @@ def test_malformed(text: str, place: str | None, message: str) -> None:
         ("[values]\nx = 1.5", "x", "is not a TLA+ value"),
         ("[values_of.door]\nx = 1.5", "x", "is not a TLA+ value"),
         ("[silent]\nLoose = 1", "Loose", "has no action `Loose`"),
-        ('[events]\nGot = "Parcel"', "Parcel", "`Parcel` is defined in Courier, but no step"),
+        (
+            '[events]\nGot = "Parcel"',
+            "Parcel",
+            "`Parcel` is defined in Courier, but its next-state action never calls it",
+        ),
         ('[events]\nGot = { action = "Open", args = { d = "x" } }', "d", "has no parameter `d`"),
     ],
 )
@@ -102,7 +106,7 @@ def test_a_specification_instead_of_init_and_next() -> None:
 @pytest.mark.parametrize(
     ("mapping", "message"),
     [
-        ('[events]\nGot = { action = "Open", args = { c = "$node" } }', "the event names no node"),
+        ('[events]\nGot = { action = "Open", args = { c = "$node" } }', "the event has no node"),
         ('[events]\nGot = { action = "Open", args = { c = "who" } }', "the event has no argument `who`"),
         ('[events]\nGot = { action = "Open", args = { c = "x.who" } }', "the argument `x` has no field"),
     ],

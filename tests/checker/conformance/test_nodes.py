@@ -30,7 +30,7 @@ SHUT_ANN = event("Shut", {"door[ann]": "shut"}, c="ann")
 def test_a_node_that_contradicts_its_parameter_is_refused() -> None:
     declared = 'node_is = "c"'
     assert validate(trace_of(by("ann", OPEN_ANN)), declared).verdict is Verdict.CONFORMS
-    with pytest.raises(TraceError, match="of the node `bob`, and its arguments are of another one") as caught:
+    with pytest.raises(TraceError, match="node `bob` does not match its arguments") as caught:
         validate(trace_of(by("ann", OPEN_ANN), by("bob", OPEN_BOB), by("bob", SHUT_ANN)), declared)
     assert caught.value.span is not None
     assert (caught.value.span.line, caught.value.span.text) == (4, '"bob"')
@@ -66,7 +66,7 @@ def test_only_alternatives_that_match_the_node_are_tried() -> None:
 
 def test_without_a_declaration_the_parameter_is_guessed() -> None:
     swapped = trace_of(by("bob", OPEN_ANN), by("ann", OPEN_BOB), by("bob", SHUT_ANN))
-    with pytest.raises(TraceError, match="no event is of the node that its argument `c` names"):
+    with pytest.raises(TraceError, match="no event's node matches its argument `c`"):
         validate(swapped)
     assert validate(swapped, 'node_is = "*"').verdict is Verdict.CONFORMS
 
@@ -74,13 +74,15 @@ def test_without_a_declaration_the_parameter_is_guessed() -> None:
 def test_a_guess_that_holds_for_some_events_only_warns() -> None:
     result = validate(trace_of(by("ann", OPEN_ANN), by("ann", OPEN_BOB), by("bob", SHUT_ANN)))
     assert result.verdict is Verdict.CONFORMS
-    assert any("another node than `c` names, the first in run.ndjson:3" in text for text in result.warnings)
+    assert any(
+        "a node that differs from the argument `c`, the first in run.ndjson:3" in text for text in result.warnings
+    )
 
 
 def test_nodes_that_the_parameter_never_names_are_not_compared() -> None:
     result = validate(trace_of(by("office", OPEN_ANN), by("office", SHUT_ANN)))
     assert result.verdict is Verdict.CONFORMS
-    assert not any("another node" in text for text in result.warnings)
+    assert not any("a node that differs" in text for text in result.warnings)
 
 
 def test_a_parameter_that_no_action_has() -> None:
@@ -109,7 +111,7 @@ def test_one_message_id_is_one_message() -> None:
     again = trace_of(*start, received("m1", "ann", 1), event("Send", c="ann", w=1), received("m1", "ann", 1))
     assert validate(again).verdict is Verdict.CONFORMS
     other = trace_of(*start, received("m1", "ann", 1), event("Send", c="ann", w=2), received("m1", "ann", 2))
-    with pytest.raises(TraceError, match="the message id `m1` is that of two messages"):
+    with pytest.raises(TraceError, match="the message id `m1` is used for two different messages"):
         validate(other)
 
 

@@ -59,7 +59,7 @@ def test_a_marker_gives_one_test_for_each_trace(folder: pytest.Pytester) -> None
     )
     result = folder.runpytest("-v")
     result.assert_outcomes(passed=1, errors=1)
-    result.stdout.fnmatch_lines(["*::test_recorded[[]runs/good.ndjson] PASSED*", "*this one cannot follow*"])
+    result.stdout.fnmatch_lines(["*::test_recorded[[]runs/good.ndjson] PASSED*", "*this one does not*"])
 
 
 @pytest.mark.parametrize(

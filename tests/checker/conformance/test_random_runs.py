@@ -218,4 +218,4 @@ def test_the_verdict_equals_that_of_an_exhaustive_search(seed: int, is_corrupted
     assert result.verdict is expected
     if result.verdict is Verdict.CONFORMS:
         assert sorted(result.order) == list(range(len(events)))
-        assert len(result.made_up) == result.silent <= sum(budgets.total)
+        assert len(result.silent_steps) == result.silent <= sum(budgets.total)

@@ -71,7 +71,7 @@ def test_a_total_budget_applies_to_the_whole_trace(total: int, expected: bool) -
 
 def test_steps_without_an_event_are_listed() -> None:
     result = validate(trace_of(SEND_ANN, SEND_BOB), "[silent]\nLose = 1")
-    [step] = result.made_up
+    [step] = result.silent_steps
     assert (step.action, step.event, [change.path for change in step.changes]) == ("Lose", 1, ["way"])
     assert "run.ndjson:3: Lose before event 2, changes way" in text_report(result)
     [data] = result_object(result)["made_up"]
@@ -312,7 +312,7 @@ def test_ordering_constraints_are_respected() -> None:
 
 
 def test_cyclic_ordering_constraints_are_refused() -> None:
-    with pytest.raises(TraceError, match="no order of the events"):
+    with pytest.raises(TraceError, match="form a cycle"):
         validate(partially_ordered((SEND_ANN, (1,)), (OPEN_ANN, (0,))))
 
 

@@ -35,12 +35,16 @@ def refused(text: str) -> TraceError:
         (HEADER, (1, 1), "the trace has no events"),
         (NUMBERED, (1, 1), "does not begin with a header"),
         (f"{HEADER}\n{HEADER}", (2, 10), "a second header"),
-        (f"{HEADER}\n[1]", (2, 1), "a line of a trace is a JSON object"),
+        (f"{HEADER}\n[1]", (2, 1), "each line of a trace must be a JSON object"),
         (f'{HEADER}\n{NUMBERED}\n{{"seq":2\n', (3, 9), "not a line of JSON"),
-        (f"{HEADER}\n" + '{"seq":1,"obs":{"way":1,"way":2}}', (2, 25), "the key `way` stands twice"),
+        (f"{HEADER}\n" + '{"seq":1,"obs":{"way":1,"way":2}}', (2, 25), "the key `way` occurs twice"),
         (f"{HEADER}\n" + '{"seq":' + "1" * 5000 + "}", (2, 1), "not a line of JSON"),
         (f"{HEADER}\n" + '{"seq":1,"obs":' + "[" * 100_000 + "]" * 100_000 + "}", (2, 1), "nested too deeply"),
-        (f"{HEADER}\n" + r'{"seq":1,"obs":{"way":"\\\ud83d\ude00 \ude00"}}', (2, 39), r"`\ude00` is half a character"),
+        (
+            f"{HEADER}\n" + r'{"seq":1,"obs":{"way":"\\\ud83d\ude00 \ude00"}}',
+            (2, 39),
+            r"`\ude00` is an unpaired surrogate",
+        ),
         ("Exception in thread main\n", (1, 1), "not a line of JSON"),
         (f'{HEADER}\n{NUMBERED}\n{{"seq":2,,', (3, 10), "not a line of JSON"),
         (f"{HEADER}\n" + '{"seq":1.5}', (2, 8), "`seq` is malformed"),
@@ -76,10 +80,10 @@ def test_other_encodings_and_line_endings(encoding: str, end: str, tmp_path: Pat
         ('{"action":"Open"}', 1, "the event has no `seq`", "an integer"),
         ('{"seq":1,"actoin":"Open"}', 10, "unknown key `actoin`", "did you mean `action`?"),
         ('{"seq":1,"vc":{"n1":3}}', 10, "`vc` (a vector clock) is not supported", "merge the logs"),
-        ('{"seq":1,"t":[1,2]}', 10, "`t` (a time box) is not supported", "merge the logs"),
+        ('{"seq":1,"t":[1,2]}', 10, "`t` (a time interval) is not supported", "merge the logs"),
         ('{"seq":1,"action":"Opne"}', 19, "no action `Opne`", "did you mean `Open`?"),
         ('{"seq":1,"action":["Shut", "Opne"]}', 28, "no action `Opne`", "did you mean `Open`?"),
-        ('{"seq":1,"action":"Parcel"}', 19, "`Parcel` is defined in Courier, but no step", ""),
+        ('{"seq":1,"action":"Parcel"}', 19, "`Parcel` is defined in Courier, but its next-state action never", ""),
         ('{"seq":1,"action":"Open","args":{"c":null}}', 38, "is not a TLA+ value", ""),
         ('{"seq":1,"action":"Open","args":{"c":[1, 2.5]}}', 42, "is not a TLA+ value", ""),
         ('{"seq":1,"action":"Open","args":{"c":{"#set":[1,{"a":null}]}}}', 54, "is not a TLA+ value", ""),
@@ -87,11 +91,11 @@ def test_other_encodings_and_line_endings(encoding: str, end: str, tmp_path: Pat
         ('{"seq":1,"action":"Open","args":{"c":"ann","d":1}}', 44, "`Open` takes no argument `d`", "c"),
         ('{"seq":1,"args":{"c":"ann"}}', 17, "arguments without an action", ""),
         ('{"seq":1,"action":"Open","obs":{"doors[ann]":1}}', 33, "no variable `doors`", "did you mean `door`?"),
-        ('{"seq":1,"action":"Open","obs":{"door[ann":1}}', 33, "`door[ann` is no path", "[key]"),
+        ('{"seq":1,"action":"Open","obs":{"door[ann":1}}', 33, "`door[ann` is not a path", "[key]"),
         ('{"seq":1,"action":"Open","obs":{"door[]":1}}', 33, "a key is empty", "[key]"),
-        ('{"seq":1,"action":"Open","obs":{"door[ {":1}}', 33, "is no path", ""),
-        ('{"seq":1,"action":"Open","obs":{"door[{]":1}}', 33, "is no path", "a key in JSON"),
-        ('{"seq":1,"action":"Open","obs":{"[ann]":1}}', 33, "is no path", "a variable"),
+        ('{"seq":1,"action":"Open","obs":{"door[ {":1}}', 33, "is not a path", ""),
+        ('{"seq":1,"action":"Open","obs":{"door[{]":1}}', 33, "is not a path", "a key in JSON"),
+        ('{"seq":1,"action":"Open","obs":{"[ann]":1}}', 33, "is not a path", "a variable"),
         ('{"seq":1,"action":"Open","obs":{"door[anne]":1}}', 33, "no state has an entry `anne`", "did you mean `ann`?"),
         ('{"seq":1,"action":"Open","obs":{"door[ann]":null}}', 45, "is not a TLA+ value", ""),
     ],
@@ -107,7 +111,7 @@ def test_events(line: str, column: int, message: str, detail: str) -> None:
     ("changes", "place", "message", "detail"),
     [
         ({"format": 2}, "2", "`format` is malformed", "expected: 1"),
-        ({"spec": "Curier"}, '"Curier"', "the trace is of another specification", "expected: Courier"),
+        ({"spec": "Curier"}, '"Curier"', "the trace is for a different specification", "expected: Courier"),
         ({"colour": 1}, '"colour"', "the header has an unknown key `colour`", ""),
         ({"nodes": ["n1", 2]}, "2", "`nodes` is malformed", "a string"),
         ({"observed": ["doors"]}, '"doors"', "no variable `doors`", "did you mean `door`?"),
@@ -177,7 +181,7 @@ def test_a_trace_is_utf_8_and_may_have_a_byte_order_mark(tmp_path: Path) -> None
 
 
 def test_nodes_and_observed_in_the_header_are_enforced() -> None:
-    with pytest.raises(TraceError, match="the header names no node `cat`"):
+    with pytest.raises(TraceError, match="the header does not list the node `cat`"):
         validate(trace_of({"node": "cat", **event("Open", c="ann")}, nodes=["ann", "bob"]))
     with pytest.raises(TraceError, match="`door` is not among the variables"):
         validate(trace_of(event("Open", {"door[ann]": "open"}, c="ann"), observed=["way"]))
@@ -206,10 +210,10 @@ DATA = st.recursive(
 def test_every_json_element_is_located(data: Any, indent: int | None, ascii_only: bool) -> None:
     text = json.dumps(data, indent=indent, ensure_ascii=ascii_only)
     for path, element in _elements(data):
-        start, end = json_places.stretch(text, path)
+        start, end = json_places.element_range(text, path)
         assert json.loads(text[start:end]) == element
         if path and isinstance(path[-1], str):
-            start, end = json_places.stretch(text, path, key=True)
+            start, end = json_places.element_range(text, path, key=True)
             assert json.loads(text[start:end]) == path[-1]
 
 

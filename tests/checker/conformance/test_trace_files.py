@@ -40,11 +40,11 @@ def read(data: bytes, folder: Path) -> Trace:
         (TEXT.replace("\n", "\r\n\r\n").encode("utf-16"), 3, None),
         (gzip.compress(TEXT.encode()), 3, None),
         (gzip.compress(TEXT[:200].encode()) + gzip.compress(TEXT[200:].encode()) + bytes(9), 3, None),
-        (gzip.compress(TEXT.encode())[:-9], 3, "the compressed file is cut"),
+        (gzip.compress(TEXT.encode())[:-9], 3, "the compressed file is truncated"),
         (TEXT.encode() + bytes(100), 3, "100 zero bytes from line 5 on"),
-        (TEXT[:-20].encode(), 2, "line 4 is cut"),
-        (TEXT[:-20].encode() + bytes(100), 2, "line 4 is cut"),
-        (TEXT[:-20].encode() + "ü".encode()[:1], 2, "line 4 is cut"),
+        (TEXT[:-20].encode(), 2, "line 4 is truncated"),
+        (TEXT[:-20].encode() + bytes(100), 2, "line 4 is truncated"),
+        (TEXT[:-20].encode() + "ü".encode()[:1], 2, "line 4 is truncated"),
         (TEXT[:-1].encode(), 3, None),
     ],
 )
@@ -52,7 +52,7 @@ def test_the_intact_events_are_validated(data: bytes, events: int, warning: str 
     trace = read(data, tmp_path)
     assert len(trace.events) == events
     assert validate(trace).verdict is Verdict.CONFORMS
-    found = [text for text in validate(trace).warnings if "is cut" in text or "zero bytes" in text]
+    found = [text for text in validate(trace).warnings if "is truncated" in text or "zero bytes" in text]
     assert any(warning in text for text in found) if warning else not found
 
 
@@ -60,7 +60,7 @@ def test_an_oversized_gzip_file_is_refused(tmp_path: Path, monkeypatch: pytest.M
     path = tmp_path / "run.ndjson.gz"
     path.write_bytes(gzip.compress(TEXT.encode()) + gzip.compress(TEXT.encode()))
     monkeypatch.setattr(files, "MAX_UNPACKED", 2 * len(TEXT.encode()) - 1)
-    with pytest.raises(InputError, match="holds too much"):
+    with pytest.raises(InputError, match="is too large"):
         files.read_recording(path)
     monkeypatch.setattr(files, "MAX_UNPACKED", 2 * len(TEXT.encode()))
     assert files.read_recording(path).source.text == 2 * TEXT

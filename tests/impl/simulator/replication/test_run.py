@@ -6,13 +6,13 @@ import pytest
 from comitia.impl.simulator import OracleViolation
 from comitia.impl.simulator.replication import SCENARIOS, simulate
 
-from ....conformance.replication_campaign import assert_all_well, find_objection
+from ....conformance.replication_campaign import assert_campaign_passes, find_failure
 from .fixed_leader import PROTOCOL
 from .seeded import SEEDED
 
 
 def test_all_is_well_with_a_correct_protocol() -> None:
-    assert_all_well(PROTOCOL, runs=15)
+    assert_campaign_passes(PROTOCOL, runs=15)
 
 
 @pytest.mark.parametrize("scenario", SCENARIOS)
@@ -34,5 +34,5 @@ def test_an_oracle_objects(bug: str) -> None:
 
 def test_somebody_objects_to_a_variant() -> None:
     make_core, oracle = SEEDED["skips commands"]
-    assert find_objection(PROTOCOL, make_core) == oracle
-    assert find_objection(PROTOCOL, PROTOCOL.make_core, range(5)) is None
+    assert find_failure(PROTOCOL, make_core) == oracle
+    assert find_failure(PROTOCOL, PROTOCOL.make_core, range(5)) is None

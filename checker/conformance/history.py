@@ -10,7 +10,7 @@ from ...model.values import Value
 from ..interpreted.program import State
 from .binding import Step
 from .explanation import Location, Refusal, steps_of
-from .search import Overflow, Search, Taken
+from .search import Search, StepLimitReached, Taken
 from .trace import Event
 
 MAX_KEPT = 64
@@ -18,7 +18,7 @@ MAX_KEPT = 64
 
 
 @dataclass(frozen=True, slots=True)
-class Setting:
+class LastWrite:
     """The step that last set a part of the state. `event` is None if the value comes from the initial state."""
 
     event: Event | None = None
@@ -28,7 +28,7 @@ class Setting:
 
 
 @dataclass(slots=True)
-class Past:
+class History:
     """The history of the behaviour that leads to a refusal."""
 
     search: Search
@@ -36,7 +36,7 @@ class Past:
     refusal: Refusal
     locations: Sequence[Location]
     """The parts of the state whose last change is to be found."""
-    settings: dict[Location, Setting] = field(default_factory=dict)
+    last_writes: dict[Location, LastWrite] = field(default_factory=dict)
     order: list[int] = field(default_factory=list)
     """Indices of the matched events, in the order of the behaviour."""
     states: deque[State] = field(default_factory=lambda: deque(maxlen=MAX_KEPT))
@@ -53,20 +53,20 @@ class Past:
             search.max_steps,
             initial=search.subject.initial_states() if search.initial is None else search.initial,
             observer=self._observe,
-            until=(search.figures.deepest, self.refusal.start),
+            until=(search.findings.deepest, self.refusal.start),
         )
         try:
             has_arrived = again.run()
-        except Overflow:
+        except StepLimitReached:
             return False
-        self._note(search.figures.refused, steps_of(self.refusal.silenced))
+        self._note(search.findings.refused, steps_of(self.refusal.after_silent))
         return has_arrived
 
     def _observe(self, event: int, steps: list[Taken], state: State) -> None:
         if event < 0:
             for location in self.locations:
                 self._values[location] = location.value(state)
-                self.settings[location] = Setting()
+                self.last_writes[location] = LastWrite()
         else:
             self.order.append(event)
             self._note(event, steps)
@@ -78,4 +78,4 @@ class Past:
                 value = location.value(taken.state)
                 if value is not self._values[location] and value != self._values[location]:
                     self._values[location] = value
-                    self.settings[location] = Setting(self.search.events[event].event, taken.step, taken.is_silent)
+                    self.last_writes[location] = LastWrite(self.search.events[event].event, taken.step, taken.is_silent)

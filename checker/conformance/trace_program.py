@@ -112,9 +112,7 @@ def _places(sequence: Value, indices: Iterable[int], tests: tuple[Test, ...]) ->
 
 
 def _remainder(values: Value, refused: tuple[Test, ...], passes: Callable[[Value], bool]) -> Value:
-    """Filter a set by `passes`. Only elements that satisfy all tests in `refused` can fail, so others are not
-    checked.
-    """
+    """Filter a set by `passes`, checking only the elements that satisfy `refused`: all others are known to pass."""
     if type(values) is PersistentSet:
         return values.without([one for one in values.candidates(_evaluated(refused)) if not passes(one)])
     found: list[Value] = []

@@ -11,8 +11,8 @@ from dataclasses import dataclass, field, replace
 
 from ...model.diagnostics import SpecError
 from .binding import BoundEvent, Observation
-from .past import MAX_KEPT, Past
-from .search import Overflow, Search
+from .history import MAX_KEPT, History
+from .search import Search, StepLimitReached
 from .trace import Event
 
 MAX_EVENTS = MAX_KEPT - 1
@@ -44,12 +44,12 @@ class Shrinker:
     """Weakens the events of a refused trace for as long as the trace stays refused."""
 
     search: Search
-    past: Past
+    history: History
     events: list[BoundEvent] = field(init=False)
     _spent: int = 0
 
     def __post_init__(self) -> None:
-        order = [*self.past.order[-MAX_EVENTS:], self.search.figures.refused]
+        order = [*self.history.order[-MAX_EVENTS:], self.search.findings.refused]
         events = (self.search.events[index] for index in order)
         self.events = [replace(one, event=replace(one.event, after=None)) for one in events]
 
@@ -69,7 +69,7 @@ class Shrinker:
         if len(kept) == len(whole):
             return None
         self._delete_observations()
-        is_all = len(self.past.order) <= MAX_EVENTS
+        is_all = len(self.history.order) <= MAX_EVENTS
         claims = (Claim(one.event, (*one.before, *one.after)) for one in (self.events[index] for index in sorted(kept)))
         return Part(tuple(claims), None if is_all else whole[0].event)
 
@@ -88,15 +88,15 @@ class Shrinker:
             return False
         events = [changed.get(index, event) for index, event in enumerate(self.events)]
         search = self.search
-        initial = [self.past.states[-len(events)]]
-        if len(self.past.order) <= MAX_EVENTS:
+        initial = [self.history.states[-len(events)]]
+        if len(self.history.order) <= MAX_EVENTS:
             initial = search.subject.initial_states() if search.initial is None else search.initial
         trial = Search(search.subject, events, search.silent, MAX_TRIAL_STEPS, initial=initial)
         try:
             is_refused = not trial.run()
-        except (Overflow, SpecError):
+        except (StepLimitReached, SpecError):
             is_refused = False
-        self._spent += trial.figures.evaluated
+        self._spent += trial.findings.evaluated
         if is_refused:
             self.events = events
         return is_refused
