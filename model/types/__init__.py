@@ -1,38 +1,37 @@
-"""Type inference over the core IR: for every variable a type that has each of its values in every state found.
+"""Type inference over the core IR: finds for each variable a type that contains its value in every reachable state.
 
-**The language** is that of Apalache (its ADR-002, "Types in Apalache": `Bool`, `Int`, `Str`, uninterpreted values,
-`Set(t)`, `Seq(t)`, `a -> b`, records, tuples) with unions, so that a set of messages of several kinds and
-`Server \\cup {Nil}` have types; and refined to what a compiler can lay out flat: ranges of integers, the strings and
-model values that may occur, functions over constant domains, sets that are constant. `text` shows how types are
-written, `types` what they are as data:
+**The type language** is Apalache's (ADR-002, "Types in Apalache": `Bool`, `Int`, `Str`, uninterpreted values, `Set(t)`,
+`Seq(t)`, `a -> b`, records, tuples) with two extensions. Unions give types to `Server \\cup {Nil}` and to sets of
+several kinds of message. Refinements let a compiler pack values: integer ranges, sets of possible strings and model
+values, functions over constant domains, and constant sets. `text` defines the notation, and `types` the classes:
 
-    AnyType(reason)                      every value: no answer, for a reason at a place
-    BoolType(values)                     booleans
+    AnyType(reason)                      any value: inference failed, for a reason with a location
+    BoolType(values)                     Booleans
     IntType(low, high)                   integers within bounds, each of which may be None
-    StrType(atoms), ModelType(atoms)     strings, model values; all where atoms is None
-    SetType(element, exact, is_segment)  sets; that one set; only sets 1..n
+    StrType(atoms), ModelType(atoms)     the given strings or model values; all of them if atoms is None
+    SetType(element, exact, is_segment)  sets; optionally one known set, or only sets of the form 1..n
     StructType(domain, results, tag)     functions over one known domain: records, tuples, arrays
     SeqType(element)                     sequences of any length
     MapType(key, result)                 functions whose domain varies
-    UnionType(parts)                     either; NEVER is the union of nothing
+    UnionType(parts)                     a value of any part; NEVER is the empty union
 
-Equal types are one object. The parts of a union differ in kind, or are functions that differ in their domain, or
-records of the same fields that differ in their tag: the one field, chosen for these fields over the whole spec, whose
-atoms tell them apart. So that but for `MapType` each value belongs to one part.
+Types are interned. The parts of a union differ in kind, in their function domain, or in their tag. The tag is one
+field, chosen once per set of record fields, whose string or model value distinguishes the variants. So each value
+belongs to exactly one part, unless there is a `MapType`.
 
-**The method** is abstract interpretation to a fixpoint, not unification. Variables start without values; what Init and
-Next give them, read from left to right as TLC does, is joined until nothing is added (`inference`). Guards narrow what
-they test, so that behind `m.type = "vote"` the record m is one that may have that type (`guards`, `narrowing`).
-Definitions are analysed once for each combination of argument types. Ranges that keep moving are widened to the
-integers that occur in the spec, then to no bound; nesting without end becomes Any.
+**The method** is abstract interpretation to a fixpoint, not unification. Variables start with no values. The values
+that Init and Next assign, evaluated from left to right as in TLC, are joined until nothing changes (`inference`).
+Guards narrow their operands: after `m.type = "vote"`, m has only the variants that allow that tag (`guards`,
+`narrowing`). A definition is analysed once per combination of argument types. Growing ranges are widened to the
+integers that occur in the specification, then to infinity. Unbounded nesting becomes Any.
 
-A spec is never rejected: where TLC would find an error in evaluating, there is no value, and no state that has one.
-States outside the model (CONSTRAINT) are found and have the types given; that they are not explored is made use of.
+Inference never rejects a specification: an expression that fails in TLC has no value, and so yields no state. The types
+cover states that violate a CONSTRAINT, but not their successors, which are never explored.
 """
 
+from .enumeration import UNKNOWN, exact_value, universe
 from .inference import Types, infer_types
-from .membership import UNKNOWN, belongs, exact_value, universe
-from .order import leq, meet
+from .lattice import belongs, join, leq, meet, type_of
 from .text import show, type_object
 from .types import (
     NEVER,
@@ -51,7 +50,6 @@ from .types import (
     find_any,
     parts_of,
 )
-from .unions import join, type_of
 
 __all__ = [
     "NEVER",

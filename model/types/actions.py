@@ -1,7 +1,7 @@
-"""Which next values an action gives to variables, read as TLC enumerates them; in Init, which first values.
+"""Type rules for actions: the next values that Next assigns, and the initial values that Init assigns.
 
-On each path the first `x' = e`, `x' \\in S`, `x' \\subseteq S` or UNCHANGED gives x its next value; later ones test.
-Paths that part at a disjunction meet again behind it: a variable has then what it was given on any of them.
+As in TLC, on each path the first `x' = e`, `x' \\in S`, `x' \\subseteq S` or UNCHANGED assigns x, and later ones only
+test it. Paths split at a disjunction and merge after it, where a variable's types from all paths are joined.
 """
 
 from __future__ import annotations
@@ -15,14 +15,13 @@ from .environment import Env, Lazy, join_envs
 from .expressions import bound_scope
 from .guards import enter, leave
 from .interpreter import Interpreter, actions
-from .order import meet
+from .lattice import elements_of, join, meet, type_of
 from .types import NEVER, SetType, Type, set_of
-from .unions import elements_of, join, type_of
 
-RECURSIVE: Final = "a recursive definition may give it its value"
-UNASSIGNED: Final = "on some path through Init or Next nothing is recognised that gives it a value"
+RECURSIVE: Final = "a recursive definition may assign it"
+UNASSIGNED: Final = "no assignment to it was recognised on some path through Init or Next"
 INSTANCES: Final = 16
-"""Elements of a constant set for each of which the body of `\\A` is taken by itself."""
+"""The largest constant set for which the body of `\\A` is analysed separately for each element."""
 
 # --- structure -------------------------------------------------------------------------------------------------------
 
@@ -41,7 +40,8 @@ def junction(interpreter: Interpreter, node: ir.Junction, env: Env) -> Env | Non
 
 @actions(ir.Quantifier)
 def quantifier(interpreter: Interpreter, node: ir.Quantifier, env: Env) -> Env | None:
-    """`\\A` is the conjunction of its instances, none if the set is empty."""
+    """Analyse a quantified action. `\\A` is the conjunction of its instances, so over an empty set it assigns
+    nothing."""
     if node.is_forall:
         instances = _instances(interpreter, node, env)
         if instances is not None:
@@ -59,7 +59,7 @@ def quantifier(interpreter: Interpreter, node: ir.Quantifier, env: Env) -> Env |
 
 
 def _instances(interpreter: Interpreter, node: ir.Quantifier, env: Env) -> list[Value] | None:
-    """The elements of the one set that a variable ranges over, where they are known and not many."""
+    """Return the elements that a single bound variable ranges over, if they are known and few, else None."""
     bound = node.bounds[0]
     source = interpreter.value(bound.set, env)
     if len(node.bounds) > 1 or len(bound.locals) > 1 or bound.is_tuple or type(source) is not SetType:
@@ -68,7 +68,7 @@ def _instances(interpreter: Interpreter, node: ir.Quantifier, env: Env) -> list[
 
 
 def _each(interpreter: Interpreter, node: ir.Quantifier, instances: Sequence[Value], env: Env) -> Env | None:
-    """The body for each element in turn."""
+    """Analyse the quantifier's body for each element in turn, as a conjunction."""
     name = node.bounds[0].locals[0]
     found: Env | None = env
     for value in instances:
@@ -90,7 +90,7 @@ def case(interpreter: Interpreter, node: ir.Case, env: Env) -> Env | None:
 def cases(
     interpreter: Interpreter, arms: Sequence[tuple[ir.Expr, ir.Expr]], other: ir.Expr | None, env: Env
 ) -> Env | None:
-    """The first arm whose condition is TRUE is the action."""
+    """Analyse an IF or CASE action. Each arm runs where its condition is TRUE and all earlier ones are FALSE."""
     found: list[Env | None] = []
     left: Env | None = env
     for condition, body in arms:
@@ -134,7 +134,7 @@ def local(interpreter: Interpreter, node: ir.LocalRef, env: Env) -> Env | None:
 
 
 def _enter_lazy(interpreter: Interpreter, lazy: Lazy, env: Env) -> Env | None:
-    """An action that is an argument, or defined in a LET."""
+    """Analyse an action that is passed as an argument or defined in a LET."""
     inner = env.changed(locals=lazy.env.locals, primed=env.primed or lazy.env.primed)
     found = interpreter.act(lazy.expr, inner)
     return found and found.changed(locals=env.locals, primed=env.primed)
@@ -142,8 +142,8 @@ def _enter_lazy(interpreter: Interpreter, lazy: Lazy, env: Env) -> Env | None:
 
 @actions(ir.FunctionApplication)
 def application(interpreter: Interpreter, node: ir.FunctionApplication, env: Env) -> Env | None:
-    """`f[x]` where f is written as `[y \\in S |-> A]`: A is the action."""
-    function, scope = _written(interpreter, node.function, env)
+    """Analyse `f[x]` as the action A if f resolves to a constructor `[y \\in S |-> A]`."""
+    function, scope = _resolved(interpreter, node.function, env)
     if not isinstance(function, ir.FunctionConstructor):
         return interpreter.guard(node, env)[0]
     if function.this is not None:
@@ -159,7 +159,7 @@ def application(interpreter: Interpreter, node: ir.FunctionApplication, env: Env
     return found and found.changed(locals=env.locals)
 
 
-def _written(interpreter: Interpreter, expr: ir.Expr, env: Env) -> tuple[ir.Expr, Env]:
+def _resolved(interpreter: Interpreter, expr: ir.Expr, env: Env) -> tuple[ir.Expr, Env]:
     """Follow names, LETs and calls to the expression that they stand for; return it with its scope."""
     while True:
         if (behind := _behind_name(interpreter, expr, env)) is not None:
@@ -171,15 +171,15 @@ def _written(interpreter: Interpreter, expr: ir.Expr, env: Env) -> tuple[ir.Expr
 
 
 def _not_followed(interpreter: Interpreter, node: ir.Expr, env: Env) -> Env:
-    """A recursive definition may give any variable a next value that has none yet, of any type."""
-    for index, following in enumerate(env.next):
-        if following is None or index in env.unsure:
+    """Approximate a recursive action: give type Any to every variable that is not yet certainly assigned."""
+    for index, next_type in enumerate(env.next):
+        if next_type is None or index in env.unsure:
             env = env.with_next(index, interpreter.unknown(RECURSIVE, node))
     return env
 
 
 def _only_argument(function: ir.FunctionConstructor) -> ir.Local | None:
-    """The variable of a function written out over one."""
+    """Return the bound variable of a function constructor that has exactly one, else None."""
     if len(function.bounds) != 1:
         return None
     bound = function.bounds[0]
@@ -190,7 +190,7 @@ def _only_argument(function: ir.FunctionConstructor) -> ir.Local | None:
 
 
 def assigned(interpreter: Interpreter, index: int, t: Type, env: Env) -> Env | None:
-    """The variable gets a next value of type `t`, on the paths on which it has none."""
+    """Assign a next value of type `t` to variable `index` on the paths where it has none yet."""
     if t is NEVER:
         return None
     before = env.next[index]
@@ -199,15 +199,15 @@ def assigned(interpreter: Interpreter, index: int, t: Type, env: Env) -> Env | N
 
 @actions(ir.Builtin)
 def relation(interpreter: Interpreter, node: ir.Builtin, env: Env) -> Env | None:
-    """`x' = e`, `x' \\in S`, `x' \\subseteq S`; anything else tests."""
+    """Analyse `x' = e`, `x' \\in S` or `x' \\subseteq S` as an assignment, `=>` as a branch, and the rest as guards."""
     name = node.operator.name
-    is_row = node.operator.module is None
-    if is_row and name == "=>":
+    is_language_operator = node.operator.module is None
+    if is_language_operator and name == "=>":
         applies, passes = interpreter.guard(node.args[0], env)  # type: ignore[arg-type]
         acts = None if applies is None else interpreter.act(node.args[1], applies)  # type: ignore[arg-type]
         return join_envs((passes, acts))
     index = None
-    if is_row and name in ("=", r"\in", r"\subseteq"):
+    if is_language_operator and name in ("=", r"\in", r"\subseteq"):
         index = assignable(interpreter, node.args[0], env)
     if index is None or (env.next[index] is not None and index not in env.unsure):
         return interpreter.guard(node, env)[0]
@@ -223,7 +223,7 @@ def relation(interpreter: Interpreter, node: ir.Builtin, env: Env) -> Env | None
 
 
 def assignable(interpreter: Interpreter, node: ir.Argument, env: Env) -> int | None:
-    """The variable whose next value `node` stands for."""
+    """Return the index of the variable whose next value `node` denotes, or None."""
     if isinstance(node, ir.Prime):
         return variable_of(interpreter, node.expr, env)
     if env.primed:
@@ -233,7 +233,7 @@ def assignable(interpreter: Interpreter, node: ir.Argument, env: Env) -> int | N
 
 
 def variable_of(interpreter: Interpreter, node: ir.Argument, env: Env) -> int | None:
-    """The variable that `node` is, directly or through parameters and definitions."""
+    """Return the index of the variable that `node` denotes, directly or through parameters and definitions, or None."""
     if isinstance(node, ir.VariableRef):
         return node.variable.index
     inner = _behind_name(interpreter, node, env)
@@ -241,7 +241,7 @@ def variable_of(interpreter: Interpreter, node: ir.Argument, env: Env) -> int | 
 
 
 def _behind_name(interpreter: Interpreter, node: ir.Argument, env: Env) -> tuple[ir.Expr, Env] | None:
-    """The expression that a parameter, a definition without arguments or a LET stands for, and its scope."""
+    """Look through a parameter, a parameterless definition or a LET. Return its expression and scope, or None."""
     if isinstance(node, ir.Let):
         return node.body, interpreter.enter_let(node, env)
     if isinstance(node, ir.LocalRef):
@@ -264,7 +264,7 @@ def unchanged(interpreter: Interpreter, node: ir.Unchanged, env: Env) -> Env | N
 
 
 def _unchanged(interpreter: Interpreter, expr: ir.Expr, scope: Env, env: Env) -> Env | None:
-    """UNCHANGED of variables, and of tuples of them, through definitions; `scope` has the names in `expr`."""
+    """Analyse `UNCHANGED expr`, looking through tuples and definitions. `scope` binds the names in `expr`."""
     if env.primed:
         return env
     if isinstance(expr, ir.Tuple):
@@ -279,16 +279,16 @@ def _unchanged(interpreter: Interpreter, expr: ir.Expr, scope: Env, env: Env) ->
 
 
 def _keeps(interpreter: Interpreter, index: int, env: Env) -> Env | None:
-    following = env.next[index]
-    if following is None or index in env.unsure:
+    next_type = env.next[index]
+    if next_type is None or index in env.unsure:
         return assigned(interpreter, index, env.now[index], env)
-    both = meet(following, env.now[index])
+    both = meet(next_type, env.now[index])
     return None if both is NEVER else env.with_next(index, both).with_now(index, both)
 
 
 @actions(ir.TemporalOperator)
 def sequential(interpreter: Interpreter, node: ir.TemporalOperator, env: Env) -> Env | None:
-    """`A \\cdot B`: B from a state that A leads to."""
+    """Analyse `A \\cdot B`: run B from the states that A produces."""
     if node.kind != r"\cdot":
         return interpreter.guard(node, env)[0]
     none: tuple[Type | None, ...] = (None,) * len(env.next)

@@ -1,21 +1,20 @@
-"""Integer operators on ranges: bounds of the result from bounds of the operands."""
+"""Interval arithmetic: computes the range of an integer operator's result from the ranges of its operands."""
 
 from __future__ import annotations
 
 from collections.abc import Callable
 from typing import Final
 
-from .order import interval
+from .lattice import exact_set, interval
 from .types import EXACT_LIMIT, INT, NAT, NEVER, AnyType, IntType, SetType, Type, parts_of
-from .unions import exact_set
 
 Bound = int | None
 MAX_EXPONENT: Final = 64
-"""Exponents up to which powers of bounds are computed."""
+"""The largest exponent for which the upper bound of a power is computed."""
 
 
 def integers(t: Type) -> IntType | None:
-    """The integers in `t`; None where there are none."""
+    """Return the integer part of `t`, or None if it has none."""
     for part in parts_of(t):
         if type(part) is IntType:
             return part
@@ -59,7 +58,7 @@ def _multiply(a: IntType, b: IntType) -> Type:
 
 
 def _divide(a: IntType, b: IntType) -> Type:
-    """Floor division. A positive divisor keeps the sign and brings nearer to 0 (or -1)."""
+    """Bound a floor division. A positive divisor keeps the sign and moves the value towards 0 (or -1)."""
     if b.low is None or b.low < 0:
         return INT
     least = max(b.low, 1)
@@ -69,7 +68,7 @@ def _divide(a: IntType, b: IntType) -> Type:
 
 
 def _modulo(a: IntType, b: IntType) -> Type:
-    """The divisor must be positive; the result lies below it."""
+    """Bound `a % b`. TLC requires a positive divisor, so the result is in `0..b - 1`."""
     if a.low is not None and a.low >= 0 and a.high is not None and b.low is not None and a.high < b.low:
         return a
     high = None if b.high is None else max(b.high - 1, 0)
@@ -92,7 +91,7 @@ def _exact_power(a: IntType, b: IntType) -> Type:
 
 
 def negate(t: Type) -> Type:
-    """`-t`."""
+    """Return the type of `-t`."""
     part = integers(t)
     if part is None:
         return NEVER
@@ -100,7 +99,7 @@ def negate(t: Type) -> Type:
 
 
 def range_set(a: Type, b: Type) -> Type:
-    """`a..b`: the set itself where both ends are known."""
+    """Return the type of `a..b`, which is an exact set if both ends are known and it is small."""
     low, high = integers(a), integers(b)
     if low is None or high is None:
         return NEVER
@@ -121,4 +120,4 @@ ARITHMETIC: Final[dict[str, Callable[[Type, Type], Type]]] = {
     "^": _on_ranges(_power),
     "..": range_set,
 }
-"""Rows of Naturals with two arguments that give no boolean."""
+"""The type rules of the binary operators of Naturals, except the comparisons."""

@@ -1,4 +1,4 @@
-"""What names stand for at a point of the spec, on the paths that lead there."""
+"""The abstract environment: the types of variables and names at one point of the specification."""
 
 from __future__ import annotations
 
@@ -8,18 +8,18 @@ from typing import Any
 from ..semantics import ir
 from ..structs import Struct, field
 from ..values.core import Value
+from .lattice import join
 from .types import Type
-from .unions import join
 
 Name = ir.Local | ir.Definition
 
 
 class Lazy(Struct, frozen=False):
-    """An argument, or a definition of a LET without parameters: evaluated where it was written, when asked for.
+    """An operator argument or a parameterless LET definition, evaluated on demand in its own environment.
 
-    `types` holds what guards have told: of its value, and (True) of its value in the next state. A guard that narrows
-    it makes another Lazy of the same `origin`. `found` are the types of the expression itself, with the path on which
-    each was found: on another, variables may have other next values.
+    `types` has the types that guards established, keyed by False for the current state and True for the next. Narrowing
+    creates a new `Lazy` with the same `origin`. `found` caches the type of the expression together with the path on
+    which it was computed, because variables may have other next values on another path.
     """
 
     expr: ir.Expr
@@ -29,19 +29,19 @@ class Lazy(Struct, frozen=False):
     found: dict[bool, tuple[Env, Type]] = field(default_factory=dict)
 
     def narrowed(self, t: Type, primed: bool) -> Lazy:
-        """The same, known to be of type `t`."""
+        """Return a copy whose current or next value is known to have type `t`."""
         return Lazy(self.expr, self.env, {**self.types, primed: t}, self.origin or self)
 
 
 class Closure(Struct, frozen=False):
-    """An operator handed over as an argument, and the names in it."""
+    """An operator passed as an argument, with the environment in which it was written."""
 
     operator: ir.Lambda | ir.OperatorRef
     env: Env
 
 
 class Scope(Struct, frozen=False):
-    """Where a recursive definition of a LET was met: one for each time the LET is entered."""
+    """The environment of a recursive LET definition. Each entry into the LET creates a new one."""
 
     env: Env
 
@@ -50,11 +50,11 @@ Binding = Type | Lazy | Closure | Scope
 
 
 class Env(Struct, frozen=False):
-    """The bindings of names; the variables' types now and in the next state (None: no value yet).
+    """The bindings of local names, and the types of the variables in the current and next state (None: unassigned).
 
-    `unsure` are the variables that have a next value on some of the paths only. `primed`: under a prime, or in Init,
-    where it is the next value of a variable that its name stands for. `everywhere` has the bound variables that
-    stand for each element of a constant set at once, with that set.
+    `unsure` has the variables that are assigned on only some paths. `primed` is true under a prime and in Init, where a
+    variable's name denotes its next value. `everywhere` maps each variable bound by `\\A` over a constant set to that
+    set: a fact about such a variable holds for all elements at once.
     """
 
     locals: Mapping[Name, Binding]
@@ -65,55 +65,56 @@ class Env(Struct, frozen=False):
     everywhere: Mapping[ir.Local, frozenset[Value]] = field(default_factory=dict)
 
     def changed(self, **fields: Any) -> Env:
-        """A copy with other values in some fields. Inference makes so many that `structs.replace` is too slow."""
+        """Return a copy with some fields changed. `structs.replace` is too slow for the number of copies made."""
         copy = Env(self.locals, self.now, self.next, self.unsure, self.primed, self.everywhere)
         for name, value in fields.items():
             setattr(copy, name, value)
         return copy
 
     def bind(self, bindings: Mapping[Name, Binding]) -> Env:
-        """With more names."""
+        """Return a copy with additional bindings."""
         return self.changed(locals={**self.locals, **bindings})
 
     def scoped(self, locals_: Mapping[Name, Binding]) -> Env:
-        """With other names."""
+        """Return a copy whose bindings are replaced by `locals_`."""
         return self.changed(locals=locals_)
 
     def leaving(self, inner: Env) -> Env:
-        """What is known after `inner`, in the scope of this one."""
+        """Return to this scope from `inner`, keeping what `inner` learned about the variables and this scope's
+        names."""
         names = {name: inner.locals[name] for name in self.locals}
         return inner.changed(locals=names, primed=self.primed, everywhere=self.everywhere)
 
     def with_now(self, index: int, t: Type) -> Env:
-        """The variable has a value of this type now."""
+        """Return a copy in which variable `index` currently has type `t`."""
         return self.changed(now=(*self.now[:index], t, *self.now[index + 1 :]))
 
     def with_next(self, index: int, t: Type) -> Env:
-        """The variable has a next value of this type, on all paths."""
-        following = (*self.next[:index], t, *self.next[index + 1 :])
-        return self.changed(next=following, unsure=self.unsure - {index})
+        """Return a copy in which variable `index` is assigned a next value of type `t` on all paths."""
+        next_types = (*self.next[:index], t, *self.next[index + 1 :])
+        return self.changed(next=next_types, unsure=self.unsure - {index})
 
     def with_next_of(self, path: Env) -> Env:
-        """Where the variables have the next values that they have on a path."""
+        """Return a copy with the next values of the environment `path`."""
         if path.next is self.next and path.unsure is self.unsure:
             return self
         return self.changed(next=path.next, unsure=path.unsure)
 
     def under_prime(self) -> Env:
-        """Where names of variables stand for their next values."""
+        """Return a copy in which variable names denote their next values."""
         return self if self.primed else self.changed(primed=True)
 
     def everywhere_too(self, names: Mapping[ir.Local, frozenset[Value]]) -> Env:
-        """With more variables that stand for each element of a set at once."""
+        """Return a copy with more universally quantified variables, each mapped to its constant set."""
         return self.changed(everywhere={**self.everywhere, **names}) if names else self
 
     def anywhere(self) -> Env:
-        """Where what holds need not hold of every element of a set at once."""
+        """Return a copy with no universally quantified variables, for facts that may hold for only some elements."""
         return self.changed(everywhere={}) if self.everywhere else self
 
 
 def join_envs(envs: Iterable[Env | None]) -> Env | None:
-    """What is known where several paths meet; None where none is taken."""
+    """Join the environments of paths that meet. None stands for an impossible path, and results if all are."""
     result: Env | None = None
     for env in envs:
         if env is not None:
@@ -123,9 +124,9 @@ def join_envs(envs: Iterable[Env | None]) -> Env | None:
 
 def _join_two(a: Env, b: Env) -> Env:
     now = a.now if a.now is b.now else tuple(map(join, a.now, b.now))
-    following, unsure = a.next, a.unsure | b.unsure
+    next_types, unsure = a.next, a.unsure | b.unsure
     if a.next is not b.next:
-        following = tuple(
+        next_types = tuple(
             x if y is None else y if x is None else join(x, y) for x, y in zip(a.next, b.next, strict=True)
         )
         pairs = enumerate(zip(a.next, b.next, strict=True))
@@ -133,7 +134,7 @@ def _join_two(a: Env, b: Env) -> Env:
     locals_ = a.locals
     if a.locals is not b.locals:
         locals_ = {name: _join_bindings(x, b.locals[name]) for name, x in a.locals.items() if name in b.locals}
-    return a.changed(locals=locals_, now=now, next=following, unsure=unsure)
+    return a.changed(locals=locals_, now=now, next=next_types, unsure=unsure)
 
 
 def _join_bindings(a: Binding, b: Binding) -> Binding:

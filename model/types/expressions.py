@@ -1,4 +1,4 @@
-"""The types of values, node by node: sets, functions, records, quantified expressions, calls."""
+"""Type rules for values, one per class of node: sets, functions, records, quantified expressions and calls."""
 
 from __future__ import annotations
 
@@ -7,13 +7,12 @@ from typing import cast
 
 from ..semantics import ir
 from ..values.core import Value, boolean, domain_of, sequence_domain
+from .enumeration import UNKNOWN, exact_value
 from .environment import Binding, Closure, Env, Lazy, Name
 from .functions import apply, tuple_of, update
 from .interpreter import MAX_ROUNDS, NO_END, Interpreter, truth_of, values
-from .membership import UNKNOWN, exact_value
-from .order import leq
+from .lattice import elements_of, exact_set, function_over, join, join_all, leq, struct, type_of
 from .types import BOOL, EXACT_LIMIT, NEVER, SetType, Type, parts_of, set_of
-from .unions import elements_of, exact_set, function_over, join, join_all, struct, type_of
 
 # --- names -----------------------------------------------------------------------------------------------------------
 
@@ -91,7 +90,7 @@ def step_or_behaviour(interpreter: Interpreter, node: ir.Expr, env: Env) -> Type
 
 
 def _before_step(interpreter: Interpreter, env: Env) -> Env:
-    """The state that an expression is read in, and no next one."""
+    """Return an environment whose current state is the one that `env` reads, with no next values assigned."""
     now = tuple([interpreter.variable(index, env) for index in range(len(env.now))])
     return env.changed(now=now, next=(None,) * len(now), unsure=frozenset(), primed=False)
 
@@ -99,7 +98,7 @@ def _before_step(interpreter: Interpreter, env: Env) -> Env:
 @values(ir.UnboundedQuantifier)
 def unbounded(interpreter: Interpreter, node: ir.UnboundedQuantifier, env: Env) -> Type:
     if node.kind == "CHOOSE":
-        return interpreter.unknown("a CHOOSE without a set has any value", node)
+        return interpreter.unknown("an unbounded CHOOSE may have any value", node)
     return BOOL
 
 
@@ -131,7 +130,7 @@ def case(interpreter: Interpreter, node: ir.Case, env: Env) -> Type:
 
 
 def bound_scope(interpreter: Interpreter, bounds: Sequence[ir.Bound], env: Env) -> Env | None:
-    """The scope in which bound variables are elements of their sets; None where a set is empty."""
+    """Bind each bound variable to the element type of its set. Return None if a set is certainly empty."""
     names: dict[Name, Binding] = {}
     for bound in bounds:
         element = elements_of(interpreter.value(bound.set, env))
@@ -141,7 +140,7 @@ def bound_scope(interpreter: Interpreter, bounds: Sequence[ir.Bound], env: Env) 
 
 
 def bind_elements(interpreter: Interpreter, bound: ir.Bound, element: Type, names: dict[Name, Binding]) -> Type:
-    """Bind the variables of one bound to elements of that type; NEVER where one can have no value."""
+    """Add the variables of one bound to `names`. Return `element`, or NEVER if a variable can have no value."""
     least = element
     for position, name in enumerate(bound.locals, 1):
         t = apply(element, type_of(position)) if bound.is_tuple else element
@@ -154,7 +153,7 @@ def bind_elements(interpreter: Interpreter, bound: ir.Bound, element: Type, name
 
 
 def element_after(bound: ir.Bound, element: Type, env: Env | None) -> Type:
-    """The elements of a bound's set for which a formula about its variables held, and left `env`."""
+    """Return the type of the elements that passed a filter, given the environment `env` in which it is TRUE."""
     if env is None:
         return NEVER
     if bound.is_tuple:
@@ -175,7 +174,7 @@ def set_filter(interpreter: Interpreter, node: ir.SetFilter, env: Env) -> Type:
 
 
 def filtered(interpreter: Interpreter, bound: ir.Bound, predicate: ir.Expr, env: Env) -> Type:
-    """The subset of those that satisfy the predicate."""
+    """Return the type of the subset of the bound's set that satisfies `predicate`."""
     source = interpreter.value(bound.set, env)
     element = elements_of(source)
     names: dict[Name, Binding] = {}
@@ -198,7 +197,7 @@ def set_map(interpreter: Interpreter, node: ir.SetMap, env: Env) -> Type:
 
 
 def _one_or_none(interpreter: Interpreter, bounds: Sequence[ir.Bound], env: Env, value: Value) -> Type:
-    """The set of one value, which may be empty where the sets that are run through may be."""
+    """Return the type of `{value}`, joined with that of `{}` if one of the bounds' sets may be empty."""
     sources = [interpreter.value(bound.set, env) for bound in bounds]
     one = exact_set(frozenset((value,)))
     if all(type(part) is SetType and part.exact for source in sources for part in parts_of(source)):
@@ -248,7 +247,7 @@ def _exact_product(factors: Sequence[Value]) -> Type:
 
 
 def make_record(interpreter: Interpreter, fields: Sequence[tuple[str, Type]]) -> Type:
-    """The records with these fields."""
+    """Return the type of a record with these field types, and remember them for the choice of tags."""
     types = dict(fields)
     domain = domain_of(frozenset(types))
     results = tuple([types[key] for key in domain.keys_in_order])
@@ -289,7 +288,7 @@ def function_constructor(interpreter: Interpreter, node: ir.FunctionConstructor,
 
 
 def _keys(interpreter: Interpreter, bounds: Sequence[ir.Bound], env: Env) -> Type:
-    """The set of arguments: one bound's, or the product of several."""
+    """Return the type of a function constructor's domain: the set of its one bound, or the product of several."""
     sets = [
         interpreter.value(bound.set, env)
         for bound in bounds

@@ -1,4 +1,4 @@
-"""What is done with functions, on types: apply, update, domain, and the operators of sequences and bags."""
+"""Type rules for function application, EXCEPT and DOMAIN, and for the operators on sequences."""
 
 from __future__ import annotations
 
@@ -9,8 +9,8 @@ from typing import Final
 from ..values.core import Domain, Value, domain_of, sequence_domain
 from ..values.order import has_rank, string_count
 from .arithmetic import integers
-from .membership import UNKNOWN, belongs, exact_value
-from .order import leq
+from .enumeration import UNKNOWN, exact_value
+from .lattice import Tags, belongs, exact_set, function_over, join, join_all, keys_of, known_domain, leq, struct
 from .types import (
     EMPTY_FUNCTION,
     FUNCTION_TYPES,
@@ -32,26 +32,16 @@ from .types import (
     seq_of,
     set_of,
 )
-from .unions import (
-    Tags,
-    exact_set,
-    function_over,
-    join,
-    join_all,
-    keys_of,
-    known_domain,
-    struct,
-)
 
 LONG_TUPLE: Final = 32
-"""Components up to which a sequence put together from tuples is a tuple."""
+"""The longest concatenation of tuples that is still typed as a tuple and not as a sequence."""
 
 # --- application and update ------------------------------------------------------------------------------------------
 
 
 @lru_cache(maxsize=1 << 14)
 def apply(function: Type, key: Type) -> Type:
-    """`function[key]`: of the parts that have such a key, what they have there."""
+    """Return the type of `function[key]`, joined over the parts of `function` that can have such a key."""
     return join_all(_apply_part(part, key) for part in parts_of(function))
 
 
@@ -70,7 +60,7 @@ def _apply_part(part: Type, key: Type) -> Type:
 
 
 def matching(part: StructType, key: Type) -> list[tuple[Value, Type]]:
-    """The keys of a structure that `key` may be, each with the type of its value."""
+    """List the keys of a structure that belong to type `key`, each with the type of its value."""
     value = exact_value(key)
     if value is not UNKNOWN:
         result = part.at(value)
@@ -84,7 +74,7 @@ Change = Callable[[Type], Type]
 
 
 def update(function: Type, path: Sequence[Type], change: Change) -> Type:
-    """`[function EXCEPT ![path] = …]`: `change` gives the new type of what is there from the old one."""
+    """Return the type of `[function EXCEPT ![path] = …]`. `change` maps the old type at that path to the new one."""
     if not path:
         return change(function)
     return join_all(
@@ -107,7 +97,7 @@ def _update_part(part: Type, key: Type, change: Change) -> Type:
 
 
 def update_struct(part: StructType, key: Type, change: Change, *, is_certain: bool) -> Type:
-    """A structure changed at a key; where it is not certain which one, each that it may be keeps its old values too."""
+    """Update a structure at `key`. Unless the key is certain, each candidate key also keeps its old type."""
     hits = dict(matching(part, key))
     if not hits:
         return part
@@ -124,7 +114,7 @@ def update_struct(part: StructType, key: Type, change: Change, *, is_certain: bo
 
 
 def domain_set(function: Type) -> Type:
-    """`DOMAIN function`."""
+    """Return the type of `DOMAIN function`."""
     return join_all(_domain_of_part(part) for part in parts_of(function))
 
 
@@ -143,7 +133,7 @@ def _domain_of_part(part: Type) -> Type:
 
 
 def range_of(function: Type) -> Type:
-    """The values that the functions take."""
+    """Return the type of the values that the functions in `function` can return."""
     return join_all(
         part if type(part) is AnyType else join_all(results_of(part))
         for part in parts_of(function)
@@ -152,7 +142,7 @@ def range_of(function: Type) -> Type:
 
 
 def results_of(part: Type) -> tuple[Type, ...]:
-    """The types of the values of one kind of function."""
+    """Return the result types of one function part."""
     match part:
         case StructType():
             return part.results
@@ -165,7 +155,7 @@ def results_of(part: Type) -> tuple[Type, ...]:
 
 
 def function_parts(t: Type) -> list[FunctionType]:
-    """The parts that are functions."""
+    """List the parts of `t` that are function types."""
     return [part for part in parts_of(t) if isinstance(part, FUNCTION_TYPES)]
 
 
@@ -173,12 +163,12 @@ def function_parts(t: Type) -> list[FunctionType]:
 
 
 def tuple_of(elements: Sequence[Type]) -> Type:
-    """The tuples with these components."""
+    """Return the type of the tuples with these component types."""
     return struct(sequence_domain(len(elements)), tuple(elements), None)
 
 
 def sequences(t: Type) -> list[Type]:
-    """The parts of `t` that may be sequences: tuples, sequences, and, of maps, what they have in common with these."""
+    """List the sequence types in `t`: its tuples and sequences, and the sequences that its maps and Any include."""
     found: list[Type] = []
     for part in parts_of(t):
         match part:
@@ -198,12 +188,12 @@ def sequences(t: Type) -> list[Type]:
 
 
 def elements_of_sequence(t: Type) -> Type:
-    """The elements of the sequences in `t`."""
+    """Return the type of the elements of the sequences in `t`."""
     return join_all(result for part in sequences(t) for result in results_of(part))
 
 
 def length(t: Type) -> Type:
-    """`Len(t)`, also of strings."""
+    """Return the type of `Len(t)`, for sequences and strings."""
     found: list[Type] = []
     for part in sequences(t):
         found.append(IntType(len(part.domain), len(part.domain)) if type(part) is StructType else NAT)
@@ -213,7 +203,7 @@ def length(t: Type) -> Type:
 
 
 def head(t: Type) -> Type:
-    """`Head(t)`."""
+    """Return the type of `Head(t)`."""
     return join_all(_first(part) for part in sequences(t))
 
 
@@ -224,7 +214,7 @@ def _first(part: Type) -> Type:
 
 
 def tail(t: Type) -> Type:
-    """`Tail(t)`, also of strings."""
+    """Return the type of `Tail(t)`, for sequences and strings."""
     found: list[Type] = [STR] if any(type(part) in (StrType, AnyType) for part in parts_of(t)) else []
     for part in sequences(t):
         if type(part) is not StructType:
@@ -235,7 +225,7 @@ def tail(t: Type) -> Type:
 
 
 def concatenate(a: Type, b: Type) -> Type:
-    """`a \\o b`, also of strings."""
+    """Return the type of `a \\o b`, for sequences and strings."""
     found: list[Type] = []
     if _may_be_string(a) and _may_be_string(b):
         left, right = exact_value(a), exact_value(b)
@@ -259,7 +249,7 @@ def _concatenate_parts(a: Type, b: Type) -> Type:
 
 
 def subsequence(t: Type, low: Type, high: Type) -> Type:
-    """`SubSeq(t, low, high)`, also of strings."""
+    """Return the type of `SubSeq(t, low, high)`, for sequences and strings."""
     found: list[Type] = [STR] if _may_be_string(t) else []
     start, end = exact_value(low), exact_value(high)
     for part in sequences(t):
@@ -272,12 +262,12 @@ def subsequence(t: Type, low: Type, high: Type) -> Type:
 
 
 def selected(t: Type, element: Type) -> Type:
-    """`SelectSeq(t, …)` where those that pass are of type `element`."""
+    """Return the type of `SelectSeq(t, …)`, given the type `element` of the entries that pass."""
     return seq_of(element) if sequences(t) else NEVER
 
 
 def sorted_sequence(t: Type) -> Type:
-    """`SortSeq(t, …)`."""
+    """Return the type of `SortSeq(t, …)`."""
     return join_all(
         struct(part.domain, (join_all(part.results),) if len(part.domain) else (), None)
         if type(part) is StructType
@@ -290,7 +280,7 @@ def sorted_sequence(t: Type) -> Type:
 
 
 def single(key: Type, result: Type, tags: Tags) -> Type:
-    """`key :> result`."""
+    """Return the type of `key :> result`."""
     value = exact_value(key)
     if value is UNKNOWN:
         return map_of(key, result)
@@ -299,7 +289,7 @@ def single(key: Type, result: Type, tags: Tags) -> Type:
 
 
 def merge(a: Type, b: Type, tags: Tags) -> Type:
-    """`a @@ b`."""
+    """Return the type of `a @@ b`."""
     found: list[Type] = [part for t in (a, b) for part in parts_of(t) if type(part) is AnyType]
     for left in function_parts(a):
         for right in function_parts(b):
@@ -321,7 +311,7 @@ def _common_domain(a: FunctionType, b: FunctionType) -> Domain | None:
 
 
 def key_type(part: FunctionType) -> Type:
-    """The type of the arguments of one kind of function."""
+    """Return the type of the keys of one function part."""
     match part:
         case StructType():
             return keys_of(part.domain)
@@ -332,11 +322,11 @@ def key_type(part: FunctionType) -> Type:
 
 
 def argument_type(t: Type) -> Type:
-    """The arguments of the functions in `t`."""
+    """Return the type of the keys of all functions in `t`."""
     found: list[Type] = [part for part in parts_of(t) if type(part) is AnyType]
     return join_all([*found, *map(key_type, function_parts(t))])
 
 
 def permutations(t: Type, element: Type) -> Type:
-    """`Permutations(t)`: the functions of the set onto itself."""
+    """Return the type of `Permutations(t)`, approximated by all functions from the set to itself."""
     return set_of(function_over(t, element))

@@ -1,4 +1,4 @@
-"""What is known where a formula is TRUE and where it is FALSE, read as TLC evaluates it: from left to right."""
+"""Type rules for guards: the environments in which a formula is TRUE and FALSE, evaluated from left to right."""
 
 from __future__ import annotations
 
@@ -8,15 +8,14 @@ from typing import Final
 from ..semantics import ir
 from ..values.core import Value
 from .arithmetic import integers
+from .enumeration import UNKNOWN, exact_value
 from .environment import Binding, Closure, Env, Lazy, Name, join_envs
 from .expressions import bind_elements
 from .interpreter import Interpreter, Outcome, guards
-from .membership import UNKNOWN, exact_value
+from .lattice import elements_of, join_all, meet, without
 from .narrowing import narrow
 from .natives import native_type
-from .order import meet, without
 from .types import IS_FALSE, IS_TRUE, NEVER, IntType, SetType, StructType, Type, parts_of, set_of
-from .unions import elements_of, join_all
 
 NOWHERE: Final[Outcome] = (None, None)
 
@@ -26,7 +25,7 @@ NOWHERE: Final[Outcome] = (None, None)
 
 @guards(ir.Junction)
 def junction(interpreter: Interpreter, node: ir.Junction, env: Env) -> Outcome:
-    """Each item is evaluated where those before it were all TRUE (of `/\\`), or all FALSE (of `\\/`)."""
+    """Analyse each item where all earlier ones were TRUE (for `/\\`) or FALSE (for `\\/`)."""
     on: Env | None = env if node.is_and else env.anywhere()
     decided: list[Env | None] = []
     for item in node.items:
@@ -53,7 +52,7 @@ def case(interpreter: Interpreter, node: ir.Case, env: Env) -> Outcome:
 def cases(
     interpreter: Interpreter, arms: Sequence[tuple[ir.Expr, ir.Expr]], other: ir.Expr | None, env: Env
 ) -> Outcome:
-    """The first arm whose condition is TRUE decides."""
+    """Analyse an IF or CASE formula. Each arm applies where its condition is TRUE and all earlier ones are FALSE."""
     outcomes: list[Outcome] = []
     left: Env | None = env.anywhere()
     for condition, body in arms:
@@ -100,7 +99,7 @@ def quantifier(interpreter: Interpreter, node: ir.Quantifier, env: Env) -> Outco
     else:
         scope = scope.anywhere()
     when_true, when_false = interpreter.guard(node.body, scope)
-    # What is known of each element at once is not known where the formula is FALSE of some.
+    # A FALSE body shows only that some element fails, so it narrows nothing.
     on_false = None if when_false is None else env.anywhere()
     if is_inhabited:
         return when_true and env.leaving(when_true), on_false
@@ -108,12 +107,12 @@ def quantifier(interpreter: Interpreter, node: ir.Quantifier, env: Env) -> Outco
 
 
 def _is_inhabited(t: Type) -> bool:
-    """Whether a set is one that is known, and has elements."""
+    """Test whether `t` is an exactly known, non-empty set."""
     return type(t) is SetType and bool(t.exact)
 
 
 def _everywhere(bounds: Sequence[ir.Bound], sets: Sequence[Type]) -> dict[ir.Local, frozenset[Value]]:
-    """The variables that stand for each element of a known set."""
+    """Map each bound variable that ranges over an exactly known set to that set."""
     found: dict[ir.Local, frozenset[Value]] = {}
     for bound, source in zip(bounds, sets, strict=True):
         if not bound.is_tuple and type(source) is SetType and source.exact is not None:
@@ -122,7 +121,7 @@ def _everywhere(bounds: Sequence[ir.Bound], sets: Sequence[Type]) -> dict[ir.Loc
 
 
 def _narrow_set(interpreter: Interpreter, node: ir.Quantifier, inner: Env | None, env: Env) -> Env | None:
-    """Where a formula holds of every element of a set, the set has such elements alone."""
+    """Narrow the set of a TRUE `\\A` to the elements for which the body can hold."""
     if len(node.bounds) != 1 or len(node.bounds[0].locals) != 1 or node.bounds[0].is_tuple:
         return env
     bound = node.bounds[0]
@@ -153,7 +152,7 @@ Entered = tuple[ir.Expr, Sequence[ir.Local], Env]
 
 
 def enter(interpreter: Interpreter, node: ir.Call, env: Env) -> Entered | None:
-    """The formula that a call stands for, its parameters, and its scope; None where only its value can be had."""
+    """Return the body, parameters and scope of a called formula, or None if only its result type is available."""
     args = [interpreter.argument(arg, env) for arg in node.args]
     if isinstance(node.target, ir.Local):
         closure = env.locals[node.target]
@@ -196,7 +195,7 @@ def _enter_closure(interpreter: Interpreter, closure: Closure, args: Sequence[Bi
 def leave(
     interpreter: Interpreter, node: ir.Call, params: Sequence[ir.Local], inner: Env, after: Env | None, env: Env
 ) -> Env | None:
-    """What is known after a call: what became known of a parameter is known of its argument."""
+    """Return the caller's environment after a call. Whatever narrowed a parameter also narrows its argument."""
     if after is None:
         return None
     is_same_scope = isinstance(node.target, ir.Definition) and interpreter.is_let_bound(node.target)
@@ -220,7 +219,7 @@ def leave(
 
 @guards(ir.FunctionApplication, ir.LocalRef, ir.VariableRef)
 def by_path(interpreter: Interpreter, node: ir.Expr, env: Env) -> Outcome:
-    """A formula that is a name or a component: its truth is known afterwards."""
+    """Analyse a formula that is a variable, name or component, narrowing it to TRUE or FALSE in each outcome."""
     when_true, when_false = interpreter.by_value(interpreter.value(node, env), env)
     return (
         when_true and narrow(interpreter, node, when_true, lambda t: meet(t, IS_TRUE)),
@@ -232,7 +231,7 @@ def by_path(interpreter: Interpreter, node: ir.Expr, env: Env) -> Outcome:
 
 
 def equality(interpreter: Interpreter, left: ir.Expr, right: ir.Expr, env: Env) -> Outcome:
-    """`left = right`: where it is TRUE both are of what their types have in common."""
+    """Analyse `left = right`. If it is TRUE, both sides narrow to the intersection of their types."""
     a, b = interpreter.value(left, env), interpreter.value(right, env)
     both = meet(a, b)
     when_true = None if both is NEVER else narrow(interpreter, left, env, lambda t: meet(t, b))
@@ -249,7 +248,7 @@ def equality(interpreter: Interpreter, left: ir.Expr, right: ir.Expr, env: Env) 
 
 
 def membership(interpreter: Interpreter, left: ir.Expr, right: ir.Expr, env: Env) -> Outcome:
-    """`left \\in right`."""
+    """Analyse `left \\in right`. `k \\in DOMAIN f` also narrows f."""
     item, source = interpreter.value(left, env), interpreter.value(right, env)
     element = elements_of(source)
     if item is NEVER or source is NEVER:
@@ -272,12 +271,12 @@ def membership(interpreter: Interpreter, left: ir.Expr, right: ir.Expr, env: Env
 
 
 def _with_key(function: Type, key: Value, has: bool) -> Type:
-    """The functions that have a key in their domain, or that have not, where the domain is known."""
+    """Keep the parts of `function` whose domain has `key` (or lacks it, if not `has`), and those of unknown domain."""
     return join_all(part for part in parts_of(function) if type(part) is not StructType or (key in part.domain) is has)
 
 
 def inclusion(interpreter: Interpreter, left: ir.Expr, right: ir.Expr, env: Env) -> Outcome:
-    """`left \\subseteq right`."""
+    """Analyse `left \\subseteq right`."""
     subset, source = interpreter.value(left, env), interpreter.value(right, env)
     if NEVER in (subset, source):
         return NOWHERE
@@ -286,7 +285,7 @@ def inclusion(interpreter: Interpreter, left: ir.Expr, right: ir.Expr, env: Env)
 
 
 def ordering(interpreter: Interpreter, left: ir.Expr, right: ir.Expr, env: Env, *, gap: int) -> Outcome:
-    """`left + gap <= right`; where it is FALSE, `right + (1 - gap) <= left`."""
+    """Analyse `left + gap <= right`. If it is FALSE, then `right + (1 - gap) <= left`."""
     a, b = integers(interpreter.value(left, env)), integers(interpreter.value(right, env))
     if a is None or b is None:
         return NOWHERE
@@ -300,7 +299,7 @@ Ranged = tuple[ir.Expr, IntType]
 
 
 def _at_most(interpreter: Interpreter, less: Ranged, more: Ranged, env: Env, gap: int) -> Env | None:
-    """Where `less + gap <= more`."""
+    """Narrow both sides so that `less + gap <= more` can hold. Return None if it cannot."""
     top = IntType(None, None if more[1].high is None else more[1].high - gap)
     bottom = IntType(None if less[1].low is None else less[1].low + gap, None)
     if meet(less[1], top) is NEVER or meet(more[1], bottom) is NEVER:
@@ -309,7 +308,7 @@ def _at_most(interpreter: Interpreter, less: Ranged, more: Ranged, env: Env, gap
     return found and narrow(interpreter, more[0], found, lambda t: meet(t, bottom))
 
 
-# --- rows of the operator table --------------------------------------------------------------------------------------
+# --- built-in operators -----------------------------------------------------------------------------------------------
 
 
 def _negated(rule: Callable[..., Outcome]) -> Callable[..., Outcome]:
@@ -373,7 +372,7 @@ TESTS: Final[dict[tuple[str | None, str], Callable[..., Outcome]]] = {
     ("Naturals", r"\geq"): _greater_or_equal,
     ("TLC", "Assert"): _assert,
 }
-"""Rows of the operator table that are formulas, and tell something of their operands."""
+"""The guard rules of the built-in Boolean operators that narrow their operands."""
 
 
 @guards(ir.Builtin)

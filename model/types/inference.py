@@ -1,4 +1,4 @@
-"""Types of the variables of a Problem: the least fixpoint of Init and Next over the abstract interpreter."""
+"""Infers the types of a problem's variables, as the least fixpoint of Init and Next in the abstract interpreter."""
 
 from __future__ import annotations
 
@@ -10,11 +10,11 @@ from typing import Final, Protocol
 from ..semantics import ir
 from ..structs import Struct, field
 from ..values.core import Domain, Value
-from . import actions, expressions, guards, rows
+from . import actions, builtin_rules, expressions, guards
 from .actions import UNASSIGNED
 from .environment import Env
 from .interpreter import ConstantValue, Interpreter, Model, Records
-from .order import leq
+from .lattice import Tags, join, join_all, leq, struct
 from .types import (
     BOOL,
     INT,
@@ -37,17 +37,16 @@ from .types import (
     seq_of,
     set_of,
 )
-from .unions import Tags, join, join_all, struct
 
-RULES: Final = (actions, expressions, guards, rows)
-"""The modules that register what the interpreter does."""
+RULES: Final = (actions, expressions, guards, builtin_rules)
+"""Importing these modules registers the interpreter's rules."""
 
 MAX_PASSES: Final = 100
-"""Passes over Init and Next after which variables that still grow are given up."""
+"""The number of passes over Init and Next after which a variable whose type still grows becomes Any."""
 NARROWING_PASSES: Final = 2
 RECURSION_LIMIT: Final = 20_000
 
-GROWING: Final = "its types do not come to an end"
+GROWING: Final = "its type does not converge"
 
 
 class NamedExpr(Protocol):
@@ -58,7 +57,7 @@ class NamedExpr(Protocol):
 
 
 class Checked(Model, Protocol):
-    """What inference reads of a Problem."""
+    """The parts of a `Problem` that inference reads."""
 
     @property
     def init(self) -> ir.Expr | None: ...
@@ -83,13 +82,13 @@ class Checked(Model, Protocol):
 
 
 class Types(Struct, eq=True, frozen=False):
-    """What was inferred. Every value that is met in a search is of the type given here.
+    """The result of inference. Every value that occurs during a search belongs to the type given here.
 
-    `variables`: in every state found, those outside the model included. `constants`: those without parameters.
-    `nodes`, `locals`, `definitions`: of each node evaluated, each bound variable and parameter, and the value of each
-    definition called, in Init, Next and the predicates of the configuration, over all ways in which it is reached. What
-    is not there is not reached, or lies within a constant definition whose value was had. A node may be of a smaller
-    type than the name or field that it reads, where guards before it leave no more.
+    `variables` covers all generated states, including those that violate a constraint. `constants` covers the constants
+    without parameters. `nodes`, `locals` and `definitions` cover each node, bound variable or parameter, and called
+    definition in Init, Next and the configuration's predicates, joined over all paths. A missing entry is unreachable,
+    or inside a constant definition that was evaluated. After a guard, a node may have a narrower type than the name or
+    field that it reads.
     """
 
     variables: dict[ir.Variable, Type]
@@ -101,24 +100,24 @@ class Types(Struct, eq=True, frozen=False):
     _interpreter: Interpreter | None = None
 
     def type_of_state_function(self, expr: ir.Expr) -> Type:
-        """The type of an expression without free names that reads variables, in every state found."""
+        """Return the type, over all generated states, of a state-level expression without free names."""
         assert self._interpreter is not None
         none: tuple[Type | None, ...] = (None,) * len(self.variables)
         with _deep_recursion():
             return self._interpreter.value(expr, Env({}, tuple(self.variables.values()), none))
 
     def unknown(self) -> dict[ir.Variable, AnyType]:
-        """The variables whose type is, or has within it, one that is not known."""
+        """Map each variable whose type is or contains Any to that `AnyType`."""
         found = {variable: find_any(t) for variable, t in self.variables.items()}
         return {variable: unknown for variable, unknown in found.items() if unknown is not None}
 
 
 def infer_types(problem: Checked, constant_value: ConstantValue | None = None, *, of_nodes: bool = True) -> Types:
-    """The types of a problem's variables, and of all that is evaluated in checking it.
+    """Infer the types of a problem's variables, and of everything that a check evaluates.
 
-    `constant_value` gives values of constant definitions that are worth more than what is inferred of them. Values in
-    the types compare as long as `values.set_string_order` is not called again. Without `of_nodes`, the pass that finds
-    the types of nodes, locals and definitions is left out.
+    `constant_value` evaluates constant definitions, where that gives more precise types. The result is valid until
+    `values.set_string_order` is called again. With `of_nodes=False`, the pass that finds the types of nodes, locals and
+    definitions is skipped.
     """
     with _deep_recursion():
         first = _Analysis(problem, constant_value, {})
@@ -145,10 +144,11 @@ def _deep_recursion() -> Iterator[None]:
 
 
 def choose_tags(records: Mapping[Domain, set[tuple[Type, ...]]]) -> Tags:
-    """For the fields of records that are made in several places: the field, if any, that tells these apart best.
+    """Choose the tag field, if any, for each set of record fields that is constructed in several places.
 
-    It is the one whose values, strings and model values, fall into the most classes that no place mixes, if other
-    fields are of other types, bounds of integers aside, in one class than in another.
+    A field's strings and model values are grouped into classes such that no construction mixes two classes. The field
+    with the most classes is the tag, provided that the other fields' types differ between classes, ignoring integer
+    bounds.
     """
     tags: dict[Domain, Value] = {}
     for domain, made in records.items():
@@ -163,7 +163,10 @@ _Class = tuple[frozenset[Value], tuple[Type, ...]]
 
 
 def _classes(place: int, made: Iterable[tuple[Type, ...]]) -> list[_Class]:
-    """The classes of atoms at one field, each with the types of the other fields; none where there are other values."""
+    """Group the atoms of one field into classes, each with the types of the other fields.
+
+    Return [] if the field holds anything but atoms, or too many of them.
+    """
     classes: list[_Class] = []
     for results in made:
         atoms = atoms_of(results[place])
@@ -179,7 +182,7 @@ def _classes(place: int, made: Iterable[tuple[Type, ...]]) -> list[_Class]:
 
 
 def unbounded(t: Type) -> Type:
-    """The type without bounds of integers and without which truths."""
+    """Generalise `t` by replacing integer ranges with Int and single truth values with Bool."""
     match t:
         case IntType():
             return INT
@@ -201,7 +204,7 @@ def unbounded(t: Type) -> Type:
 
 
 class _Analysis:
-    """One run to the fixpoint."""
+    """One fixpoint computation with a given choice of tags."""
 
     def __init__(self, problem: Checked, constant_value: ConstantValue | None, tags: Tags) -> None:
         self.problem = problem
@@ -211,7 +214,7 @@ class _Analysis:
         self.interpreter.thresholds = _thresholds(problem)
 
     def run(self) -> None:
-        """Bring the variables' types to where Init and Next add nothing."""
+        """Grow the variables' types until Init and Next add no values, then try to narrow them."""
         interpreter = self.interpreter
         while True:
             before = interpreter.variables
@@ -219,7 +222,7 @@ class _Analysis:
             if all(map(leq, found, before)):
                 break
             interpreter.variables = tuple(
-                [self._grown(*pair) for pair in zip(self.variables, before, found, strict=True)]
+                [self._widened(*pair) for pair in zip(self.variables, before, found, strict=True)]
             )
         for _ in range(NARROWING_PASSES):
             found = self._narrow(found)
@@ -227,13 +230,13 @@ class _Analysis:
                 break
 
     def records_made(self) -> Mapping[Domain, set[tuple[Type, ...]]]:
-        """The fields of the records that Init and Next make, now that the variables' types are known."""
+        """Return the field types of the records that Init and Next construct, given the final variable types."""
         self.interpreter.fields_seen.clear()
         self.interpreter.forget()
         self.step()
         return self.interpreter.fields_seen
 
-    def _grown(self, variable: ir.Variable, old: Type, new: Type) -> Type:
+    def _widened(self, variable: ir.Variable, old: Type, new: Type) -> Type:
         if leq(new, old):
             return old
         if self.passes > MAX_PASSES:
@@ -241,23 +244,23 @@ class _Analysis:
         return self.interpreter.widened(old, new, self.passes, variable.span)
 
     def _narrow(self, smaller: tuple[Type, ...]) -> tuple[Type, ...] | None:
-        """Take smaller types if Init and Next add nothing to them either: what was widened too far comes back.
+        """Adopt the `smaller` types if they are still closed under Init and Next. This undoes excess widening.
 
-        Returns what Init and Next give from the smaller types; None if these are not taken.
+        Return the types that Init and Next produce from them, or None if they were not adopted.
         """
-        kept = self.interpreter.variables
-        smaller = tuple([new if find_any(old) is None else old for old, new in zip(kept, smaller, strict=True)])
-        if all(map(leq, kept, smaller)):
+        previous = self.interpreter.variables
+        smaller = tuple([new if find_any(old) is None else old for old, new in zip(previous, smaller, strict=True)])
+        if all(map(leq, previous, smaller)):
             return None
         self.interpreter.variables = smaller
         found = self.step()
         if all(map(leq, found, smaller)):
             return found
-        self.interpreter.variables = kept
+        self.interpreter.variables = previous
         return None
 
     def step(self) -> tuple[Type, ...]:
-        """The types of what Init and Next give, from those so far."""
+        """Return the variable types that Init and Next produce from the current approximation."""
         self.passes += 1
         first = self._after(self.problem.init, self.start(primed=True))
         if self.problem.next is None or NEVER in self.interpreter.variables:
@@ -265,18 +268,18 @@ class _Analysis:
         source: Env | None = self.start(primed=False)
         for constraint in self.problem.constraints:
             source = source and self.interpreter.guard(constraint.expr, source)[0]
-        # A name of this scope may not be seen by Next, but what is known of variables is.
+        # Next keeps what the constraints imply about variables, but must not see their local names.
         if source is None:
             return first
         return tuple(map(join, first, self._after(self.problem.next, source.changed(locals={}))))
 
     def start(self, *, primed: bool) -> Env:
-        """Before anything is known but the variables' types; `primed`: where Init is evaluated."""
+        """Return an environment that holds only the variables' types. Use `primed` to evaluate Init."""
         none: tuple[Type | None, ...] = (None,) * len(self.variables)
         return Env({}, self.interpreter.variables, none, primed=primed)
 
     def _after(self, action: ir.Expr | None, env: Env) -> tuple[Type, ...]:
-        """The values that the variables have after an action."""
+        """Return the types of the variables after an action."""
         after = None if action is None else self.interpreter.act(action, env)
         if after is None:
             return (NEVER,) * len(self.variables)
@@ -290,7 +293,7 @@ class _Analysis:
     # --- the result ---------------------------------------------------------------------------------------------------
 
     def result(self, *, of_nodes: bool) -> Types:
-        """A last pass over all that is evaluated, with what it finds recorded."""
+        """Build the result. With `of_nodes`, first make one more pass that records the type of every node."""
         interpreter = self.interpreter
         records = Records()
         if of_nodes:
@@ -326,7 +329,7 @@ class _Analysis:
 
 
 def _thresholds(problem: Checked) -> tuple[int, ...]:
-    """Where bounds that move may come to rest: the integers of the constants and the text, and those beside them."""
+    """Return the widening thresholds: the integers in the constants, Init and Next, and their neighbours."""
     found = {-1, 0, 1}
     for value in problem.constants.values():
         if type(value) is int:

@@ -1,9 +1,9 @@
-"""The abstract interpreter: the type of an expression from the types of the names in it.
+"""The abstract interpreter, which computes the type of an expression from the types of the names in it.
 
-What an expression *does* is registered by node: `values` gives the type of a value, `guards` what is known where a
-formula is TRUE and where it is FALSE, `actions` which next values a formula gives to variables. A definition is
-analysed once for each combination of types it is called with; a recursive one until its arguments and its value are
-covered.
+Other modules register rules for each class of node. A `values` rule gives the type of a value. A `guards` rule gives
+the environments in which a formula is TRUE and FALSE. An `actions` rule gives the next values that a formula assigns. A
+definition is analysed once per combination of argument types; a recursive one is iterated until its argument and result
+types are stable.
 """
 
 from __future__ import annotations
@@ -16,10 +16,10 @@ from ..semantics.operators import Operator
 from ..source import Span
 from ..structs import Struct, field
 from ..values.core import Domain, Value
+from .enumeration import UNKNOWN, exact_value, universe
 from .environment import Binding, Closure, Env, Lazy, Name, Scope
-from .membership import UNKNOWN, exact_value, universe
+from .lattice import NO_TAGS, Tags, join, leq, type_of
 from .natives import native_type
-from .order import leq
 from .reads import ReadsOfDefinitions
 from .types import (
     BOOL,
@@ -40,31 +40,31 @@ from .types import (
     nesting,
     parts_of,
 )
-from .unions import NO_TAGS, Tags, join, limit_depth, type_of, widen
+from .widening import limit_depth, widen
 
 MAX_NESTING: Final = 400
-"""Nodes within one another, calls entered, beyond which the type is not pursued."""
+"""The deepest nesting of nodes, including entered calls, that is analysed. Anything deeper has type Any."""
 MAX_DEPTH: Final = 10
-"""Types within one another that are taken to be meant; more come of a value that is put into itself."""
-KEPT_DEPTH: Final = 3
-"""Types within one another that are kept of those."""
-PATIENCE: Final = 3
-"""Rounds of a fixpoint before its ranges are widened."""
+"""The deepest type nesting assumed to be intended. Deeper nesting comes from a value that keeps wrapping itself."""
+TRUNCATED_DEPTH: Final = 3
+"""The depth to which a type deeper than MAX_DEPTH is truncated."""
+ROUNDS_BEFORE_WIDENING: Final = 3
+"""The number of fixpoint rounds before ranges are widened."""
 THRESHOLD_ROUNDS: Final = 20
-"""Rounds after which ranges that still grow have no bound."""
+"""The number of rounds after which ranges that still grow become unbounded."""
 MAX_ROUNDS: Final = 60
-"""Rounds of a fixpoint after which it is given up."""
+"""The number of rounds after which a fixpoint is abandoned."""
 
 SMALL_UNIVERSE: Final = 1 << 12
-"""Values that the elements of a set may have, up to which the value of a constant definition is asked for."""
+"""A constant definition is evaluated only if the sets in its type have at most this many possible elements."""
 
 TOO_DEEP: Final = "the expression is nested too deeply"
-NO_END: Final = "the types of a recursive definition do not come to an end"
+NO_END: Final = "the types of a recursive definition do not converge"
 UNBOUNDED: Final = "the value is nested without bound"
 
 
 class Model(Protocol):
-    """What inference reads of a Problem."""
+    """The parts of a `Problem` that the interpreter reads."""
 
     @property
     def module(self) -> ir.ResolvedModule: ...
@@ -75,25 +75,25 @@ class Model(Protocol):
 
 
 ConstantValue = Callable[[ir.Expr], Value | None]
-"""The value of a closed expression; None where it has none, or is not closed."""
+"""Evaluates a closed expression. Returns None if it is not closed or its evaluation fails."""
 
 
 class Records(Struct, frozen=False):
-    """What an analysis found of each node, name and definition: joined over all ways in which they are reached."""
+    """The inferred type of each node, local name and definition, joined over all paths that reach it."""
 
     nodes: dict[ir.Node, Type] = field(default_factory=dict)
     locals: dict[ir.Local, Type] = field(default_factory=dict)
     results: dict[ir.Definition, Type] = field(default_factory=dict)
 
     def add(self, table: dict, key: object, t: Type) -> None:
-        """Another type of the same thing."""
+        """Join `t` into the entry for `key` in `table`."""
         known = table.get(key)
         if known is not t:
             table[key] = t if known is None else join(known, t)
 
 
 class _Activation(Struct, frozen=False):
-    """A recursive definition under analysis: the types it is called with, and the type of its value so far."""
+    """A recursive definition being analysed, with its argument types and result type so far."""
 
     args: tuple[Type, ...]
     closures: tuple[Closure | None, ...]
@@ -102,7 +102,7 @@ class _Activation(Struct, frozen=False):
 
 
 class Interpreter:
-    """One analysis. `variables` are the types of the variables in all states, as far as known."""
+    """The state of one analysis. `variables` is the current approximation of the variables' types."""
 
     def __init__(self, model: Model, constant_value: ConstantValue | None = None, tags: Tags = NO_TAGS) -> None:
         self.model = model
@@ -111,7 +111,7 @@ class Interpreter:
         self.thresholds: tuple[int, ...] = ()
         self.records: Records | None = None
         self.fields_seen: dict[Domain, set[tuple[Type, ...]]] = {}
-        """The types of the fields of each record that is made, for choosing tags."""
+        """The field types of each record that was constructed. They are used to choose tags."""
         self._constant_value = constant_value
         self._constants: dict[object, Type] = {}
         self._valueless: set[ir.Definition] = set()
@@ -119,22 +119,22 @@ class Interpreter:
         self._known: dict[tuple[object, ...], Type] = {}
         self._active: dict[tuple[object, ...], _Activation] = {}
         self._consulted = 0
-        """How often the unfinished value of a recursive definition was used: such results are not kept."""
+        """Counts uses of the provisional result of a recursive definition. Types that depend on one are not cached."""
         self._nesting = 0
         self._let_bound: set[ir.Definition] = set()
 
     def forget(self) -> None:
-        """Forget the values of definitions, so that each is analysed, and recorded, again."""
+        """Clear the cached results of definitions, so that each is analysed and recorded again."""
         self._known.clear()
 
     # --- names --------------------------------------------------------------------------------------------------------
 
     def resolve(self, target: object) -> object:
-        """What a definition or constant stands for under the configuration: a definition, or a value."""
+        """Follow the configuration's overrides from `target` to a definition or a value."""
         return self.model.resolve(target)
 
     def constant(self, value: object, span: Span | None) -> Type:
-        """The type of what a constant or definition is replaced by, where that is a value."""
+        """Return the type of a value that the configuration assigns to a constant or definition."""
         found = self._constants.get(id(value))
         if found is None:
             if isinstance(value, ir.Constant):
@@ -145,14 +145,15 @@ class Interpreter:
         return found
 
     def known_constant(self, node: ir.Call, definition: ir.Definition) -> Type | None:
-        """The type of a constant definition by its value, where that can be had and is worth more than the rest."""
+        """Return the exact type of a constant definition by evaluating it, or None if that is costly or gains
+        nothing."""
         if self._constant_value is None or node.args or definition.level > ir.Level.CONSTANT:
             return None
         if definition in self._constants:
             return self._constants[definition]
         if definition in self._let_bound or definition in self._valueless:
             return None
-        self._valueless.add(definition)  # until more is known, lest it be asked for within itself
+        self._valueless.add(definition)  # mark it now, so that a reference to itself does not recurse
         none: tuple[Type | None, ...] = (None,) * len(self.variables)
         inferred = self.value(definition.body, Env({}, self.variables, none))
         if exact_value(inferred) is not UNKNOWN or not is_small(inferred):
@@ -167,7 +168,7 @@ class Interpreter:
     # --- expressions --------------------------------------------------------------------------------------------------
 
     def value(self, node: ir.Expr, env: Env) -> Type:
-        """The type of the value of `node`."""
+        """Return the type of the value of `node`."""
         if self._nesting > MAX_NESTING:
             return self.unknown(TOO_DEEP, node)
         self._nesting += 1
@@ -178,7 +179,7 @@ class Interpreter:
         return t
 
     def guard(self, node: ir.Expr, env: Env) -> Outcome:
-        """What is known where `node` is TRUE, and where it is FALSE; None where it cannot be that."""
+        """Return the environments in which `node` is TRUE and FALSE. An impossible outcome is None."""
         handler = _GUARDS.get(type(node))
         if handler is None or self._nesting > MAX_NESTING:
             return self.by_value(self.value(node, env), env)
@@ -190,13 +191,13 @@ class Interpreter:
         return outcome
 
     def by_value(self, t: Type, env: Env) -> Outcome:
-        """What the type of a formula's value tells: whether it may be TRUE, and may be FALSE."""
+        """Return the outcome of a formula of type `t`: `env` for each truth value that `t` allows, else None."""
         values = [value.truth for part in parts_of(t) if type(part) is BoolType for value in part.values]
         is_unknown = any(type(part) is AnyType for part in parts_of(t))
         return env if is_unknown or True in values else None, env if is_unknown or False in values else None
 
     def act(self, node: ir.Expr, env: Env) -> Env | None:
-        """What is known, next values among it, where the action `node` takes place; None where it cannot."""
+        """Return the environment, including next values, after the action `node`, or None if it is never enabled."""
         handler = _ACTIONS.get(type(node))
         if handler is None or self._nesting > MAX_NESTING:
             return self.guard(node, env)[0]
@@ -208,20 +209,20 @@ class Interpreter:
         return found
 
     def unknown(self, text: str, node: ir.Node) -> AnyType:
-        """No answer, for a reason at a place."""
+        """Return the type Any, with the reason `text` located at `node`."""
         return AnyType(Reason(text, node.span))
 
     def variable(self, index: int, env: Env) -> Type:
-        """The type of a variable, or of its next value."""
+        """Return the type of a variable, or of its next value if `env` is primed."""
         if not env.primed:
             return env.now[index]
-        following = env.next[index]
-        if following is None:
+        next_type = env.next[index]
+        if next_type is None:
             return self.variables[index]
-        return join(following, self.variables[index]) if index in env.unsure else following
+        return join(next_type, self.variables[index]) if index in env.unsure else next_type
 
     def force(self, bound: Binding, env: Env) -> Type:
-        """The type of what a name stands for, read in `env`."""
+        """Return the type of a binding, evaluating it if it is lazy."""
         if isinstance(bound, Type):
             return bound
         assert isinstance(bound, Lazy), "an operator has no type"
@@ -237,7 +238,7 @@ class Interpreter:
         return found
 
     def argument(self, arg: ir.Argument, env: Env) -> Binding:
-        """What a parameter stands for."""
+        """Return the binding for an argument of a call: a type, a lazy expression or a closure."""
         if isinstance(arg, ir.Lambda | ir.OperatorRef):
             if isinstance(arg, ir.OperatorRef) and isinstance(arg.target, ir.Local):
                 bound = env.locals[arg.target]
@@ -256,7 +257,7 @@ class Interpreter:
         return definition in self._let_bound
 
     def enter_let(self, node: ir.Let, env: Env) -> Env:
-        """The scope of the body: definitions without parameters are evaluated at most once."""
+        """Return the environment of a LET's body. Parameterless definitions are bound lazily."""
         self._let_bound.update(node.definitions)
         names = dict(env.locals)
         inner = env.scoped(names)
@@ -264,11 +265,11 @@ class Interpreter:
             if definition.is_recursive:
                 names[definition] = Scope(inner)
             elif not definition.params:
-                names[definition] = Lazy(definition.body, inner)  # in the scope that has them all
+                names[definition] = Lazy(definition.body, inner)  # `inner` will contain all the LET's definitions
         return inner
 
     def enter(self, definition: ir.Definition, args: Sequence[ir.Argument], env: Env) -> Env:
-        """The scope of the body of a definition that is called."""
+        """Return the environment of a called definition's body, with `args` bound to its parameters."""
         return self.enter_bound(definition.params, [self.argument(arg, env) for arg in args], definition, env)
 
     def enter_bound(
@@ -284,12 +285,12 @@ class Interpreter:
         return env.scoped(names)
 
     def returns_boolean(self, definition: ir.Definition) -> None:
-        """Record that the definition is entered as a formula."""
+        """Record that `definition` is used as a formula, so its result is Boolean."""
         if self.records is not None:
             self.records.add(self.records.results, definition, BOOL)
 
     def call(self, definition: ir.Definition, args: Sequence[Binding], node: ir.Node, env: Env) -> Type:
-        """The type of the value of a definition, its arguments given."""
+        """Return the result type of calling `definition` with these arguments."""
         native = native_type(definition)
         if native is not None:
             for arg in args:
@@ -313,7 +314,7 @@ class Interpreter:
         return result
 
     def _key(self, definition: ir.Definition, args: Sequence[Binding], env: Env) -> tuple[object, ...] | None:
-        """What the value of a definition depends on; None where that is more than types."""
+        """Return the cache key of a call, or None if its result depends on more than argument and variable types."""
         if definition in self._let_bound:
             return None
         reads = self._reads.of(definition)
@@ -335,7 +336,7 @@ class Interpreter:
         types = tuple([NEVER if isinstance(arg, Closure) else self.force(arg, env) for arg in args])
         closures = tuple([arg if isinstance(arg, Closure) else None for arg in args])
         if self._reads.of(definition).has_prime:
-            return self.unknown("a recursive definition speaks of next states", node)
+            return self.unknown("a recursive definition refers to the next state", node)
         scope = env.locals.get(definition)
         if isinstance(scope, Scope):
             env = env.scoped(scope.env.locals)
@@ -343,10 +344,13 @@ class Interpreter:
         active = self._active.get(key)
         if active is not None:
             if closures != active.closures:
-                return self.unknown("a recursive definition is handed an operator that depends on it", node)
+                return self.unknown("a recursive definition is passed an operator that depends on it", node)
             self._consulted += 1
             active.args = tuple(
-                [self._grown(old, new, active.round, node) for old, new in zip(active.args, types, strict=True)]
+                [
+                    self._widened_argument(old, new, active.round, node)
+                    for old, new in zip(active.args, types, strict=True)
+                ]
             )
             return active.result
         active = self._active[key] = _Activation(types, closures)
@@ -364,20 +368,21 @@ class Interpreter:
             self.records.add(self.records.results, definition, active.result)
         return active.result
 
-    def _grown(self, old: Type, new: Type, round_: int, node: ir.Node) -> Type:
-        return old if leq(new, old) else self.widened(old, new, max(round_, PATIENCE + 1), node.span)
+    def _widened_argument(self, old: Type, new: Type, round_: int, node: ir.Node) -> Type:
+        return old if leq(new, old) else self.widened(old, new, max(round_, ROUNDS_BEFORE_WIDENING + 1), node.span)
 
     def widened(self, old: Type, new: Type, round_: int, span: Span | None) -> Type:
-        """The next approximation in a fixpoint: ranges are joined, then go on to thresholds, then have no bound."""
-        if round_ <= PATIENCE:
-            grown = join(old, new)
+        """Return the next approximation of a fixpoint. Early rounds join, later ones widen to thresholds, then to
+        infinity."""
+        if round_ <= ROUNDS_BEFORE_WIDENING:
+            larger = join(old, new)
         else:
-            grown = widen(old, new, self.thresholds if round_ <= THRESHOLD_ROUNDS else ())
-        is_deep = nesting(grown) > MAX_DEPTH
-        return limit_depth(grown, KEPT_DEPTH, Reason(UNBOUNDED, span)) if is_deep else grown
+            larger = widen(old, new, self.thresholds if round_ <= THRESHOLD_ROUNDS else ())
+        is_deep = nesting(larger) > MAX_DEPTH
+        return limit_depth(larger, TRUNCATED_DEPTH, Reason(UNBOUNDED, span)) if is_deep else larger
 
     def apply(self, closure: Closure, args: Sequence[Binding], node: ir.Node, env: Env) -> Type:
-        """The type of the value of an operator handed over."""
+        """Return the result type of applying an operator that was passed as an argument."""
         operator = closure.operator
         scope = Env(closure.env.locals, env.now, env.next, env.unsure, env.primed or closure.env.primed)
         if isinstance(operator, ir.Lambda):
@@ -388,14 +393,14 @@ class Interpreter:
             assert isinstance(bound, Closure)
             return self.apply(bound, args, node, env)
         if isinstance(target, Operator):
-            return self.apply_row(target, args, node, env)
+            return self.apply_builtin(target, args, node, env)
         resolved = self.resolve(target)
         if not isinstance(resolved, ir.Definition):
             return self.constant(resolved, node.span)
         return self.call(resolved, args, node, scope)
 
-    def apply_row(self, row: Operator, args: Sequence[Binding], node: ir.Node, env: Env) -> Type:
-        """The type of a row of the operator table, applied to what is bound already."""
+    def apply_builtin(self, row: Operator, args: Sequence[Binding], node: ir.Node, env: Env) -> Type:
+        """Return the result type of applying a built-in operator to these bindings."""
         names = [ir.Local(f"a{index}") for index in range(len(args))]
         refs = tuple([ir.LocalRef(node.span, name) for name in names])
         call = ir.Builtin(node.span, row, refs)
@@ -403,7 +408,7 @@ class Interpreter:
 
 
 def is_small(t: Type) -> bool:
-    """Whether a value of that type is not likely to be a large set, which would take long to evaluate."""
+    """Test whether a value of this type is unlikely to contain a large set, which would be slow to evaluate."""
     match t:
         case SetType():
             return universe(t.element, SMALL_UNIVERSE) is not None
@@ -414,14 +419,14 @@ def is_small(t: Type) -> bool:
 
 
 def truth_of(when_true: object, when_false: object) -> Type:
-    """The booleans that a formula may be."""
+    """Return the Boolean type of a formula, given its TRUE and FALSE outcomes (None if impossible)."""
     if when_true is not None:
         return IS_TRUE if when_false is None else BOOL
     return NEVER if when_false is None else IS_FALSE
 
 
 Outcome = tuple[Env | None, Env | None]
-"""What is known where a formula is TRUE, and where it is FALSE."""
+"""The environments in which a formula is TRUE and FALSE. An impossible outcome is None."""
 
 _VALUES: dict[type, Callable[..., Type]] = {}
 _GUARDS: dict[type, Callable[..., Outcome]] = {}
@@ -431,17 +436,17 @@ Rule = TypeVar("Rule", bound=Callable[..., object])
 
 
 def values(*kinds: type) -> Callable[[Rule], Rule]:
-    """Register what gives the type of the value of these nodes."""
+    """Register the decorated function as the rule for the value type of these node classes."""
     return _register(_VALUES, kinds)
 
 
 def guards(*kinds: type) -> Callable[[Rule], Rule]:
-    """Register what tells where a formula of these nodes is TRUE and where it is FALSE."""
+    """Register the decorated function as the rule for the TRUE and FALSE outcomes of these node classes."""
     return _register(_GUARDS, kinds)
 
 
 def actions(*kinds: type) -> Callable[[Rule], Rule]:
-    """Register what an action of these nodes does."""
+    """Register the decorated function as the rule for the effect of these node classes as actions."""
     return _register(_ACTIONS, kinds)
 
 

@@ -1,6 +1,6 @@
-"""What a test tells of a variable, a name or a component: `m.type = "vote"` leaves of `m` the records that may be so.
+"""Narrows the type of a tested expression: after `m.type = "vote"`, m has only the variants that allow that tag.
 
-Only what a path leads to can be narrowed: a variable, primed or not, or a name, then arguments or fields.
+Only access paths can be narrowed: a variable (primed or not) or a name, followed by any indices or fields.
 """
 
 from __future__ import annotations
@@ -9,19 +9,19 @@ from collections.abc import Callable
 
 from ..semantics import ir
 from ..values.core import Value
+from .enumeration import UNKNOWN, exact_value
 from .environment import Env, Lazy
 from .functions import matching
 from .interpreter import Interpreter
-from .membership import UNKNOWN, exact_value
+from .lattice import join_all, struct
 from .types import NEVER, AnyType, MapType, SeqType, StructType, Type, UnionType
-from .unions import join_all, struct
 
 Change = Callable[[Type], Type]
-"""From the type of what a path leads to, to that of what of it passes the test."""
+"""Maps the type of an access path to the type of its values that pass the test."""
 
 
 def narrow(interpreter: Interpreter, node: ir.Argument, env: Env, change: Change) -> Env | None:
-    """What is known where `node`, if it is a path, has passed a test; None where nothing passes."""
+    """Apply `change` to the type of `node` if it is an access path. Return None if no value passes the test."""
     match node:
         case ir.LocalRef():
             return _narrow_name(interpreter, node.local, env, change)
@@ -63,7 +63,7 @@ def _narrow_name(interpreter: Interpreter, name: ir.Local | ir.Definition, env: 
 
 
 def _narrow_named(interpreter: Interpreter, bound: Lazy, env: Env, change: Change) -> Env | None:
-    """What a definition of a LET is a name for passes the test too; of that, what is known of variables is kept."""
+    """Also narrow the expression that a LET definition names, keeping only the effect on state variables."""
     scope = env.changed(locals=bound.env.locals, primed=env.primed or bound.env.primed)
     found = narrow(interpreter, bound.expr, scope, change)
     return found and found.changed(locals=env.locals, primed=env.primed)
@@ -85,7 +85,7 @@ def _narrow_variable(index: int, env: Env, change: Change) -> Env | None:
 
 
 def _narrow_definition(interpreter: Interpreter, node: ir.Call, env: Env, change: Change) -> Env | None:
-    """A definition that is a name for a path."""
+    """Narrow through a parameterless definition whose body is an access path."""
     target = interpreter.resolve(node.target)
     paths = ir.VariableRef | ir.FunctionApplication | ir.Prime | ir.Call
     if isinstance(target, ir.Definition) and not target.params and isinstance(target.body, paths):
@@ -97,12 +97,12 @@ def _narrow_definition(interpreter: Interpreter, node: ir.Call, env: Env, change
 
 
 def _each_key(node: ir.Expr, env: Env) -> frozenset[Value] | None:
-    """The set each element of which the key stands for, at once."""
+    """Return the constant set that `node` ranges over if it is a universally quantified variable, else None."""
     return env.everywhere.get(node.local) if isinstance(node, ir.LocalRef) else None
 
 
 def narrow_at(function: Type, key: Type, each: frozenset[Value] | None, change: Change) -> Type:
-    """The functions that may have at `key` what passes the test, and at each key in `each` nothing else."""
+    """Keep the functions whose value at `key` may pass the test, and narrow their values at all keys in `each`."""
     if type(function) is not UnionType:
         return _narrow_part(function, key, each, change)
     return join_all([_narrow_part(part, key, each, change) for part in function.parts])

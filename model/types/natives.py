@@ -1,4 +1,4 @@
-"""Definitions of community modules that TLC evaluates by a program, where their text does not say what that gives."""
+"""Result types of community module operators that TLC implements in Java, and whose TLA+ bodies do not show them."""
 
 from __future__ import annotations
 
@@ -14,18 +14,18 @@ ANY_KEY: Final = AnyType(Reason("a node of a graph"))
 
 
 def native_type(definition: ir.Definition) -> Type | None:
-    """The type of the value of a definition whose text does not tell; None for all others."""
+    """Return the result type of a natively implemented definition, or None for any other definition."""
     rule = _NATIVES.get((definition.module, definition.name.rpartition("!")[2]))
     return None if rule is None else rule()
 
 
-def _place() -> Type:
-    """A point in a picture."""
+def _point() -> Type:
+    """Return the type of a point `[x |-> Int, y |-> Int]`."""
     return StructType(domain_of(frozenset(("x", "y"))), (INT,), None)
 
 
-def _places() -> Type:
-    return map_of(ANY_KEY, _place())
+def _points() -> Type:
+    return map_of(ANY_KEY, _point())
 
 
 _NATIVES: Final[dict[tuple[str, str], Callable[[], Type]]] = {
@@ -33,7 +33,7 @@ _NATIVES: Final[dict[tuple[str, str], Callable[[], Type]]] = {
     ("GraphViz", "DotDiGraph"): lambda: STR,
     ("Statistics", "ChiSquare"): lambda: BOOL,
     ("SVG", "SVGElemToString"): lambda: STR,
-    ("SVG", "NodeOfRingNetwork"): _place,
-    ("SVG", "PointOnLine"): _place,
-    ("SVG", "NodesOfDirectedMultiGraph"): _places,
+    ("SVG", "NodeOfRingNetwork"): _point,
+    ("SVG", "PointOnLine"): _point,
+    ("SVG", "NodesOfDirectedMultiGraph"): _points,
 }

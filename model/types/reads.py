@@ -1,4 +1,4 @@
-"""What a definition's value depends on beside its arguments, with all that it refers to."""
+"""Finds the variables that a definition reads, directly or through the definitions it calls."""
 
 from __future__ import annotations
 
@@ -10,7 +10,7 @@ from ..structs import Struct
 
 
 class Reads(Struct, eq=True):
-    """The variables read; whether a prime, or something with a hidden prime, is among what is evaluated."""
+    """The indices of the variables read, and a flag for any prime, including those implied by UNCHANGED or ENABLED."""
 
     variables: tuple[int, ...]
     has_prime: bool
@@ -26,7 +26,7 @@ PRIMES = (ir.Prime, ir.Unchanged, ir.Enabled, ir.ActionSubscript, ir.Fairness)
 
 
 class ReadsOfDefinitions:
-    """Computes and keeps Reads. `resolve` follows the replacements of the configuration."""
+    """Computes and caches the `Reads` of definitions. `resolve` follows the configuration's overrides."""
 
     def __init__(self, resolve: Callable[[ir.Definition | ir.Constant], object]) -> None:
         self._resolve = resolve
@@ -34,7 +34,7 @@ class ReadsOfDefinitions:
         self._reads: dict[ir.Definition, Reads] = {}
 
     def of(self, definition: ir.Definition) -> Reads:
-        """What the definition depends on."""
+        """Return the variables that `definition` reads, including through calls."""
         found = self._reads.get(definition)
         if found is None:
             variables: set[int] = set()

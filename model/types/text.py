@@ -1,20 +1,20 @@
-"""Types as text, in Apalache's notation with unions, ranges and atoms; and as JSON objects.
+"""Formats types as text, in Apalache's notation extended with unions, ranges and atoms, and as JSON objects.
 
 | text                              | values                                                                     |
 |-----------------------------------|----------------------------------------------------------------------------|
 | `Int`, `Nat`, `0..5`, `Int(1..)`  | integers, all or within bounds                                             |
-| `Bool`, `TRUE`                    | booleans, or one of them                                                   |
-| `Str`, `"a" \\| "b"`               | strings, or these                                                          |
-| `Model`, `s1 \\| s2`               | model values, or these                                                     |
+| `Bool`, `TRUE`                    | both Booleans, or the given one                                            |
+| `Str`, `"a" \\| "b"`               | all strings, or the given ones                                             |
+| `Model`, `s1 \\| s2`               | all model values, or the given ones                                        |
 | `Set(t)`, `{s1, s2}`              | sets of elements of type t; a set that is constant                         |
-| `Seq(t)`, `<<t, u>>`              | sequences of any length; of this one                                       |
+| `Seq(t)`, `<<t, u>>`              | sequences of any length; tuples of a fixed length                          |
 | `{a: t, b: u}`                    | records with these fields                                                  |
 | `{s1, s2} -> t`, `1..5 -> t`      | functions over a constant domain                                           |
-| `t -> u`                          | functions over varying parts of t                                          |
-| `t \\| u`                          | either                                                                     |
-| `Never`, `Any`                    | no value; no answer                                                        |
+| `t -> u`                          | functions over varying subsets of t                                        |
+| `t \\| u`                          | a value of either type                                                     |
+| `Never`, `Any`                    | no value; inference failed                                                 |
 
-A set that is the value of a constant of the model is called by its name: `Server -> Nat`, `Server | Nil`.
+A set that is the value of a constant of the model is printed as its name: `Server -> Nat`, `Server | Nil`.
 """
 
 from __future__ import annotations
@@ -43,15 +43,15 @@ from .types import (
 )
 
 Names = Mapping[frozenset[Value], str]
-"""What sets of values are called in the model."""
+"""Maps sets to the names of the constants that have them as values."""
 
 NO_NAMES: Final[Names] = {}
 LONG_TUPLE: Final = 4
-"""Components from which a tuple of one type is written as a function."""
+"""A tuple with at least this many components, all of one type, is printed as a function."""
 
 
 def show(t: Type, names: Names = NO_NAMES) -> str:
-    """The type on one line."""
+    """Format a type on one line."""
     match t:
         case UnionType():
             return " | ".join(_show_part(part, names) for part in t.parts) if t.parts else "Never"
@@ -78,12 +78,12 @@ def show(t: Type, names: Names = NO_NAMES) -> str:
 
 
 def _show_part(t: Type, names: Names) -> str:
-    """The type as a part of a union."""
+    """Format a type as a part of a union, in parentheses if necessary."""
     return f"({show(t, names)})" if _is_arrow(t, names) else show(t, names)
 
 
 def _show_key(t: Type, names: Names) -> str:
-    """The type on the left of an arrow."""
+    """Format a type for the left side of an arrow, in parentheses if necessary."""
     text = show(t, names)
     is_union = (type(t) is UnionType and len(t.parts) > 1) or (isinstance(t, StrType | ModelType) and " | " in text)
     return f"({text})" if is_union or _is_arrow(t, names) else text
@@ -110,7 +110,7 @@ def _show_atoms(t: StrType | ModelType, names: Names) -> str:
 
 
 def _is_arrow(t: Type, names: Names) -> bool:
-    """Whether a type is written with an arrow: maps, and structures but records and tuples."""
+    """Test whether a type is printed with an arrow, and not as a record, a tuple or a list of pairs."""
     if type(t) is not StructType:
         return type(t) is MapType
     if not len(t.domain):
@@ -144,7 +144,7 @@ def _show_keys(domain: Domain) -> str:
 
 
 def type_object(t: Type) -> dict[str, Any]:
-    """The type as a JSON object: `kind`, and what belongs to it."""
+    """Convert a type to a JSON object with a `kind` and the fields of that kind."""
     match t:
         case UnionType():
             return {"kind": "union", "parts": [type_object(part) for part in t.parts]}

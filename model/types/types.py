@@ -1,8 +1,8 @@
-"""The types as data: immutable, interned (equal types are one object), each a description of a set of values.
+"""The classes of types. A type is immutable and interned, and describes a set of TLA+ values.
 
-Every type but `AnyType` and `UnionType` describes values of one kind: booleans, integers, strings, model values, sets,
-functions. A union has at most one part of each kind but functions, and its function parts have no value in common, save
-where their domains are unknown (`MapType`). `unions.join_all` is what makes unions; `struct` is what makes structures.
+Apart from `AnyType` and `UnionType`, a type describes one kind of value: Booleans, integers, strings, model values,
+sets or functions. A union has at most one part of each kind, except that it may have several function parts, which are
+disjoint unless one is a `MapType`. Build unions with `lattice.join_all`, and structures with `lattice.struct`.
 """
 
 from __future__ import annotations
@@ -16,18 +16,18 @@ from ..structs import Struct, names_of, values_of
 from ..values.core import BOOLEANS, FALSE, TRUE, Bool, Domain, ModelValue, Value, sequence_domain
 
 EXACT_LIMIT: Final = 256
-"""Elements up to which a set that is a constant is known element by element."""
+"""The largest constant set whose elements are tracked exactly."""
 POINTWISE_LIMIT: Final = 64
-"""Keys up to which the values of a structure are typed one by one; beyond, one type holds for all."""
+"""The largest domain for which a structure has one type per key. Above it, all keys share one type."""
 TAG_LIMIT: Final = 24
-"""Values of the tag up to which records of one set of fields are told apart."""
+"""The largest number of tag values for which records with the same fields are kept as separate variants."""
 
 
-_made: WeakValueDictionary[tuple[object, ...], Any] = WeakValueDictionary()
+_interned: WeakValueDictionary[tuple[object, ...], Any] = WeakValueDictionary()
 
 
 class Type(Struct):
-    """A set of TLA+ values. The same fields, which are given by place, give the same object."""
+    """A set of TLA+ values. Constructors take positional fields and return the same object for equal fields."""
 
     def __init_subclass__(cls) -> None:
         super().__init_subclass__()
@@ -35,9 +35,9 @@ class Type(Struct):
 
     def __new__(cls, *fields: object) -> Self:
         key = (cls, *fields)
-        found = _made.get(key)
+        found = _interned.get(key)
         if found is None:
-            found = _made[key] = object.__new__(cls)
+            found = _interned[key] = object.__new__(cls)
             for name, value in zip(names_of(found), fields, strict=True):
                 setattr(found, name, value)
         return found
@@ -45,14 +45,9 @@ class Type(Struct):
     def __reduce__(self) -> tuple[type[Type], tuple[object, ...]]:
         return type(self), tuple(values_of(self).values())
 
-    def __str__(self) -> str:
-        from .text import show  # what a type reads like is defined over this module
-
-        return show(self)
-
 
 class Reason(Struct, eq=True):
-    """Why a type is not known: what stands at `span`."""
+    """The reason why inference failed, and the source location that caused it."""
 
     text: str
     span: Span | None = None
@@ -64,7 +59,7 @@ class Reason(Struct, eq=True):
 
 
 class AnyType(Type):
-    """Every value: inference has no answer, for the reason given."""
+    """Any value at all: inference failed for the given reason."""
 
     reason: Reason
 
@@ -76,29 +71,29 @@ class BoolType(Type):
 
 
 class IntType(Type):
-    """The integers from `low` to `high`; None is no bound."""
+    """The integers from `low` to `high`. None means unbounded."""
 
     low: int | None
     high: int | None
 
 
 class StrType(Type):
-    """These strings; every string where `atoms` is None."""
+    """The strings in `atoms`, or all strings if it is None."""
 
     atoms: frozenset[str] | None
 
 
 class ModelType(Type):
-    """These model values; every model value where `atoms` is None."""
+    """The model values in `atoms`, or all model values if it is None."""
 
     atoms: frozenset[ModelValue] | None
 
 
 class SetType(Type):
-    """The sets of elements of type `element`.
+    """Sets whose elements have type `element`.
 
-    Where `exact` is given the set is that one alone. `is_segment`: only the sets 1..n, which are the domains of
-    sequences.
+    If `exact` is not None, it is the only set of this type. If `is_segment` is true, only sets of the form 1..n (the
+    domains of sequences) are included.
     """
 
     element: Type
@@ -107,10 +102,10 @@ class SetType(Type):
 
 
 class StructType(Type):
-    """The functions with this domain, known key by key: records, tuples, and functions over a constant set.
+    """Functions with a known domain: records, tuples and functions over a constant set.
 
-    `results` has a type for each key, in the order of `domain.keys_in_order`, or a single one that holds for all keys.
-    Where `tag` is one of the keys, records with the same keys and another value there are parts of their own.
+    `results` has one type per key, in the order of `domain.keys_in_order`, or a single type for all keys. If `tag` is
+    not None, records that differ in that field are kept as separate parts of a union.
     """
 
     domain: Domain
@@ -123,11 +118,11 @@ class StructType(Type):
 
     @property
     def pointwise(self) -> tuple[Type, ...]:
-        """A type for each key."""
+        """The result types, one per key, even if `results` holds a single shared type."""
         return self.results if len(self.results) == len(self.domain) else self.results * len(self.domain)
 
     def at(self, key: Value) -> Type | None:
-        """The type of the value at `key`; None where it is not in the domain."""
+        """Return the type of the value at `key`, or None if `key` is not in the domain."""
         position = self.domain.get(key)
         if position is None:
             return None
@@ -135,7 +130,7 @@ class StructType(Type):
 
     @property
     def tag_value(self) -> Value | None:
-        """The value at the tag, where that is one string or model value."""
+        """The value of the tag field if it is a single known string or model value, else None."""
         if self.tag is None:
             return None
         atoms = atoms_of(self.at(self.tag) or NEVER)
@@ -143,20 +138,20 @@ class StructType(Type):
 
 
 class SeqType(Type):
-    """The sequences, of any length, of elements of this type."""
+    """Sequences of any length whose elements have type `element`."""
 
     element: Type
 
 
 class MapType(Type):
-    """The functions with any finite domain within `key`, whose values are in `result`."""
+    """Functions with any finite domain of `key` values, and results of type `result`."""
 
     key: Type
     result: Type
 
 
 class UnionType(Type):
-    """The values of each of the parts; of none, where there are none."""
+    """The values that belong to any of the parts. With no parts, the type is empty."""
 
     parts: tuple[Type, ...]
 
@@ -165,7 +160,7 @@ FunctionType = StructType | SeqType | MapType
 FUNCTION_TYPES: Final = (StructType, SeqType, MapType)
 
 NEVER: Final = UnionType(())
-"""No value: what stands there is not reached, or has no meaning."""
+"""The empty type, of expressions that are unreachable or always fail."""
 BOOL: Final = BoolType(BOOLEANS)
 IS_TRUE: Final = BoolType(frozenset((TRUE,)))
 IS_FALSE: Final = BoolType(frozenset((FALSE,)))
@@ -179,12 +174,12 @@ EMPTY_FUNCTION: Final = StructType(sequence_domain(0), (), None)
 
 
 def parts_of(t: Type) -> tuple[Type, ...]:
-    """The parts of a union; anything else is its own part."""
+    """Return the parts of a union, or `(t,)` for any other type."""
     return t.parts if type(t) is UnionType else (t,)
 
 
 def atoms_of(t: Type) -> frozenset[Value] | None:
-    """The values of a type of finitely many strings and model values alone; None for others."""
+    """Return the values of `t` if they are finitely many strings and model values, else None."""
     found: frozenset[Value] = frozenset()
     for part in parts_of(t):
         if type(part) is not StrType and type(part) is not ModelType:
@@ -196,46 +191,46 @@ def atoms_of(t: Type) -> frozenset[Value] | None:
 
 
 def atom_type(value: Value) -> Type:
-    """The type of one string or model value alone."""
+    """Return the type that contains only this string or model value."""
     return StrType(frozenset((value,))) if type(value) is str else ModelType(frozenset((value,)))
 
 
 def set_of(element: Type) -> SetType:
-    """The sets of elements of that type."""
+    """Return the type of all sets of `element` values."""
     return EMPTY_SET if element is NEVER else SetType(element, None, False)
 
 
 def segment_of(high: int | None) -> SetType:
-    """The sets 1..n, n at most `high`."""
+    """Return the type of the sets 1..n with n at most `high`."""
     if high is not None and high <= 0:
         return EMPTY_SET
     return SetType(IntType(1, high), None, True)
 
 
 def seq_of(element: Type) -> Type:
-    """The sequences of elements of that type."""
+    """Return the type of all sequences of `element` values."""
     return EMPTY_FUNCTION if element is NEVER else SeqType(element)
 
 
 def map_of(key: Type, result: Type) -> Type:
-    """The functions from parts of `key` to `result`."""
+    """Return the type of all functions from some `key` values to `result` values."""
     return EMPTY_FUNCTION if key is NEVER or result is NEVER else MapType(key, result)
 
 
 def find_any(t: Type) -> AnyType | None:
-    """An AnyType within `t`."""
+    """Return an `AnyType` that occurs in `t` at any depth, or None."""
     if type(t) is AnyType:
         return t
     return next(filter(None, map(find_any, components(t))), None)
 
 
 def nesting(t: Type) -> int:
-    """How many types, unions not counted, stand within one another."""
+    """Return the nesting depth of `t`, not counting unions."""
     return (type(t) is not UnionType) + max(map(nesting, components(t)), default=0)
 
 
 def components(t: Type) -> Iterable[Type]:
-    """The types of which `t` is made up directly."""
+    """Return the types that `t` directly contains."""
     match t:
         case UnionType():
             return t.parts

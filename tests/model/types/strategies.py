@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from typing import Any
 
+from comitia.model.types.lattice import join_all, struct, type_of
 from comitia.model.types.types import (
     BOOL,
     INT,
@@ -19,7 +20,6 @@ from comitia.model.types.types import (
     seq_of,
     set_of,
 )
-from comitia.model.types.unions import join_all, struct, type_of
 from comitia.model.values import domain_of, function, record, sequence
 from hypothesis import strategies as st
 

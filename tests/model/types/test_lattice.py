@@ -5,10 +5,11 @@ from __future__ import annotations
 import pickle
 from typing import Any
 
-from comitia.model.types.membership import UNKNOWN, belongs, exact_value, universe
-from comitia.model.types.order import leq, meet, without
+from comitia.model.types.enumeration import UNKNOWN, exact_value, universe
+from comitia.model.types.lattice import belongs, join, join_all, leq, meet, without
+from comitia.model.types.text import show
 from comitia.model.types.types import IntType, Reason, Type
-from comitia.model.types.unions import join, join_all, limit_depth, widen
+from comitia.model.types.widening import limit_depth, widen
 from hypothesis import given, settings
 from hypothesis import strategies as st
 
@@ -128,7 +129,7 @@ def test_a_counter_is_widened_threshold_by_threshold() -> None:
     for step in range(1, 20):
         following = widen(counter, IntType(0, step), (0, 3, 7))
         if following is not counter:
-            seen.append(str(following))
+            seen.append(show(following))
         counter = following
     assert seen == ["0..3", "0..7", "Nat"]
 

@@ -1,4 +1,4 @@
-"""The types of what the rows of the operator table give: one rule for each, or a reason why there is none."""
+"""Type rules for the built-in operators. An operator without a rule has type Any."""
 
 from __future__ import annotations
 
@@ -10,11 +10,11 @@ from ..semantics import ir
 from ..values.core import BOOLEANS, Value, model_value
 from . import functions
 from .arithmetic import ARITHMETIC, integers, negate
+from .enumeration import exact_value, universe
 from .environment import Binding, Closure, Env
 from .guards import TESTS
 from .interpreter import Interpreter, truth_of, values
-from .membership import exact_value, universe
-from .order import meet, without
+from .lattice import elements_of, exact_set, function_over, join, join_all, meet, type_of, without
 from .types import (
     BOOL,
     EMPTY_FUNCTION,
@@ -35,13 +35,12 @@ from .types import (
     seq_of,
     set_of,
 )
-from .unions import elements_of, exact_set, function_over, join, join_all, type_of
 
 Args = Sequence[ir.Argument]
 Rule = Callable[[Interpreter, ir.Builtin, Env], Type]
 Key = tuple[str | None, str]
 UNIVERSE_LIMIT: Final = 1 << 12
-"""Elements up to which the number of elements of a set is bounded by how many there are of their type."""
+"""A cardinality is bounded by the number of possible elements only if there are at most this many."""
 
 
 @values(ir.Builtin)
@@ -53,11 +52,11 @@ def row(interpreter: Interpreter, node: ir.Builtin, env: Env) -> Type:
     if rule is not None:
         return rule(interpreter, node, env)
     name = node.operator.name
-    return interpreter.unknown(f"what {name} of module {node.operator.module} gives is not known", node)
+    return interpreter.unknown(f"the result type of {name} in module {node.operator.module} is unknown", node)
 
 
 def _types(rule: Callable[..., Type]) -> Rule:
-    """A rule over the types of the arguments."""
+    """Adapt a function of the argument types into a rule."""
 
     def apply(interpreter: Interpreter, node: ir.Builtin, env: Env) -> Type:
         return rule(*[interpreter.value(arg, env) for arg in node.args])  # type: ignore[arg-type]
@@ -76,7 +75,7 @@ def _constant(t: Type) -> Rule:
 
 
 def _tagged(rule: Callable[..., Type]) -> Rule:
-    """A rule over the types of the arguments that makes functions, whose tags the analysis knows."""
+    """Adapt a function of the argument types and the record tags into a rule."""
     return lambda interpreter, node, env: rule(
         *[interpreter.value(arg, env) for arg in node.args],  # type: ignore[arg-type]
         interpreter.tags,
@@ -84,7 +83,7 @@ def _tagged(rule: Callable[..., Type]) -> Rule:
 
 
 def _applied(interpreter: Interpreter, operator: ir.Argument, args: Sequence[Type], node: ir.Builtin, env: Env) -> Type:
-    """An operator argument applied to values of these types."""
+    """Return the result type of applying an operator argument to values of these types."""
     closure = interpreter.argument(operator, env)
     assert isinstance(closure, Closure)
     bindings: list[Binding] = [*args]
@@ -99,12 +98,12 @@ def _exact(t: Type) -> frozenset[Value] | None:
 
 
 def _sets(t: Type) -> list[Type]:
-    """The parts of `t` that may be sets."""
+    """List the parts of `t` that may be sets."""
     return [part for part in parts_of(t) if type(part) in (SetType, AnyType)]
 
 
 def union(a: Type, b: Type, tags: object) -> Type:
-    """`a \\cup b`: the right side itself, whatever it is, where the left one is empty."""
+    """Return the type of `a \\cup b`. As in TLC, if `a` is empty the result is `b`, even if that is not a set."""
     left, right = _exact(a), _exact(b)
     if left is not None and right is not None:
         return exact_set(left | right, tags)  # type: ignore[arg-type]
@@ -119,7 +118,7 @@ def union(a: Type, b: Type, tags: object) -> Type:
 
 
 def intersection(a: Type, b: Type, tags: object) -> Type:
-    """`a \\cap b`. Of the right side nothing is asked where the left one is empty."""
+    """Return the type of `a \\cap b`. As in TLC, `b` need not be a set if `a` is empty."""
     left, right = _exact(a), _exact(b)
     if left is not None and right is not None:
         return exact_set(left & right, tags)  # type: ignore[arg-type]
@@ -127,7 +126,7 @@ def intersection(a: Type, b: Type, tags: object) -> Type:
 
 
 def difference(a: Type, b: Type, tags: object) -> Type:
-    """`a \\ b`."""
+    """Return the type of `a \\ b`."""
     left, right = _exact(a), _exact(b)
     if left is not None and right is not None:
         return exact_set(left - right, tags)  # type: ignore[arg-type]
@@ -138,7 +137,7 @@ def difference(a: Type, b: Type, tags: object) -> Type:
 
 
 def powerset(t: Type) -> Type:
-    """`SUBSET t`. It is not expanded, so that `t` need not be a set until it is."""
+    """Return the type of `SUBSET t`. The operator is lazy, so it does not fail if `t` is not a set."""
     if t is NEVER:
         return NEVER
     exact = _exact(t)
@@ -149,7 +148,7 @@ def powerset(t: Type) -> Type:
 
 
 def big_union(t: Type, tags: object) -> Type:
-    """`UNION t`."""
+    """Return the type of `UNION t`."""
     exact = _exact(t)
     if exact is not None and all(type(part) is frozenset for part in exact):
         return exact_set(frozenset().union(*exact), tags)  # type: ignore[arg-type]
@@ -157,14 +156,14 @@ def big_union(t: Type, tags: object) -> Type:
 
 
 def function_set(a: Type, b: Type, tags: object) -> Type:
-    """`[a -> b]`. It is not expanded, so that these need not be sets until it is."""
+    """Return the type of `[a -> b]`. The operator is lazy, so it does not fail if the operands are not sets."""
     if NEVER in (a, b):
         return NEVER
     return set_of(function_over(a, elements_of(b), tags))  # type: ignore[arg-type]
 
 
 def cardinality(t: Type) -> Type:
-    """`Cardinality(t)`."""
+    """Return the type of `Cardinality(t)`."""
     exact = _exact(t)
     if exact is not None:
         return IntType(len(exact), len(exact))

@@ -1,0 +1,634 @@
+"""The lattice of types: join, inclusion, intersection and membership, which are mutually recursive.
+
+Booleans, integers, strings, model values and sets are joined kind by kind. Functions stay separate parts of a union if
+their domains differ: records by their fields and tag, tuples by their length, others by their constant domain. If there
+are too many parts, or one has a varying domain, tuples merge into a sequence type and other functions into a map.
+
+For soundness, every approximation errs on one side: `leq` may answer False for a true inclusion, and `meet` and
+`without` may keep values that they could remove.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Callable, Iterable, Iterator, Mapping
+from functools import lru_cache
+from typing import Any, Final
+
+from ..diagnostics import EvaluationError
+from ..values import sets
+from ..values.core import Bool, Domain, LazyFunction, ModelValue, Value, domain_of, expanded, sequence_domain
+from ..values.sets import LazySet, as_frozenset
+from ..values.text import show
+from .types import (
+    EXACT_LIMIT,
+    FUNCTION_TYPES,
+    INT,
+    NAT,
+    NEVER,
+    POINTWISE_LIMIT,
+    POSITIVE,
+    STR,
+    TAG_LIMIT,
+    AnyType,
+    BoolType,
+    FunctionType,
+    IntType,
+    MapType,
+    ModelType,
+    Reason,
+    SeqType,
+    SetType,
+    StrType,
+    StructType,
+    Type,
+    UnionType,
+    atom_type,
+    atoms_of,
+    map_of,
+    parts_of,
+    seq_of,
+    set_of,
+)
+
+ATOM_LIMIT: Final = 256
+"""The most strings or model values that a type lists individually."""
+TUPLE_LENGTHS: Final = 4
+"""The most tuple lengths that a union keeps apart. Above it, the tuples merge into a sequence type."""
+DOMAIN_VARIANTS: Final = 8
+"""The most constant domains (records and tuples aside) that a union keeps apart. Above it, they merge into a map."""
+RECORD_VARIANTS: Final = 64
+"""The most record variants that a union keeps apart. Above it, they merge into a map."""
+DOMAIN_LIMIT: Final = 1024
+"""The largest domain that a structure may have. Above it, the function becomes a sequence or map."""
+MAX_INSPECTED_ELEMENTS: Final = 100_000
+"""The largest constant set whose elements are inspected. A larger one has elements of type Any."""
+
+Tags = Mapping[Domain, Value]
+"""Maps the field set of a record to its tag: the field that distinguishes the variants of such records."""
+
+NO_TAGS: Final[Tags] = {}
+
+TOO_LARGE: Final = Reason("the set has too many elements to inspect")
+NOT_ENUMERABLE: Final = Reason("a set or function of this constant cannot be enumerated")
+ANYTHING: Final = Reason("the set of all values")
+
+
+# --- joins -----------------------------------------------------------------------------------------------------------
+
+
+@lru_cache(maxsize=1 << 16)
+def join(a: Type, b: Type) -> Type:
+    """Return the least type that includes both `a` and `b`."""
+    return a if a is b else join_all((a, b))
+
+
+def join_all(types: Iterable[Type]) -> Type:
+    """Return the least type that includes all of `types`."""
+    return _join_distinct(*dict.fromkeys(types))
+
+
+@lru_cache(maxsize=1 << 16)
+def _join_distinct(*types: Type) -> Type:
+    parts = dict.fromkeys(part for t in types for part in parts_of(t))
+    if len(parts) <= 1:
+        return next(iter(parts), NEVER)
+    kinds: dict[object, list[Type]] = {}
+    for part in parts:
+        kind = "function" if isinstance(part, FUNCTION_TYPES) else type(part)
+        kinds.setdefault(kind, []).append(part)
+    if AnyType in kinds:
+        return min(kinds[AnyType], key=lambda part: part.reason.order)  # type: ignore[attr-defined]
+    joined: list[Type] = []
+    for kind, combine in _JOINS.items():
+        if kind in kinds:
+            joined.extend(combine(kinds[kind]))  # type: ignore[arg-type]
+    return joined[0] if len(joined) == 1 else UnionType(tuple(joined))
+
+
+def _join_booleans(parts: list[BoolType]) -> list[Type]:
+    return [BoolType(frozenset().union(*(part.values for part in parts)))]
+
+
+def _join_integers(parts: list[IntType]) -> list[Type]:
+    lows, highs = [part.low for part in parts], [part.high for part in parts]
+    low = None if None in lows else min(lows)  # type: ignore[type-var]
+    high = None if None in highs else max(highs)  # type: ignore[type-var]
+    return [IntType(low, high)]
+
+
+def _all_atoms(parts: list[StrType] | list[ModelType]) -> frozenset[Value] | None:
+    found: set[Value] = set()
+    for part in parts:
+        if part.atoms is None:
+            return None
+        found |= part.atoms
+    return frozenset(found) if len(found) <= ATOM_LIMIT else None
+
+
+def _join_strings(parts: list[StrType]) -> list[Type]:
+    return [StrType(_all_atoms(parts))]
+
+
+def _join_model_values(parts: list[ModelType]) -> list[Type]:
+    return [ModelType(_all_atoms(parts))]
+
+
+def _join_sets(parts: list[SetType]) -> list[Type]:
+    if len(parts) == 1:
+        return [*parts]
+    return [SetType(join_all(part.element for part in parts), None, all(part.is_segment for part in parts))]
+
+
+# --- joins of functions -----------------------------------------------------------------------------------------------
+
+
+def _join_functions(parts: list[FunctionType]) -> list[Type]:
+    """Join function types into parts with distinct domains, in a canonical order."""
+    structs = _merged([part for part in parts if type(part) is StructType])
+    sequence = _joined_sequence([part.element for part in parts if type(part) is SeqType])
+    maps = [part for part in parts if type(part) is MapType]
+    tuples = {part.domain for part in structs if part.domain.is_sequence}
+    if sequence is not None or len(tuples) > TUPLE_LENGTHS or (len(tuples) > 1 and sequence_domain(0) in tuples):
+        elements = [result for part in structs if part.domain.is_sequence for result in part.results]
+        structs = [part for part in structs if not part.domain.is_sequence]
+        sequence = seq_of(join_all([*elements, *([] if sequence is None else [sequence])]))
+        if type(sequence) is StructType:
+            structs, sequence = [*structs, sequence], None
+    if maps or _are_too_many(structs):
+        return _as_maps(maps, structs, sequence)
+    return sorted([*structs, *([sequence] if type(sequence) is SeqType else [])], key=_order)
+
+
+def _joined_sequence(elements: list[Type]) -> Type | None:
+    return join_all(elements) if elements else None
+
+
+def _merged(structs: list[StructType]) -> list[StructType]:
+    """Join structures with the same domain. Keep one per tag value if they all have a known tag."""
+    if len(structs) <= 1:
+        return structs
+    groups: dict[Domain, list[StructType]] = {}
+    for part in structs:
+        groups.setdefault(part.domain, []).append(part)
+    merged: list[StructType] = []
+    for domain, group in groups.items():
+        tag = next((part.tag for part in group if part.tag is not None), None)
+        group = [part if part.tag == tag else StructType(domain, part.results, tag) for part in group]
+        tag_values = {part.tag_value for part in group}
+        if None in tag_values or len(tag_values) > TAG_LIMIT:
+            merged.append(_pointwise(group))
+        else:
+            merged.extend(_pointwise([part for part in group if part.tag_value == value]) for value in tag_values)
+    return merged
+
+
+def _pointwise(group: list[StructType]) -> StructType:
+    """Join structures of the same domain key by key."""
+    first = group[0]
+    if all(part is first for part in group):
+        return first
+    if all(part.is_uniform for part in group):
+        return StructType(first.domain, (join_all(part.results[0] for part in group),), first.tag)
+    results = tuple(map(join_all, zip(*(part.pointwise for part in group), strict=True)))
+    return StructType(first.domain, compressed(results), first.tag)
+
+
+def compressed(results: tuple[Type, ...]) -> tuple[Type, ...]:
+    """Reduce `results` to a single type if all are the same."""
+    return results[:1] if len(results) > 1 and all(result is results[0] for result in results) else results
+
+
+def _is_record(part: StructType) -> bool:
+    return all(type(key) is str for key in part.domain)
+
+
+def _are_too_many(structs: list[StructType]) -> bool:
+    records = sum(1 for part in structs if _is_record(part))
+    others = sum(1 for part in structs if not _is_record(part) and not part.domain.is_sequence)
+    return records > RECORD_VARIANTS or others > DOMAIN_VARIANTS
+
+
+def _as_maps(maps: list[MapType], structs: list[StructType], sequence: Type | None) -> list[Type]:
+    """Merge the parts into one map. Structures with keys outside it stay separate, unless there are too many."""
+    keys = [part.key for part in maps]
+    results = [part.result for part in maps]
+    if type(sequence) is SeqType:
+        keys.append(POSITIVE)
+        results.append(sequence.element)
+    left = structs
+    while left:
+        key = join_all(keys)
+        taken = left if _are_too_many(left) else [part for part in left if all(belongs(k, key) for k in part.domain)]
+        if not taken:
+            break
+        keys.extend(keys_of(part.domain) for part in taken)
+        results.extend(result for part in taken for result in part.results)
+        left = [part for part in left if part not in taken]
+    return sorted([*left, map_of(join_all(keys), join_all(results))], key=_order)
+
+
+def keys_of(domain: Domain) -> Type:
+    """Return the type of the keys of a domain."""
+    return _type_of_each(domain.as_set)
+
+
+@lru_cache(maxsize=1 << 12)
+def _type_of_each(keys: frozenset[Value]) -> Type:
+    return join_all(type_of(key) for key in keys)
+
+
+@lru_cache(maxsize=1 << 14)
+def _order(part: Type) -> tuple[object, ...]:
+    """Return the sort key of a function part: structures by size and keys, then sequences, then maps."""
+    if type(part) is not StructType:
+        return (type(part) is MapType, 1 << 30)
+    return (False, len(part.domain), [show(key) for key in part.domain.keys_in_order], str(part.tag_value))
+
+
+def struct(domain: Domain, results: tuple[Type, ...], tag: Value | None) -> Type:
+    """Build the type of the functions with this domain, as a union of variants if the tag has several values.
+
+    `results` has one type per key, or a single type for all keys. If any of them is NEVER, so is the result.
+    """
+    if any(result is NEVER for result in results) and len(domain):
+        return NEVER
+    if not len(domain):
+        return StructType(domain, (), None)
+    if len(domain) > DOMAIN_LIMIT:
+        return seq_of(join_all(results)) if domain.is_sequence else map_of(keys_of(domain), join_all(results))
+    if len(domain) > POINTWISE_LIMIT and len(results) > 1:
+        results = (join_all(results),)
+    results = compressed(results)
+    whole = StructType(domain, results, tag if tag in domain else None)
+    if whole.tag is None or whole.tag_value is not None:
+        return whole
+    atoms = atoms_of(whole.at(tag) or NEVER)
+    if atoms is None or len(atoms) > TAG_LIMIT:
+        return whole
+    place = domain[tag] - 1
+    pointwise = whole.pointwise
+    variants = [
+        StructType(domain, compressed((*pointwise[:place], atom_type(atom), *pointwise[place + 1 :])), tag)
+        for atom in atoms
+    ]
+    return join_all(variants)
+
+
+def function_over(keys: Type, result: Type, tags: Tags = NO_TAGS) -> Type:
+    """Return the type of the functions whose domain is a set of type `keys` and whose values have type `result`."""
+    found: list[Type] = []
+    for part in parts_of(keys):
+        if type(part) is AnyType:
+            found.append(map_of(part, result))
+        elif type(part) is SetType:
+            domain = None if part.exact is None else known_domain(part.exact)
+            if domain is not None:
+                found.append(struct(domain, (result,), tags.get(domain)))
+            elif part.is_segment:
+                found.append(seq_of(result))
+            else:
+                found.append(map_of(part.element, result))
+    return join_all(found)
+
+
+def known_domain(keys: frozenset[Value]) -> Domain | None:
+    """Return the domain with these keys, or None if they are incomparable or too many."""
+    if len(keys) > DOMAIN_LIMIT:
+        return None
+    try:
+        return domain_of(keys)
+    except EvaluationError:
+        return None
+
+
+_JOINS: Final[dict[object, Callable[..., list[Type]]]] = {
+    BoolType: _join_booleans,
+    IntType: _join_integers,
+    StrType: _join_strings,
+    ModelType: _join_model_values,
+    SetType: _join_sets,
+    "function": _join_functions,
+}
+
+
+# --- types of values --------------------------------------------------------------------------------------------------
+
+
+def type_of(value: Value, tags: Tags = NO_TAGS) -> Type:
+    """Return the least type that contains `value`."""
+    kind = type(value)
+    if kind is int:
+        return IntType(value, value)
+    if kind is Bool:
+        return BoolType(frozenset((value,)))
+    if kind is str or kind is ModelValue:
+        return atom_type(value)
+    if kind is frozenset:
+        return exact_set(value, tags)
+    if kind is tuple:
+        return struct(value[0], tuple(type_of(item, tags) for item in value[1:]), tags.get(value[0]))
+    if isinstance(value, LazyFunction):
+        return AnyType(NOT_ENUMERABLE)
+    return _type_of_lazy(value, tags)
+
+
+def exact_set(elements: frozenset[Value], tags: Tags = NO_TAGS) -> Type:
+    """Return the type that contains only this set, or a wider type if the set is large."""
+    if len(elements) > MAX_INSPECTED_ELEMENTS:
+        return set_of(AnyType(TOO_LARGE))
+    element = join_all({type_of(value, tags) for value in elements})
+    is_segment = all(type(value) is int and 1 <= value <= len(elements) for value in elements)
+    return SetType(element, elements if len(elements) <= EXACT_LIMIT else None, is_segment)
+
+
+@lru_cache(maxsize=1 << 14)
+def elements_of(t: Type) -> Type:
+    """Return the type of the elements of the sets in `t`."""
+    return join_all(
+        part.element if type(part) is SetType else part for part in parts_of(t) if type(part) in (SetType, AnyType)
+    )
+
+
+def _type_of_lazy(value: Value, tags: Tags) -> Type:
+    """Return the type of a lazy set without expanding it, unless it is a small interval."""
+    match value:
+        case sets.Infinite():
+            known = {"Nat": NAT, "Int": INT, "STRING": STR}
+            return set_of(known.get(value.name, AnyType(ANYTHING)))
+        case sets.Interval():
+            if value.size() <= EXACT_LIMIT:
+                return exact_set(sets.as_frozenset(value))
+            return SetType(IntType(value.low, value.high), None, value.low == 1)
+        case sets.Subset():
+            return set_of(set_of(elements_of(type_of(value.base, tags))))
+        case sets.FunctionSet():
+            result = elements_of(type_of(value.range, tags))
+            return set_of(function_over(type_of(value.domain, tags), result, tags))
+        case sets.RecordSet():
+            results = tuple(elements_of(type_of(part, tags)) for part in value.sets)
+            return set_of(struct(value.domain, results, tags.get(value.domain)))
+        case sets.Product():
+            results = tuple(elements_of(type_of(part, tags)) for part in value.sets)
+            return set_of(struct(sequence_domain(len(results)), results, None))
+        case sets.Sequences():
+            return set_of(seq_of(elements_of(type_of(value.base, tags))))
+        case sets.Combined():
+            return _type_of_combined(value, tags)
+        case _:
+            return set_of(AnyType(NOT_ENUMERABLE))
+
+
+def _type_of_combined(value: sets.Combined, tags: Tags) -> Type:
+    """Return the type of a lazy union, intersection, difference or filter. A filter's predicate is ignored."""
+    parts = [type_of(part, tags) for part in value.parts]
+    if value.source is None:
+        return set_of(join_all(map(elements_of, parts)))
+    other = parts[-1]
+    if value.symbol == "\\" and type(other) is SetType and other.exact is not None:
+        return set_of(without(elements_of(parts[0]), other.exact))
+    if value.symbol == "\\cap":
+        return set_of(meet(elements_of(parts[0]), elements_of(other)))
+    return set_of(elements_of(type_of(value.source, tags)))
+
+
+# --- membership -------------------------------------------------------------------------------------------------------
+
+
+def belongs(value: Value, t: Type) -> bool:
+    """Test whether `value` is one of the values of type `t`."""
+    return any(_belongs_to_part(value, part) for part in parts_of(t))
+
+
+def _belongs_to_part(value: Value, t: Type) -> bool:
+    match t:
+        case AnyType():
+            return True
+        case BoolType():
+            return type(value) is Bool and value in t.values
+        case IntType():
+            return type(value) is int and (t.low is None or t.low <= value) and (t.high is None or value <= t.high)
+        case StrType():
+            return type(value) is str and (t.atoms is None or value in t.atoms)
+        case ModelType():
+            return type(value) is ModelValue and (t.atoms is None or value in t.atoms)
+        case SetType():
+            return _is_in_sets(value, t)
+        case _:
+            return _is_in_functions(expanded(value), t)
+
+
+def _is_in_sets(value: Value, t: SetType) -> bool:
+    if isinstance(value, LazySet) and not value.is_finite():
+        return t.exact is None and not t.is_segment and _infinite_within(value, t.element)
+    if type(value) is not frozenset and not isinstance(value, LazySet):
+        return False
+    elements = as_frozenset(value)
+    if t.exact is not None and elements != t.exact:
+        return False
+    if t.is_segment and not all(type(x) is int and 1 <= x <= len(elements) for x in elements):
+        return False
+    return all(belongs(element, t.element) for element in elements)
+
+
+def _infinite_within(values: LazySet, element: Type) -> bool:
+    """Test whether the definition of an infinite set shows that its elements have type `element`."""
+    return leq(elements_of(type_of(values)), element)
+
+
+def _is_in_functions(value: Value, t: Type) -> bool:
+    if type(value) is not tuple:
+        return False
+    domain = value[0]
+    match t:
+        case StructType():
+            if domain is not t.domain:
+                return False
+            return all(belongs(item, result) for item, result in zip(value[1:], t.pointwise, strict=True))
+        case SeqType():
+            return domain.is_sequence and all(belongs(item, t.element) for item in value[1:])
+        case MapType():
+            return all(belongs(key, t.key) for key in domain) and all(belongs(item, t.result) for item in value[1:])
+        case _:
+            return False
+
+
+# --- inclusion -------------------------------------------------------------------------------------------------------
+
+
+@lru_cache(maxsize=1 << 16)
+def leq(a: Type, b: Type) -> bool:
+    """Test whether `a` is included in `b`, comparing their parts pairwise. False may be a false negative."""
+    if a is b or type(b) is AnyType:
+        return True
+    return all(any(_part_leq(part, other) for other in parts_of(b)) for part in _tagged(parts_of(a), b))
+
+
+def _tagged(parts: tuple[Type, ...], by: Type) -> Iterator[Type]:
+    """Yield `parts`, splitting untagged records by the tag that `by` uses for the same fields."""
+    tags = {part.domain: part.tag for part in parts_of(by) if type(part) is StructType and part.tag is not None}
+    for part in parts:
+        if type(part) is StructType and part.tag is None and part.domain in tags:
+            yield from parts_of(struct(part.domain, part.results, tags[part.domain]))
+        else:
+            yield part
+
+
+def _part_leq(a: Type, b: Type) -> bool:
+    if a is b:
+        return True
+    match a, b:
+        case BoolType(), BoolType():
+            return a.values <= b.values
+        case IntType(), IntType():
+            is_above = b.low is None or (a.low is not None and a.low >= b.low)
+            return is_above and (b.high is None or (a.high is not None and a.high <= b.high))
+        case (StrType(), StrType()) | (ModelType(), ModelType()):
+            return b.atoms is None or (a.atoms is not None and a.atoms <= b.atoms)
+        case SetType(), SetType():
+            if b.exact is not None:
+                return a.exact == b.exact
+            return (a.is_segment or not b.is_segment) and leq(a.element, b.element)
+        case StructType(), _:
+            return _struct_leq(a, b)
+        case SeqType(), SeqType():
+            return leq(a.element, b.element)
+        case SeqType(), MapType():
+            return leq(POSITIVE, b.key) and leq(a.element, b.result)
+        case MapType(), MapType():
+            return leq(a.key, b.key) and leq(a.result, b.result)
+        case _:
+            return False
+
+
+def _struct_leq(a: StructType, b: Type) -> bool:
+    match b:
+        case StructType():
+            if a.domain is not b.domain:
+                return False
+            if a.is_uniform and b.is_uniform:
+                return all(map(leq, a.results, b.results))
+            return all(map(leq, a.pointwise, b.pointwise))
+        case SeqType():
+            return a.domain.is_sequence and all(leq(result, b.element) for result in a.results)
+        case MapType():
+            return all(leq(result, b.result) for result in a.results) and all(belongs(key, b.key) for key in a.domain)
+        case _:
+            return False
+
+
+# --- intersection ----------------------------------------------------------------------------------------------------
+
+
+@lru_cache(maxsize=1 << 16)
+def meet(a: Type, b: Type) -> Type:
+    """Return a type that includes all values common to `a` and `b`."""
+    if a is b or type(b) is AnyType:
+        return a
+    if type(a) is AnyType:
+        return b
+    return join_all(_meet_parts(x, y) for x in parts_of(a) for y in parts_of(b))
+
+
+def _meet_parts(a: Type, b: Type) -> Type:
+    if a is b:
+        return a
+    match a, b:
+        case BoolType(), BoolType():
+            values = a.values & b.values
+            return BoolType(values) if values else NEVER
+        case IntType(), IntType():
+            low = b.low if a.low is None else a.low if b.low is None else max(a.low, b.low)
+            high = b.high if a.high is None else a.high if b.high is None else min(a.high, b.high)
+            return interval(low, high)
+        case (StrType(), StrType()) | (ModelType(), ModelType()):
+            if a.atoms is None or b.atoms is None:
+                return b if a.atoms is None else a
+            return _of_atoms(a, a.atoms & b.atoms)
+        case SetType(), SetType():
+            return _meet_sets(a, b)
+        case _ if isinstance(a, FUNCTION_TYPES) and isinstance(b, FUNCTION_TYPES):
+            return _meet_functions(a, b)
+        case _:
+            return NEVER
+
+
+def _of_atoms(t: StrType | ModelType, atoms: frozenset[Any]) -> Type:
+    """Return the string or model value type, like `t`, that has exactly these atoms."""
+    if not atoms:
+        return NEVER
+    return StrType(atoms) if type(t) is StrType else ModelType(atoms)
+
+
+def interval(low: int | None, high: int | None) -> Type:
+    """Return the type of the integers from `low` to `high`, or NEVER if there are none."""
+    return NEVER if low is not None and high is not None and low > high else IntType(low, high)
+
+
+def _meet_sets(a: SetType, b: SetType) -> Type:
+    for one, other in ((a, b), (b, a)):
+        if one.exact is not None:
+            return one if belongs(one.exact, other) else NEVER
+    element = meet(a.element, b.element)
+    return exact_set(frozenset()) if element is NEVER else SetType(element, None, a.is_segment or b.is_segment)
+
+
+def _meet_functions(a: FunctionType, b: FunctionType) -> Type:
+    match a, b:
+        case StructType(), _:
+            return _meet_struct(a, b)
+        case _, StructType():
+            return _meet_struct(b, a)
+        case SeqType(), SeqType():
+            return seq_of(meet(a.element, b.element))
+        case SeqType(), MapType():
+            return seq_of(meet(a.element, b.result) if meet(POSITIVE, b.key) is not NEVER else NEVER)
+        case MapType(), SeqType():
+            return _meet_functions(b, a)
+        case _:
+            assert type(a) is MapType and type(b) is MapType
+            return map_of(meet(a.key, b.key), meet(a.result, b.result))
+
+
+def _meet_struct(a: StructType, b: FunctionType) -> Type:
+    match b:
+        case StructType():
+            if a.domain is not b.domain:
+                return NEVER
+            return struct(a.domain, tuple(map(meet, a.pointwise, b.pointwise)), a.tag if b.tag is None else b.tag)
+        case SeqType():
+            if not a.domain.is_sequence:
+                return NEVER
+            return struct(a.domain, tuple(meet(result, b.element) for result in a.results), a.tag)
+        case MapType():
+            if not all(belongs(key, b.key) for key in a.domain):
+                return NEVER
+            return struct(a.domain, tuple(meet(result, b.result) for result in a.results), a.tag)
+
+
+# --- difference ------------------------------------------------------------------------------------------------------
+
+
+def without(t: Type, values: frozenset[Value]) -> Type:
+    """Remove `values` from `t` where its form allows: atoms, and integers at either end of a range."""
+    return join_all(_part_without(part, values) for part in parts_of(t))
+
+
+def _part_without(t: Type, values: frozenset[Value]) -> Type:
+    match t:
+        case BoolType():
+            return BoolType(t.values - values) if t.values - values else NEVER
+        case StrType() | ModelType() if t.atoms is not None:
+            return _of_atoms(t, t.atoms - values)
+        case IntType():
+            low, high = t.low, t.high
+            while low is not None and low in values and (high is None or low <= high):
+                low += 1
+            while high is not None and high in values and (low is None or low <= high):
+                high -= 1
+            return interval(low, high)
+        case SetType() if t.exact is not None and t.exact in values:
+            return NEVER
+        case StructType() if not len(t.domain) and (t.domain,) in values:
+            return NEVER
+        case _:
+            return t
