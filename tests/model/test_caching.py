@@ -1,4 +1,4 @@
-"""Where what takes long is kept, and that what is kept of the grammar changes nothing."""
+"""Tests the location of the disk cache, and that cached parser tables and syntax trees do not change results."""
 
 from __future__ import annotations
 
@@ -23,37 +23,39 @@ def parsed() -> str:
     return repr(parse_module(SOURCE))
 
 
-def test_the_users_choice_comes_first(monkeypatch: pytest.MonkeyPatch, tmp_path: Path) -> None:
+def test_the_environment_variable_sets_the_folder(monkeypatch: pytest.MonkeyPatch, tmp_path: Path) -> None:
     monkeypatch.setenv(CACHE_VARIABLE, str(tmp_path / "mine"))
     assert cache_folder() == tmp_path / "mine"
 
 
-def test_the_cache_is_in_the_folder_of_the_user(monkeypatch: pytest.MonkeyPatch, tmp_path: Path) -> None:
+def test_the_default_folder_is_the_user_cache(monkeypatch: pytest.MonkeyPatch, tmp_path: Path) -> None:
     monkeypatch.delenv(CACHE_VARIABLE)
     monkeypatch.setattr(caching.sys, "platform", "linux")
     monkeypatch.setenv("XDG_CACHE_HOME", str(tmp_path))
     assert cache_folder() == tmp_path / "comitia"
 
 
-def test_the_grammar_is_kept(monkeypatch: pytest.MonkeyPatch, tmp_path: Path) -> None:
+def test_parser_tables_are_cached(monkeypatch: pytest.MonkeyPatch, tmp_path: Path) -> None:
     monkeypatch.setenv(CACHE_VARIABLE, str(tmp_path / "new"))
     first = parsed()
-    (tree_cache,) = (tmp_path / "new").iterdir()
-    written = tree_cache.stat().st_mtime_ns
+    (entry,) = (tmp_path / "new").iterdir()
+    written = entry.stat().st_mtime_ns
     assert parsed() == first
-    assert tree_cache.stat().st_mtime_ns == written
+    assert entry.stat().st_mtime_ns == written
 
 
-@pytest.mark.parametrize("spoiled", [b"", b"nonsense\n", None])
-def test_what_is_kept_may_be_spoiled(monkeypatch: pytest.MonkeyPatch, tmp_path: Path, spoiled: bytes | None) -> None:
+@pytest.mark.parametrize("corrupt", [b"", b"nonsense\n", None])
+def test_corrupt_parser_tables_are_regenerated(
+    monkeypatch: pytest.MonkeyPatch, tmp_path: Path, corrupt: bytes | None
+) -> None:
     monkeypatch.setenv(CACHE_VARIABLE, str(tmp_path))
     first = parsed()
     (entry,) = tmp_path.iterdir()
-    entry.write_bytes(entry.read_bytes()[:-100] if spoiled is None else spoiled)
+    entry.write_bytes(entry.read_bytes()[:-100] if corrupt is None else corrupt)
     assert parsed() == first
 
 
-def test_there_may_be_no_place_for_it(monkeypatch: pytest.MonkeyPatch, tmp_path: Path) -> None:
+def test_parsing_works_if_the_cache_folder_is_unusable(monkeypatch: pytest.MonkeyPatch, tmp_path: Path) -> None:
     file = tmp_path / "file"
     file.write_text("")
     monkeypatch.setenv(CACHE_VARIABLE, str(file / "below"))
@@ -68,11 +70,11 @@ def written(path: Path, text: str = MODULE) -> Source:
     return Source(path.name, text, path)
 
 
-def test_a_module_is_kept_with_its_places(monkeypatch: pytest.MonkeyPatch, tmp_path: Path) -> None:
+def test_a_cached_tree_keeps_its_spans(monkeypatch: pytest.MonkeyPatch, tmp_path: Path) -> None:
     monkeypatch.setenv(CACHE_VARIABLE, str(tmp_path / "cache"))
     source = written(tmp_path / "M.tla")
     first = module_of(source, "M")
-    parses = counted(monkeypatch)
+    parses = record_parses(monkeypatch)
     again = module_of(source, "M")
     assert not parses
     assert repr(again) == repr(first) == repr(parse_module(source))
@@ -80,10 +82,10 @@ def test_a_module_is_kept_with_its_places(monkeypatch: pytest.MonkeyPatch, tmp_p
 
 
 @pytest.mark.parametrize("change", ["text", "path", "name", "parser"])
-def test_another_module_is_parsed(monkeypatch: pytest.MonkeyPatch, tmp_path: Path, change: str) -> None:
+def test_any_change_invalidates_a_cached_tree(monkeypatch: pytest.MonkeyPatch, tmp_path: Path, change: str) -> None:
     monkeypatch.setenv(CACHE_VARIABLE, str(tmp_path / "cache"))
     module_of(written(tmp_path / "M.tla"), "M")
-    parses = counted(monkeypatch)
+    parses = record_parses(monkeypatch)
     text = MODULE.replace("x > 0", "x > 1") if change == "text" else MODULE
     source = written(tmp_path / ("N.tla" if change == "path" else "M.tla"), text)
     if change == "parser":
@@ -93,26 +95,26 @@ def test_another_module_is_parsed(monkeypatch: pytest.MonkeyPatch, tmp_path: Pat
     assert repr(module) == repr(parse_module(source))
 
 
-def test_a_tree_that_is_spoiled_is_made_anew(monkeypatch: pytest.MonkeyPatch, tmp_path: Path) -> None:
+def test_a_corrupt_tree_is_regenerated(monkeypatch: pytest.MonkeyPatch, tmp_path: Path) -> None:
     monkeypatch.setenv(CACHE_VARIABLE, str(tmp_path / "cache"))
     source = written(tmp_path / "M.tla")
     module_of(source, "M")
     (file,) = (tmp_path / "cache").glob("tree-*")
     data = file.read_bytes()
-    for spoiled in (b"", data[:-1], data[:-9] + b"12345678" + data[-1:], b"\0" * len(data)):
-        file.write_bytes(spoiled)
+    for corrupt in (b"", data[:-1], data[:-9] + b"12345678" + data[-1:], b"\0" * len(data)):
+        file.write_bytes(corrupt)
         assert repr(module_of(source, "M")) == repr(parse_module(source))
         assert file.read_bytes() == data
 
 
-def test_what_is_nested_too_deep_to_be_kept(monkeypatch: pytest.MonkeyPatch, tmp_path: Path) -> None:
+def test_a_tree_too_deep_to_pickle_is_still_parsed(monkeypatch: pytest.MonkeyPatch, tmp_path: Path) -> None:
     monkeypatch.setenv(CACHE_VARIABLE, str(tmp_path / "cache"))
     deep = MODULE.replace("x > 0", "~" * 400 + "(x > 0)")
     assert isinstance(module_of(written(tmp_path / "M.tla", deep), "M"), tree.Module)
 
 
-def counted(monkeypatch: pytest.MonkeyPatch) -> list[Source]:
-    """The texts that are parsed from now on."""
+def record_parses(monkeypatch: pytest.MonkeyPatch) -> list[Source]:
+    """Return a list that collects every source that is parsed from now on."""
     parsed: list[Source] = []
 
     def parse(source: Source) -> tree.Module:

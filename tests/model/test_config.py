@@ -1,4 +1,4 @@
-"""The .cfg reader: what TLC's ModelConfig.java accepts, and what a user is told of the rest."""
+"""Tests the .cfg reader: it accepts what TLC's ModelConfig.java accepts, and gives located errors otherwise."""
 
 from __future__ import annotations
 
@@ -76,7 +76,7 @@ def test_lists_accumulate_over_statements(keyword: str, attribute: str) -> None:
     assert [name.name for name in getattr(config, attribute)] == ["A", "B", "C"]
 
 
-def test_an_empty_file_says_nothing() -> None:
+def test_an_empty_file_sets_nothing() -> None:
     config = read("")
     assert config == ModelConfig(end=config.end)
     assert config.check_deadlock is None
@@ -117,13 +117,13 @@ def test_values(text: str, expected: object) -> None:
 
 
 @pytest.mark.parametrize("text", ["1", "{a, {1}}", '"s"', "TRUE", "NEW", "{STATE, OTHER}"])
-def test_what_tlc_reads_is_plain(text: str) -> None:
+def test_values_that_tlc_accepts_are_plain(text: str) -> None:
     (assignment,) = read(f"CONSTANT C = {text} INIT I").assignments
     assert assignment.is_plain and not isinstance(assignment.value, Expression)
 
 
 @pytest.mark.parametrize("text", ["-1", "1..2", "<<a>>", "{-1}"])
-def test_what_goes_beyond_tlc_is_not(text: str) -> None:
+def test_values_that_tlc_rejects_are_not_plain(text: str) -> None:
     (assignment,) = read(f"CONSTANT C = {text} INIT I").assignments
     assert not assignment.is_plain and not isinstance(assignment.value, Expression)
 
@@ -161,7 +161,7 @@ def test_expressions(text: str, shape: str, after: str) -> None:
     assert len(config.assignments) + len(config.replacements) == 1 + ("=" in after or "<-" in after)
 
 
-def test_an_expression_keeps_its_place() -> None:
+def test_an_expression_keeps_its_span() -> None:
     (assignment,) = read("INIT I CONSTANT\n  C =\n   1 + {2} \\* comment\n").assignments
     assert assignment.value_span is not None and assignment.value_span.text == "1 + {2}"
     assert isinstance(assignment.value, Expression)
@@ -170,7 +170,7 @@ def test_an_expression_keeps_its_place() -> None:
     assert span.source.line(3) == "   1 + {2} \\* comment"
 
 
-def test_model_values_are_those_of_values() -> None:
+def test_model_values_come_from_literals_and_not_expressions() -> None:
     config = read('CONSTANTS S = {a} T = <<b, "c">> U = [d |-> e] V = {"f"} \\cup g')
     assert config.model_values == ["a", "b"]
     assert config.identifiers == ["a", "b"]
@@ -178,7 +178,7 @@ def test_model_values_are_those_of_values() -> None:
     assert config.expression_strings == ["c", "f"]
 
 
-def test_one_and_true_are_two_values() -> None:
+def test_one_and_true_are_distinct() -> None:
     assert len(value("{1, TRUE}")) == 2
 
 
@@ -197,7 +197,7 @@ def test_replacements() -> None:
     ]
 
 
-def test_an_operator_symbol_has_one_spelling() -> None:
+def test_operator_symbols_are_canonicalised() -> None:
     config = read(r"CONSTANTS \oplus <- Plus  =< <- Less")
     assert [r.name for r in config.replacements] == ["(+)", r"\leq"]
 
@@ -208,11 +208,11 @@ def test_assignment_in_a_module() -> None:
     assert assignment.value == values.model_value("NoHashVal")
 
 
-def test_a_name_that_looks_like_a_keyword_is_none() -> None:
+def test_a_name_may_resemble_a_keyword() -> None:
     assert [a.name for a in read("CONSTANT Constant = 1 INITIAL = 2").assignments] == ["Constant", "INITIAL"]
 
 
-def test_the_last_assignment_of_a_constant_comes_last() -> None:
+def test_repeated_assignments_keep_their_order() -> None:
     assert [a.value for a in read("CONSTANT N = 1\nCONSTANT N = 2").assignments] == [1, 2]
 
 
@@ -281,7 +281,7 @@ def test_a_misspelt_keyword_is_recognised(text: str, keyword: str) -> None:
     assert failure(text).hint == f"did you mean `{keyword}`?"
 
 
-def test_an_operator_that_is_given_line_by_line() -> None:
+def test_an_operator_defined_as_a_table() -> None:
     first, second, third = read("CONSTANT F(1, {a}) = 2 F(2, b) = 2 * N\n M = 3").assignments
     a, b = values.model_value("a"), values.model_value("b")
     assert (first.name, first.arguments, first.value, first.is_plain) == ("F", (1, frozenset({a})), 2, True)
@@ -290,7 +290,7 @@ def test_an_operator_that_is_given_line_by_line() -> None:
 
 
 @pytest.mark.parametrize("keyword", ["_PERIODIC", "_RL_REWARD"])
-def test_what_has_no_meaning_here_is_left_out(keyword: str) -> None:
+def test_unsupported_statements_are_ignored_with_a_warning(keyword: str) -> None:
     config = read(f"INIT Init {keyword} P NEXT Next")
     assert config.next is not None and config.next.name == "Next"
     (warning,) = config.warnings
@@ -319,7 +319,7 @@ INIT Beyond
 """
 
 
-def test_a_configuration_in_the_file_of_its_module() -> None:
+def test_a_configuration_embedded_in_a_module_file() -> None:
     source = Source("specs/M.tla", WITH_MODULES)
     config = read_config(source)
     assert [(name.name, name.span.line) for name in config.names()] == [("Init", 9), ("Next", 10)]

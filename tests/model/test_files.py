@@ -1,4 +1,4 @@
-"""Text files as editors save them: every encoding and line end gives the same text, and places stay right."""
+"""Tests that every supported encoding and line ending decodes to the same text, with correct positions."""
 
 from __future__ import annotations
 
@@ -26,7 +26,7 @@ TEXT = 'x == "Zürich ∧"\ny == 2\n'
         TEXT.replace("\n", "\r").encode(),
     ],
 )
-def test_a_text_is_the_same_however_it_is_saved(data: bytes, tmp_path: Path) -> None:
+def test_all_encodings_give_the_same_text(data: bytes, tmp_path: Path) -> None:
     path = tmp_path / "M.tla"
     path.write_bytes(data)
     source = read_source(path)
@@ -35,7 +35,7 @@ def test_a_text_is_the_same_however_it_is_saved(data: bytes, tmp_path: Path) -> 
     assert not source.undecoded
 
 
-def test_bytes_that_are_not_utf_8_are_windows_1252_and_change_no_others() -> None:
+def test_invalid_utf_8_bytes_are_read_as_windows_1252() -> None:
     source = decode(b"\\* d\xe9j\xe0\r\n" + 'x == "é"'.encode() + b" \\* \x80\x81", "M.tla")
     assert source.text == '\\* déjà\nx == "é" \\* €\x81'
     places = [source.place(offset) for offset in source.undecoded]
@@ -47,5 +47,5 @@ def test_damaged_utf_16_is_an_error_that_names_the_line() -> None:
         decode("a\nb".encode("utf-16") + b"\x00\xd8", "M.tla")
 
 
-def test_a_checkpoint_keeps_the_line_ends_that_were_saved() -> None:
+def test_the_original_line_endings_are_kept() -> None:
     assert decode(b"a\r\nb", "M.tla").saved == "a\r\nb"

@@ -1,4 +1,4 @@
-"""Cycles are collected again where they were before."""
+"""Tests that `gc_paused` restores the garbage collector's previous state."""
 
 from __future__ import annotations
 
@@ -9,7 +9,7 @@ from comitia.model.gc_pause import gc_paused
 
 
 @pytest.mark.parametrize("was", [True, False])
-def test_collection_goes_on_as_before(was: bool) -> None:
+def test_the_previous_state_is_restored_after_an_exception(was: bool) -> None:
     before = gc.isenabled()
     (gc.enable if was else gc.disable)()
     try:

@@ -1,4 +1,4 @@
-"""Algorithms that wait for their translation, and translations that are out of date."""
+"""Tests the detection of untranslated PlusCal algorithms and outdated translations."""
 
 from __future__ import annotations
 
@@ -49,7 +49,7 @@ def warnings(folder: Path, algorithm: str, translation: str, after: str = "") ->
     return [warning.removeprefix(f"{folder}/") for warning in problem.warnings]
 
 
-def test_a_translation_that_is_up_to_date(tmp_path: Path) -> None:
+def test_an_up_to_date_translation_gives_no_warning(tmp_path: Path) -> None:
     assert warnings(tmp_path, ALGORITHM, TRANSLATION) == []
 
 
@@ -61,7 +61,7 @@ def test_a_translation_that_is_up_to_date(tmp_path: Path) -> None:
         ("Add(1, 8);", "Add(1, 8); total := n;", "13:16", "total"),
     ],
 )
-def test_an_algorithm_that_has_changed(old: str, new: str, place: str, word: str, tmp_path: Path) -> None:
+def test_a_changed_algorithm_gives_a_warning(old: str, new: str, place: str, word: str, tmp_path: Path) -> None:
     changed = ALGORITHM.replace(old, new)
     assert warnings(tmp_path, changed, TRANSLATION) == [
         f"Counter.tla:{place}: the PlusCal algorithm has changed since it was translated: "
@@ -71,12 +71,12 @@ def test_an_algorithm_that_has_changed(old: str, new: str, place: str, word: str
     assert warnings(tmp_path, changed, unmarked) == []
 
 
-def test_a_translation_that_was_changed(tmp_path: Path) -> None:
+def test_an_edited_translation_gives_a_warning(tmp_path: Path) -> None:
     (warning,) = warnings(tmp_path, ALGORITHM, TRANSLATION.replace("n + 1", "n + 2 - 1"))
     assert warning == "Counter.tla:16:1: the translation of the PlusCal algorithm has been changed by hand"
 
 
-def test_what_an_algorithm_without_translation_lacks(tmp_path: Path) -> None:
+def test_errors_mention_a_missing_translation(tmp_path: Path) -> None:
     with pytest.raises(ConfigError, match="`Spec` is not defined") as missing:
         warnings(tmp_path, ALGORITHM, "")
     with pytest.raises(SemanticError, match="unknown name `pc`") as unknown:

@@ -1,4 +1,4 @@
-"""A module and a configuration make a Problem: constants, the parts of a specification, the kinds of property."""
+"""Tests `build_problem`: constants and overrides, the splitting of specifications and properties, and warnings."""
 
 from __future__ import annotations
 
@@ -55,25 +55,25 @@ def test_constants() -> None:
     assert {c.name: value for c, value in found.constants.items()} == {"N": 2, "Op": found.module.definitions["Id"]}
 
 
-def test_a_constant_by_an_expression() -> None:
+def test_a_constant_assigned_an_expression() -> None:
     found = problem("INIT Init NEXT Next", constants="CONSTANTS N = Other + 1 Op <- Id")
     assert shape(found.constants[found.module.constants["N"]]) == "N == +(Other, 1)"
 
 
-def test_an_operator_by_one_value_for_all_arguments() -> None:
+def test_an_operator_assigned_one_value_for_all_arguments() -> None:
     found = problem("INIT Init NEXT Next CONSTANT Id = Other + 1", constants="CONSTANTS N = 1 Op = 2")
     assert found.constants[found.module.constants["Op"]] == 2
     assert shape(found.overrides[found.module.definitions["Id"]]) == "Id(a) == +(Other, 1)"
 
 
-def test_a_model_value_in_an_expression_is_that_of_a_plain_value() -> None:
+def test_an_expression_may_use_the_model_values_of_other_assignments() -> None:
     found = problem("INIT Init NEXT Next CONSTANT Other = [s \\in {a} |-> N]", "C == 0", "CONSTANTS N = <<a>> Op <- Id")
     values_by_name = {constant.name: value for constant, value in found.constants.items()}
     assert values_by_name["a"] == model_value("a")
     assert found.module.constants.keys() == {"N", "Op"}
 
 
-def test_an_operator_of_a_standard_module_by_an_expression() -> None:
+def test_a_standard_operator_assigned_an_expression() -> None:
     found = problem("INIT Init NEXT Next CONSTANT Nat = 0 .. Other")
     assert shape(found.overrides[found.module.stand_ins["Naturals", "Nat"]]) == "Nat == ..(0, Other)"
 
@@ -92,19 +92,19 @@ def test_an_operator_of_a_standard_module_by_an_expression() -> None:
         ("N = Twice + 1", "the value of `N` depends on itself: N → Twice → N"),
     ],
 )
-def test_expressions_that_have_no_meaning(constants: str, message: str) -> None:
+def test_invalid_expressions(constants: str, message: str) -> None:
     error = refused("INIT Init NEXT Next", "Twice == 2 * N", f"CONSTANTS {constants} Op <- Id")
     assert error.message == message
     assert error.span is not None and error.span.source.name == "Root.cfg"
     assert error.exit_code == 151
 
 
-def test_a_built_in_operator_for_a_constant() -> None:
+def test_a_constant_replaced_by_a_built_in_operator() -> None:
     found = problem("INIT Init NEXT Next", constants="CONSTANTS Op <- Id N <- Nat")
     assert shape(found.constants[found.module.constants["N"]]) == "Nat == Nat"
 
 
-def test_definitions_and_rows_replaced() -> None:
+def test_definitions_and_built_in_operators_are_overridden() -> None:
     found = problem("INIT Init NEXT Next CONSTANTS Other = 5 Small <- TypeOK Nat <- MyNat", "MyNat == 0..3")
     definitions = found.module.definitions
     assert found.overrides[definitions["Other"]] == 5
@@ -125,7 +125,7 @@ def test_replaced_in_one_module() -> None:
     assert definitions["g"] not in found.overrides
 
 
-def test_a_replacement_counts_for_levels() -> None:
+def test_levels_take_replacements_into_account() -> None:
     found = problem("INIT Init NEXT Next", "Q == Op(1)\nHigh(a) == x + a", "CONSTANTS N = 2 Op <- High")
     body = found.module.definitions["Q"].body
     assert found.module.levels.level_of(body) == Level.CONSTANT
@@ -198,7 +198,7 @@ SPECIFICATIONS = {
 
 
 @pytest.mark.parametrize(("formula", "expected"), SPECIFICATIONS.values(), ids=list(SPECIFICATIONS))
-def test_specification_taken_apart(formula: str, expected: tuple[str, str, list[str]]) -> None:
+def test_a_specification_is_split_into_its_parts(formula: str, expected: tuple[str, str, list[str]]) -> None:
     more = f"Fair == WF_vars(Next) /\\ SF_vars(Step(1))\nParts(a, b) == a /\\ [][Step(b)]_vars\nTest == {formula}"
     found = problem("SPECIFICATION Test", more)
     assert (shape(found.init), shape(found.next), [shape(f) for f in found.fairness]) == expected
@@ -249,7 +249,7 @@ def test_invariants() -> None:
     assert shapes(found.invariants) == [("TypeOK", "TypeOK"), ("Small", "Small")]
 
 
-def test_an_action_is_no_invariant() -> None:
+def test_an_action_cannot_be_an_invariant() -> None:
     error = refused("SPECIFICATION Spec INVARIANT Next")
     assert error.message == "`Next` cannot be used as INVARIANT"
     assert (error.expected, error.got) == ("a state function or a constant", "an action")
@@ -318,7 +318,7 @@ def test_refinement_by_an_instance() -> None:
     assert shapes(found.temporal_properties) == [("Refines", "Fairness[False, A!n, A!Next]")]
 
 
-def test_an_action_is_no_property() -> None:
+def test_an_action_cannot_be_a_property() -> None:
     error = refused("SPECIFICATION Spec PROPERTY Test", "Test == [Next]_vars")
     assert "the property `Test` is an action" in error.message
     assert error.hint == "write [][A]_v"
@@ -351,7 +351,7 @@ def test_a_name_that_is_replaced_means_its_replacement() -> None:
     assert "has been given a value" in refused("SPECIFICATION Spec INVARIANT Small CONSTANT Small = 1").message
 
 
-# --- what a configuration may not mean -------------------------------------------------------------------------------
+# --- warnings and invalid statements ----------------------------------------------------------------------------------
 
 
 @pytest.mark.parametrize(
@@ -373,7 +373,7 @@ def test_warnings(config: str, constants: str, warning: str) -> None:
 @pytest.mark.parametrize(
     "constants", ["CONSTANTS N = N Op <- Id", "CONSTANTS N = {a} a = a Op <- Id Other = Other", f"{CONSTANTS} N = 2"]
 )
-def test_what_is_meant_needs_no_warning(constants: str) -> None:
+def test_harmless_assignments_give_no_warning(constants: str) -> None:
     assert problem("SPECIFICATION Spec", "CONSTANT a\n", f"{constants} a = a").warnings == []
 
 
@@ -387,7 +387,7 @@ def test_what_is_meant_needs_no_warning(constants: str) -> None:
         ("_POSSIBLE Step", "`Step` cannot be used as _POSSIBLE: it takes arguments"),
     ],
 )
-def test_what_cannot_be(config: str, message: str) -> None:
+def test_invalid_tables_and_possible_statements(config: str, message: str) -> None:
     assert refused(f"SPECIFICATION Spec {config}").message == message
 
 
@@ -401,7 +401,7 @@ def test_what_cannot_be(config: str, message: str) -> None:
         ("INVARIANT Small", None),
     ],
 )
-def test_properties_that_say_little(config: str, warning: str | None) -> None:
+def test_ineffective_properties_give_a_warning(config: str, warning: str | None) -> None:
     more = "Live == <>(x = 1)\nAlways == []Small\nBoth == Live /\\ Always\nFair == Spec /\\ Live"
     found = problem(f"SPECIFICATION Fair {config}", more).warnings
     assert [warning in one for one in found] == [True] if warning else found == []

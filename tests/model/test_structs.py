@@ -1,4 +1,4 @@
-"""Structs are held against dataclasses of the same fields."""
+"""Compares `Struct` with dataclasses that have the same fields."""
 
 from __future__ import annotations
 
@@ -27,7 +27,7 @@ class Node(Struct):
 
 
 class Leaf(Node):
-    """No fields of its own."""
+    """A subclass that adds no fields."""
 
 
 class Counter(Struct, eq=True, frozen=False):  # type: ignore[call-arg]
@@ -60,28 +60,28 @@ ARGUMENTS: list[tuple[tuple[Any, ...], dict[str, Any]]] = [
 
 
 def outcome(kind: Any, values: tuple[Any, ...], named: dict[str, Any]) -> object:
-    """The fields of what is made, or the error with the name of the class left out."""
+    """Construct an instance and return its fields, or the TypeError's message without the class name."""
     try:
-        made = kind(*values, **named)
+        instance = kind(*values, **named)
     except TypeError as error:
         return str(error).rpartition("__init__()")[2]
-    return {name: getattr(made, name) for name in kind.__match_args__}
+    return {name: getattr(instance, name) for name in kind.__match_args__}
 
 
 @pytest.mark.parametrize(("values", "named"), ARGUMENTS)
-def test_it_takes_the_arguments_of_a_dataclass(values: tuple[Any, ...], named: dict[str, Any]) -> None:
-    for _ in range(2):  # the first object of a class is made in another way
+def test_the_constructor_matches_a_dataclass(values: tuple[Any, ...], named: dict[str, Any]) -> None:
+    for _ in range(2):  # the first instantiation generates `__init__`, so test the second too
         assert outcome(Point, values, named) == outcome(DataPoint, values, named)
         assert outcome(Named, values, named) == outcome(DataNamed, values, named)
 
 
-def test_a_default_that_is_made_is_made_anew() -> None:
+def test_a_default_factory_runs_for_each_instance() -> None:
     first, second = Named(1), Named(1)
     first.notes.append("a")
     assert second.notes == []
 
 
-def test_values_that_are_compared() -> None:
+def test_eq_structs_compare_by_value() -> None:
     assert Point(1) == Point(1, 2) != Point(1, 3)
     assert hash(Point(1)) == hash(Point(1, 2))
     assert Named(1) != Point(1)
@@ -91,7 +91,7 @@ def test_values_that_are_compared() -> None:
         hash(Counter())
 
 
-def test_identity_is_what_is_compared_otherwise() -> None:
+def test_other_structs_compare_by_identity() -> None:
     one, other = Leaf(1), Leaf(1)
     assert one == one != other
     assert len({one, other}) == 2
@@ -118,11 +118,11 @@ def test_patterns_and_names() -> None:
     assert names_of(Leaf(1)) == ("place",)
 
 
-def test_it_is_shown_as_a_dataclass_is() -> None:
+def test_repr_matches_a_dataclass() -> None:
     assert repr(Named(1, name="a")) == repr(DataNamed(1, name="a")).replace("Data", "")
 
 
-def test_it_is_pickled() -> None:
+def test_a_struct_can_be_pickled() -> None:
     assert pickle.loads(pickle.dumps(Named(1, 3, "a", ["b"]))) == Named(1, 3, "a", ["b"])
 
 

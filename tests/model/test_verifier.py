@@ -1,4 +1,4 @@
-"""The IR verifier stops each kind of broken transformation before it can change a verdict."""
+"""Seeds bugs in IR transformations, and checks that the verifier catches each before it can change a verdict."""
 
 from __future__ import annotations
 

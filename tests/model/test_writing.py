@@ -1,4 +1,4 @@
-"""Files that a user names: ordinary ones are replaced as a whole, all others written to."""
+"""Tests output files: regular files are replaced atomically, and links, pipes and devices are written in place."""
 
 from __future__ import annotations
 
@@ -13,7 +13,7 @@ import pytest
 from comitia.model.writing import open_output, require_writable, write_text
 
 
-def test_an_ordinary_file_is_written_whole_or_not_at_all(tmp_path: Path) -> None:
+def test_a_regular_file_is_replaced_atomically(tmp_path: Path) -> None:
     file = tmp_path / "out.txt"
     file.write_text("old")
     file.chmod(0o640)
@@ -31,7 +31,7 @@ def test_a_link_is_written_through(tmp_path: Path) -> None:
     (tmp_path / "folder").mkdir()
     real, link = tmp_path / "folder" / "real.txt", tmp_path / "link.txt"
     link.symlink_to("folder/real.txt")
-    for text in ("first", "second"):  # the first time the link leads to nothing yet
+    for text in ("first", "second"):  # the link dangles the first time
         require_writable(link)
         write_text(link, [text])
         assert link.is_symlink() and real.read_text() == text
@@ -60,8 +60,8 @@ def test_a_device_is_written_to(tmp_path: Path) -> None:
     assert device.is_char_device()
 
 
-def test_standard_output_goes_on_where_it_is(tmp_path: Path) -> None:
-    """Whatever it was redirected to, and by whatever name."""
+def test_standard_output_stays_in_order(tmp_path: Path) -> None:
+    """Writing to standard output keeps the output in order, through a link or through the redirected file's name."""
     link, out = tmp_path / "stdout", tmp_path / "out.txt"
     link.symlink_to("/dev/fd/1")
     program = (
@@ -75,7 +75,7 @@ def test_standard_output_goes_on_where_it_is(tmp_path: Path) -> None:
     assert link.is_symlink()
 
 
-def test_what_cannot_be_written_is_known_before(tmp_path: Path) -> None:
+def test_unwritable_paths_are_detected_in_advance(tmp_path: Path) -> None:
     (tmp_path / "loop").symlink_to("loop")
     for name in ("", "missing/out.txt", "x" * 300, "loop"):
         with pytest.raises(OSError):

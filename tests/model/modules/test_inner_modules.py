@@ -1,4 +1,4 @@
-"""The names of inner modules. The expected results are those of SANY (April 2026)."""
+"""Tests which names an inner module may have. The expected results are SANY's (April 2026)."""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""The order of strings is that in which TLC first meets them; the expectations here were read off TLC 2.15."""
+"""Tests that strings are ordered as TLC first interns them. The expected orders come from TLC 2.15."""
 
 from __future__ import annotations
 
@@ -25,8 +25,8 @@ def test_order(tmp_path: Path) -> None:
     wanted = {"zz", "root1", "aa", "s", "Seq", "k1", "k2", "other", "T1", "cc", "elt", "Append", "7", "SelectSeq", "t"}
     assert [s for s in strings if s in wanted | {"t2", "comment", "nested"}] == [
         *("zz", "k2", "k1", "7", "cc"),  # tokens of the root
-        "t2",  # then those of the module it extends
-        *("Seq", "s", "t", "Append", "SelectSeq"),  # then those of Sequences
+        "t2",  # then the tokens of the module it extends
+        *("Seq", "s", "t", "Append", "SelectSeq"),  # then the tokens of Sequences
         *("T1", "other"),  # then literals, dependencies first
         *("root1", "aa", "elt"),
     ]

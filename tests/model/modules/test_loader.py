@@ -1,4 +1,4 @@
-"""From files to a resolved module: where modules are found, what is said when they are not."""
+"""Tests `load_module`: the search path, the loading order, and the errors for missing or cyclic modules."""
 
 from __future__ import annotations
 
@@ -10,7 +10,7 @@ from comitia.model.modules.loader import load_module
 
 
 def write(folder: Path, **modules: str) -> Path:
-    """Writes module files; the path of the first one."""
+    """Write each module to a file in `folder`, and return the path of the first."""
     folder.mkdir(exist_ok=True)
     for name, body in modules.items():
         (folder / f"{name}.tla").write_text(f"---- MODULE {name} ----\n{body}\n====\n", encoding="utf-8")
@@ -31,7 +31,7 @@ def test_a_standard_name_means_the_built_in_module(tmp_path: Path) -> None:
     assert load_module(root).operators["+"].module == "Naturals"
 
 
-def test_a_file_replaces_what_other_tools_bring(tmp_path: Path) -> None:
+def test_a_user_file_overrides_a_community_module(tmp_path: Path) -> None:
     root = write(tmp_path, Root="EXTENDS Json\nx == ToJson(1)")
     assert "ToJson" in load_module(root).operators
     write(tmp_path, Json="ToJson(v) == <<v>>")
@@ -56,7 +56,7 @@ def test_missing_module_of_an_instance_in_a_let(tmp_path: Path) -> None:
 
 
 @pytest.mark.parametrize("word", ["EXTENDS {}", "I == INSTANCE {}"])
-def test_circle(tmp_path: Path, word: str) -> None:
+def test_cyclic_dependency(tmp_path: Path, word: str) -> None:
     root = write(tmp_path, Root=word.format("A"), A=word.format("B"), B=word.format("A"))
     with pytest.raises(SemanticError, match="module `A` depends on itself: A → B → A"):
         load_module(root)
@@ -67,7 +67,7 @@ def test_a_module_that_extends_itself(tmp_path: Path) -> None:
         load_module(write(tmp_path, Root="EXTENDS Root"))
 
 
-def test_file_and_module_have_one_name(tmp_path: Path) -> None:
+def test_the_module_name_must_match_the_file(tmp_path: Path) -> None:
     path = tmp_path / "Other.tla"
     path.write_text("---- MODULE Root ----\n====\n", encoding="utf-8")
     with pytest.raises(SemanticError, match="holds module `Root`"):
@@ -91,12 +91,12 @@ def test_further_modules_in_the_file_of_the_root(tmp_path: Path) -> None:
     assert (caught.value.span.line, caught.value.span.column) == (6, 9)
 
 
-def test_instanced_in_order_of_tlc(tmp_path: Path) -> None:
-    """EXTENDS of whatever is known goes before INSTANCE (tla2sany/modanalyzer/SpecObj.java)."""
+def test_modules_load_in_the_order_of_tlc(tmp_path: Path) -> None:
+    """SANY loads all pending EXTENDS before any INSTANCE (tla2sany/modanalyzer/SpecObj.java)."""
     root = write(tmp_path, Root="I == INSTANCE A\n---- MODULE In ----\nEXTENDS B\n====", A="EXTENDS C", B="", C="")
     assert load_module(root).module_names == ["Root", "B", "A", "C"]
 
 
-def test_inner_modules_are_not_looked_for(tmp_path: Path) -> None:
+def test_inner_modules_need_no_file(tmp_path: Path) -> None:
     root = write(tmp_path, Root="---- MODULE In ----\nf == 1\n====\nI == INSTANCE In\nx == I!f")
     assert load_module(root).module_names == ["Root"]

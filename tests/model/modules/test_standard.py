@@ -1,4 +1,4 @@
-"""The modules that come along: all that the community modules and those of TLC define is there."""
+"""Tests that the bundled modules load, and define every operator of TLC's and the community's modules."""
 
 from __future__ import annotations
 
@@ -17,7 +17,7 @@ from .test_loader import write
 
 TEXTS = sorted(STANDARD_FOLDER.glob("*.tla"))
 INTERNAL_PREFIX = "_"
-"""Modules whose name begins so are written for TLC itself: its options load them, no specification does."""
+"""Modules with this prefix are internal to TLC: its options load them, but specifications do not."""
 FOR_PROOFS_ALONE = {
     "SequencesExtTheorems": {
         *("StrictPrefixesDetermineDef", "StrictSuffixesDetermineDef"),
@@ -25,13 +25,13 @@ FOR_PROOFS_ALONE = {
         *("FrontInductiveDefHypothesis", "FrontInductiveDefConclusion"),
     },
 }
-"""Operators with unbounded quantifiers that theorems are stated with: nothing could evaluate them."""
+"""Operators that are only used to state theorems. They have unbounded quantifiers and cannot be evaluated."""
 THEOREMS_PROVED = "_proofs"
-"""The end of the name of a module that holds proofs, of theorems that another module states."""
+"""The suffix of a module that holds the proofs of another module's theorems."""
 
 
 def definitions(path: Path) -> dict[str, int]:
-    """What a module defines for others, and the number of arguments."""
+    """Map each operator that a module file exports to its arity."""
     found: dict[str, int] = {}
     for unit in parse_module(read_source(path)).units:
         if isinstance(unit, (tree.OperatorDefinition, tree.FunctionDefinition)) and not unit.is_local:
@@ -41,28 +41,28 @@ def definitions(path: Path) -> dict[str, int]:
 
 
 def known(module: str) -> dict[str, int]:
-    """The same of what comes along."""
+    """Map each operator of a built-in or bundled module to its arity."""
     if module in BUILT_IN_MODULES:
         return {row.name: row.arity for row in BUILT_IN_MODULES[module]}
     return definitions(STANDARD_FOLDER / f"{module}.tla")
 
 
 @pytest.mark.parametrize("path", TEXTS, ids=lambda path: path.stem)
-def test_a_text_resolves(path: Path) -> None:
+def test_a_bundled_module_resolves(path: Path) -> None:
     module = load_module(path)
     assert not module.warnings
     assert all(module.definitions[name] is not None for name in module.definitions)
-    assert path.stem not in BUILT_IN_MODULES, "a module is a text or rows"
+    assert path.stem not in BUILT_IN_MODULES, "a module is either bundled or built in"
     assert max(map(len, path.read_text(encoding="utf-8").splitlines())) <= 120
 
 
-def test_texts_depend_on_what_comes_along() -> None:
+def test_bundled_modules_depend_only_on_each_other() -> None:
     names = {path.stem for path in TEXTS} | set(BUILT_IN_MODULES)
     for path in TEXTS:
         assert set(load_module(path).module_names) <= names
 
 
-def test_a_text_serves_where_there_is_no_file(tmp_path: Path) -> None:
+def test_the_bundled_module_is_used_by_default(tmp_path: Path) -> None:
     root = write(tmp_path, Root="EXTENDS SequencesExt\nx == Last(<<1>>)")
     span = load_module(root).definitions["Last"].span
     assert span is not None
@@ -77,7 +77,7 @@ def test_a_hint_names_the_module_of_an_operator(tmp_path: Path) -> None:
 
 
 @pytest.mark.parametrize("folder", ["spec", "library"])
-def test_a_file_of_the_name_is_taken_instead(folder: str, tmp_path: Path) -> None:
+def test_a_user_file_overrides_the_bundled_module(folder: str, tmp_path: Path) -> None:
     root = write(tmp_path / "spec", Root="EXTENDS SequencesExt\nx == Last(<<1>>)")
     write(tmp_path / folder, SequencesExt="Last(s) == {s}")
     span = load_module(root, [tmp_path / "library"]).definitions["Last"].span
@@ -86,7 +86,7 @@ def test_a_file_of_the_name_is_taken_instead(folder: str, tmp_path: Path) -> Non
 
 
 def test_every_operator_of_the_corpus_is_there(corpus: list[Path]) -> None:
-    """Of the community modules (`modules`) and those of TLC (`StandardModules`)."""
+    """Check the corpus's community modules (folder `modules`) and TLC's modules (folder `StandardModules`)."""
     paths = [path for path in corpus if path.parent.name in ("modules", "StandardModules")]
     paths = [path for path in paths if not path.stem.startswith(INTERNAL_PREFIX)]
     if not paths:

@@ -1,4 +1,4 @@
-"""TLC's order of variables follows from SANY's hash tables. The expected orders are SANY's."""
+"""Tests the order of variables and constants that follows from SANY's hash tables. The expected orders are SANY's."""
 
 from __future__ import annotations
 

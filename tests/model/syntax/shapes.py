@@ -1,4 +1,4 @@
-"""Writes a tree as a short expression, so that a test can say what it expects of it in one line."""
+"""Prints a syntax tree as a compact string (its "shape"), so that a test can state an expected tree on one line."""
 
 from __future__ import annotations
 
@@ -11,7 +11,7 @@ from comitia.model.syntax.parser import parse_expression, parse_module
 
 
 def shape(node: Any) -> str:
-    r"""`+(a, 1)` for `a + 1`, `(/\ a b)` for a junction, `Case[…]` and the like for everything else."""
+    """Return a node's shape: `+(a, 1)` for `a + 1`, `(/\\ a b)` for a junction, and `Class[fields]` for the rest."""
     match node:
         case tree.Name():
             return "".join(f"{shape(step)}!" for step in node.path) + node.name
@@ -38,23 +38,23 @@ def shape(node: Any) -> str:
 
 
 def listed(nodes: Any) -> str:
-    """The shapes of several nodes."""
+    """Join the shapes of several nodes with commas."""
     return ", ".join(map(shape, nodes))
 
 
 def expression(text: str) -> str:
-    """The shape of an expression."""
+    """Parse an expression and return its shape."""
     return shape(parse_expression(Source("test", text)))
 
 
 def units(text: str) -> list[str]:
-    """The shapes of the units of a module's body."""
+    """Parse a module body and return the shape of each unit."""
     module = parse_module(Source("test", f"---- MODULE Test ----\n{text}\n===="))
     return [shape(unit) for unit in module.units]
 
 
 def definition(text: str) -> str:
-    """The shape of the right side of the first definition of a module's body."""
+    """Parse a module body and return the shape of its first definition's right side."""
     module = parse_module(Source("test", f"---- MODULE Test ----\n{text}\n===="))
     first = module.units[0]
     assert isinstance(first, tree.OperatorDefinition)

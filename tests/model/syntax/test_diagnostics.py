@@ -1,4 +1,4 @@
-"""A text parses or is refused with a message; what messages say is tested in tests/checker/test_diagnostics.py."""
+"""Tests that malformed text always gives a ParseError. tests/checker/test_diagnostics.py checks the wording."""
 
 from __future__ import annotations
 
@@ -11,7 +11,7 @@ from comitia.model.syntax import parser
 
 
 @pytest.mark.parametrize("text", ["", " ", "\n", "+", "(", "a b", "/\\", '"', "(*", "a +", "\\", "====", "---- MODULE"])
-def test_no_text_is_too_short_for_a_message(text: str) -> None:
+def test_very_short_texts_give_a_message(text: str) -> None:
     for parse in (parser.parse_module, parser.parse_expression):
         with pytest.raises(ParseError) as caught:
             parse(Source("short", text))
@@ -45,13 +45,13 @@ def test_every_truncation_is_refused_with_a_message() -> None:
 
 
 @pytest.mark.parametrize("seed", range(5))
-def test_any_two_tokens_may_change_places(seed: int) -> None:
-    """Whatever becomes of the module, it parses or is refused with a message."""
-    chance = random.Random(seed)
+def test_swapping_tokens_never_crashes_the_parser(seed: int) -> None:
+    """After two random words are swapped, the module either parses or raises a ParseError with a location."""
+    rng = random.Random(seed)
     words = SAMPLE.split(" ")
     for _ in range(60):
         mixed = list(words)
-        one, other = chance.randrange(len(words)), chance.randrange(len(words))
+        one, other = rng.randrange(len(words)), rng.randrange(len(words))
         mixed[one], mixed[other] = mixed[other], mixed[one]
         try:
             parser.parse_module(Source("M.tla", " ".join(mixed)))

@@ -1,4 +1,4 @@
-"""Every form of expression, and what it becomes."""
+"""Tests the syntax tree of every form of expression."""
 
 import pytest
 from comitia.model.diagnostics import ParseError
@@ -23,7 +23,7 @@ from .shapes import expression, units
         ("A!1!<<!>>!:!@", "A!1!<<!>>!:!@"),
         ("A!(x)!2", "A!()(x)!2"),
         (r"A!+ = A!/\ ", r"=(A!+, A!/\)"),
-        # operators as arguments and out of their fixed place
+        # operators as arguments, and in function-call notation
         ("F(+, -., *)", "F(+, -., *)"),
         (r"F( /\, \in, =, ', -, SUBSET, ~)", r"F(/\, \in, =, ', -, SUBSET, \lnot)"),
         ("F(+)", "F(+)"),
@@ -87,7 +87,7 @@ from .shapes import expression, units
     ],
 )
 def test_expression(text: str, expected: str | None) -> None:
-    """None: it is enough that it parses."""
+    """If `expected` is None, only check that the text parses."""
     found = expression(text)
     assert expected is None or found == expected
 
@@ -103,8 +103,8 @@ def test_expression(text: str, expected: str | None) -> None:
         (r"{x, y \in S}", "set filter"),
     ],
 )
-def test_a_bracket_that_begins_like_a_bound(text: str, kind: str) -> None:
-    """SANY refuses them, and reads them with the test in parentheses."""
+def test_a_bracket_that_begins_like_a_bound_is_rejected(text: str, kind: str) -> None:
+    """SANY rejects these expressions unless the membership test is in parentheses."""
     with pytest.raises(ParseError, match=f"this begins a {kind}"):
         expression(text)
 
@@ -112,7 +112,7 @@ def test_a_bracket_that_begins_like_a_bound(text: str, kind: str) -> None:
 @pytest.mark.parametrize(
     "text", [r"[(x \in S) => P]_v", r"[a /\ x \in S]_v", r"{x \in S}", r"{1, x \in S}", r"[x[1] \in S]_v"]
 )
-def test_a_bracket_that_does_not(text: str) -> None:
+def test_a_bracket_that_does_not_begin_like_a_bound_parses(text: str) -> None:
     expression(text)
 
 
@@ -122,7 +122,7 @@ def test_spellings_of_one_operator_are_the_same() -> None:
     assert len({expression(f"a {symbol} b") for symbol in (r"\o", r"\circ", "∘")}) == 1
 
 
-def test_user_defined_operators_have_their_symbol_for_name() -> None:
+def test_user_defined_operators_are_named_by_their_symbol() -> None:
     assert units("a \\prec b == a") == [r"OperatorDefinition[\prec, <Parameter[a, 0], Parameter[b, 0]>, a, False]"]
     assert units("-. a == a") == ["OperatorDefinition[-., <Parameter[a, 0]>, a, False]"]
     assert units("a ^+ == a") == ["OperatorDefinition[^+, <Parameter[a, 0]>, a, False]"]

@@ -1,4 +1,4 @@
-"""The parser is held against that of lark, which makes its tables: what is refused, and what could be in its place."""
+"""Compares our LALR driver with lark's: both must reject the same token and expect the same terminals."""
 
 from __future__ import annotations
 
@@ -18,12 +18,12 @@ from lark.exceptions import UnexpectedToken
 from lark.lexer import Lexer as LarkLexer
 
 MODULES = ("BagsExt", "Functions", "Graphs", "FiniteSetsExtTheorems")
-SPOILED = 12
-"""How often each module is spoiled, each time in another place."""
+MUTANTS = 12
+"""The number of random mutations tried on each module."""
 
 
 class Tokens(LarkLexer):
-    """Hands on the tokens that it is given."""
+    """A lark lexer that passes on an existing list of tokens."""
 
     def __init__(self, lexer_conf: Any) -> None:
         pass
@@ -48,7 +48,7 @@ def tokens_of(name: str) -> list[Token]:
 
 
 def fed(tokens: list[Token]) -> Any:
-    """lark's parser after these tokens."""
+    """Return lark's interactive parser after it has consumed these tokens."""
     state = reference().parse_interactive(start="module")
     for token in tokens:
         state.feed_token(lark.Token(token.type, token.value))
@@ -56,13 +56,13 @@ def fed(tokens: list[Token]) -> Any:
 
 
 def refusal(tokens: list[Token]) -> tuple[int, frozenset[str]] | None:
-    """The index of the token that lark refuses, with what could stand in its place."""
+    """Return the index of the token that lark rejects and the terminals it expected, or None if it accepts."""
     state = fed([])
     for index, token in enumerate(tokens):
         try:
             state.feed_token(lark.Token(token.type, token.value))
         except UnexpectedToken:
-            # Reductions that only the refused token asked for have been made: once more, without it.
+            # lark may already have reduced on the rejected token, so parse again without it.
             return index, frozenset(fed(tokens[:index]).accepts())
     accepts = frozenset(state.accepts())
     return None if "$END" in accepts else (len(tokens), accepts)
@@ -74,21 +74,21 @@ def test_a_module_is_accepted(name: str) -> None:
 
 
 @pytest.mark.parametrize("name", MODULES)
-def test_what_is_refused(name: str) -> None:
-    dice = random.Random(name)
+def test_mutants_are_rejected_as_by_lark(name: str) -> None:
+    rng = random.Random(name)
     tokens = tokens_of(name)[:400]
     refused = 0
-    for _ in range(SPOILED):
-        spoiled = list(tokens)
-        place, other = dice.randrange(len(spoiled)), dice.randrange(len(spoiled))
-        spoiled[place : place + 1] = dice.choice(([], [spoiled[other]], [spoiled[place], spoiled[other]]))
-        expected = refusal(spoiled)
+    for _ in range(MUTANTS):
+        mutant = list(tokens)
+        place, other = rng.randrange(len(mutant)), rng.randrange(len(mutant))
+        mutant[place : place + 1] = rng.choice(([], [mutant[other]], [mutant[place], mutant[other]]))
+        expected = refusal(mutant)
         if expected is None:
             continue
         refused += 1
         with pytest.raises(lalr.UnexpectedToken) as caught:
-            lalr.parser().parse(spoiled, "module")
+            lalr.parser().parse(mutant, "module")
         index, accepts = expected
-        assert caught.value.token is (spoiled[index] if index < len(spoiled) else None)
+        assert caught.value.token is (mutant[index] if index < len(mutant) else None)
         assert caught.value.accepts == accepts
-    assert refused > SPOILED // 3
+    assert refused > MUTANTS // 3

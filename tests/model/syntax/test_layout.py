@@ -1,4 +1,4 @@
-r"""Bulleted lists: where one begins, goes on and ends, as SANY has it."""
+"""Tests that bulleted lists begin, continue and end where they do in SANY."""
 
 import pytest
 from comitia.model.diagnostics import ParseError
@@ -227,6 +227,6 @@ def test_infix_junctions_in_an_item_conflict_as_elsewhere() -> None:
     ],
 )
 def test_everything_in_an_item_is_right_of_its_bullet(text: str) -> None:
-    """SANY refuses each of these too: "not properly indented inside conjunction or disjunction list item"."""
+    """SANY also rejects each of these: "not properly indented inside conjunction or disjunction list item"."""
     with pytest.raises(ParseError, match="is still open"):
         definition(text)

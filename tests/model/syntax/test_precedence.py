@@ -1,4 +1,4 @@
-"""Precedence ranges and associativity: Specifying Systems, table 6, and SANY's treatment of neighbours."""
+"""Tests precedence ranges and associativity against table 6 of Specifying Systems and SANY's behaviour."""
 
 import pytest
 from comitia.model.diagnostics import ParseError

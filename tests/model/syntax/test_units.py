@@ -1,4 +1,4 @@
-"""The units of a module, what stands outside a module, and theorems with their proofs."""
+"""Tests the parsing of module units, of text outside a module, and of theorems and proofs."""
 
 import pytest
 from comitia.model.diagnostics import ParseError
@@ -67,7 +67,7 @@ def test_units_follow_one_another_without_separators() -> None:
     ]
 
 
-def test_what_stands_outside_the_module_is_ignored() -> None:
+def test_text_outside_the_module_is_ignored() -> None:
     text = 'It is "prose" (* ---- with a `quote`\n--------- MODULE M ---------\nx == 1\n=====\nmore ; prose \\* ===='
     module = parse_module(Source("M.tla", text))
     assert shape(module) == "Module[M, <>, <OperatorDefinition[x, <>, 1, False]>]"
@@ -81,7 +81,7 @@ def test_comments_nest_and_hide_pluscal() -> None:
     ]
 
 
-def test_line_ends_of_windows() -> None:
+def test_windows_line_endings() -> None:
     module = parse_module(Source("M.tla", "---- MODULE M ----\r\nx == /\\ a\r\n     /\\ b\r\n====\r\n"))
     assert shape(module.units[0]) == "OperatorDefinition[x, <>, (/\\ a b), False]"
 

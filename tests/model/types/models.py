@@ -1,4 +1,4 @@
-"""Small models from texts, and the types inferred for them."""
+"""Helpers that build small models from text and infer their types."""
 
 from __future__ import annotations
 
@@ -17,13 +17,13 @@ CONFIG = "CONSTANTS Server = {s1, s2, s3}\nNil = Nil\nN = 5\nINIT Init\nNEXT Nex
 
 
 def problem(folder: Path, body: str, config: str = CONFIG) -> Problem:
-    """The problem of a module with that body, over three constants."""
+    """Build the problem for a module with this body and the constants Server, Nil and N."""
     file = folder / "M.tla"
     extends = "EXTENDS Integers, Sequences, FiniteSets, TLC, Bags"
     file.write_text(f"---- MODULE M ----\n{extends}\n{CONSTANTS}\n{body}\n====\n", encoding="utf-8")
-    posed = build_problem(load_module(file), read_config(Source("M.cfg", config)))
-    set_string_order(posed.strings)
-    return posed
+    built = build_problem(load_module(file), read_config(Source("M.cfg", config)))
+    set_string_order(built.strings)
+    return built
 
 
 def infer(folder: Path, body: str, config: str = CONFIG) -> Types:
@@ -31,11 +31,11 @@ def infer(folder: Path, body: str, config: str = CONFIG) -> Types:
 
 
 def shown(types: Types) -> dict[str, str]:
-    """The types of the variables as text."""
+    """Map each variable's name to its printed type."""
     return {variable.name: show(t) for variable, t in types.variables.items()}
 
 
-def of_step(folder: Path, first: str, following: str, more: str = "") -> str:
-    """The type of the one variable of `x = first`, `x' = following`."""
-    body = f"VARIABLE x\n{more}\nInit == x = {first}\nNext == x' = {following}"
+def of_step(folder: Path, first: str, next_value: str, more: str = "") -> str:
+    """Return the printed type of x in the model with Init `x = first` and Next `x' = next_value`."""
+    body = f"VARIABLE x\n{more}\nInit == x = {first}\nNext == x' = {next_value}"
     return shown(infer(folder, body))["x"]

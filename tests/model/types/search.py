@@ -1,4 +1,4 @@
-"""The states of a model, found by the interpreted engine, held against the types inferred for it."""
+"""Checks inferred types against the states that the interpreted engine actually reaches."""
 
 from __future__ import annotations
 
@@ -21,17 +21,17 @@ STATES_FOR_DEFINITIONS = 40
 
 
 class Enough(Exception):
-    """As many states as were asked for have been found."""
+    """Stops the search once the requested number of states has been found."""
 
 
 class Reached:
-    """The states of a search breadth first, until it is done, fails, or has `most` of them."""
+    """A breadth-first search that ends when it is complete, fails, or has found `limit` states."""
 
-    def __init__(self, program: Program, most: int) -> None:
+    def __init__(self, program: Program, limit: int) -> None:
         self.program = program
-        self.most = most
+        self.limit = limit
         self.states: list[State] = []
-        """Every state generated, those outside the model too, in order of discovery."""
+        """All generated states in order of discovery, including those that violate a constraint."""
         self._seen: set[State] = set()
 
     def search(self) -> list[State]:
@@ -39,31 +39,31 @@ class Reached:
         assert problem.init is not None
         try:
             constraints = compile_predicates(program).constraints
-            program.compile_init(problem.init)(self._note)
+            program.compile_init(problem.init)(self._add)
             successors = None if problem.next is None else program.compile_next(problem.next)
             for state in self.states if successors is not None else ():
                 if constraints(state) < 0:
-                    successors(state, self._note)  # type: ignore[misc]
+                    successors(state, self._add)  # type: ignore[misc]
         except (Enough, *FAILURES):
             pass
         return self.states
 
-    def _note(self, found: tuple[State, int]) -> None:
+    def _add(self, found: tuple[State, int]) -> None:
         state = found[0]
         if state not in self._seen:
             self._seen.add(state)
             self.states.append(state)
-            if len(self.states) >= self.most:
+            if len(self.states) >= self.limit:
                 raise Enough
 
 
-def contradictions(problem: Problem, most: int) -> tuple[Types, int, list[str]]:
-    """What is inferred, the number of states looked at, and each value found that is not of its type."""
+def contradictions(problem: Problem, limit: int) -> tuple[Types, int, list[str]]:
+    """Return the inferred types, the number of states checked, and a message for each value outside its type."""
     with prepared_interpreter():
         set_string_order(problem.strings)
         program = Program(problem)
         types = infer_types(problem, program.constant_value)
-        states = Reached(program, most).search()
+        states = Reached(program, limit).search()
         wrong = [*_of_variables(types, states), *_of_definitions(problem, program, types, states)]
         return types, len(states), wrong
 
@@ -77,7 +77,7 @@ def _of_variables(types: Types, states: list[State]) -> Iterator[str]:
 
 
 def _of_definitions(problem: Problem, program: Program, types: Types, states: list[State]) -> Iterator[str]:
-    """State functions without parameters, evaluated in some of the states."""
+    """Evaluate each parameterless state function in a sample of the states, and report values outside its type."""
     some = states[:: max(1, len(states) // STATES_FOR_DEFINITIONS)]
     for name in [name for name in problem.module.definitions if "!" not in name]:
         definition = problem.module.definitions[name]

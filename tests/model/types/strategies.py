@@ -1,4 +1,4 @@
-"""Hypothesis strategies for types: from values, and built from parts, so that pairs of them overlap often."""
+"""Hypothesis strategies for types. They use few atoms and keys, so that two random types often overlap."""
 
 from __future__ import annotations
 
@@ -27,7 +27,7 @@ from ..values.strategies import ATOMS, VALUES
 
 TAGGED = domain_of(frozenset(("f", "g")))
 TAGS = {TAGGED: "f"}
-"""Records with the fields f and g are told apart by f."""
+"""The field f is the tag of records with the fields f and g."""
 
 SIMPLE = st.sampled_from(
     [BOOL, INT, NAT, STR, AnyType(Reason("given")), segment_of(None), segment_of(3)],
@@ -36,7 +36,7 @@ KEYS = st.sampled_from([("f", "g"), ("f",), (1, 2), (1,), (), (0, 1), ("g", "h")
 
 
 def exact_type(value: Any) -> Type:
-    """The type of a value, records tagged."""
+    """Return the exact type of a value, with records tagged according to TAGS."""
     return type_of(value, TAGS)
 
 
@@ -51,7 +51,7 @@ def _larger(inner: st.SearchStrategy[Type]) -> st.SearchStrategy[Type]:
 
 
 def structure(keys: tuple[Any, ...], results: list[Type]) -> Type:
-    """The functions with these keys."""
+    """Build the type of the functions with these keys and result types."""
     domain = domain_of(frozenset(keys))
     return struct(domain, tuple(results[: len(keys)]), TAGS.get(domain))
 
@@ -61,7 +61,7 @@ TYPES = st.recursive(st.one_of(SIMPLE, VALUES.map(exact_type), ATOMS.map(exact_t
 MESSAGES = st.builds(
     lambda f, g: record({"f": f, "g": g}), st.sampled_from(["a", "b", "c"]), st.one_of(ATOMS, st.just(sequence(())))
 )
-"""Records that the tag tells apart."""
+"""Records with different values of the tag f."""
 
 TAGGED_VALUES = st.one_of(
     VALUES,
@@ -72,5 +72,5 @@ TAGGED_VALUES = st.one_of(
 
 
 def tags_of(t: Type) -> list[Any]:
-    """The values of the tags of the parts of a type."""
+    """List the tag values of the tagged parts of a type."""
     return [part.tag_value for part in parts_of(t) if type(part) is StructType and part.tag is not None]

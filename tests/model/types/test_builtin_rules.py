@@ -1,4 +1,4 @@
-"""Every row of the operator table has a rule for its type, or is one of those whose value is not known."""
+"""Checks that every built-in operator has a type rule, or is listed as having an unknown result."""
 
 from __future__ import annotations
 
@@ -12,10 +12,10 @@ UNKNOWN = {
     ("Randomization", "TestRandomSetOfSubsets"),
 }
 UNKNOWN_MODULES = {"Reals", "RealTime", "Json", "CSV", "IOUtils", "TLAPS", "_Possible"}
-"""What comes from outside the spec, depends on the run, or is not evaluated."""
+"""Modules whose operators read external data, depend on the run, or are never evaluated."""
 
 
-def test_every_row_is_covered() -> None:
+def test_every_built_in_operator_is_covered() -> None:
     rows = {(row.module, row.name) for row in all_operators() if row.module not in UNKNOWN_MODULES}
     assert rows == set(TESTS) | set(RULES) | UNKNOWN
     assert UNKNOWN.isdisjoint(TESTS) and UNKNOWN.isdisjoint(RULES)

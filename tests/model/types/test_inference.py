@@ -1,4 +1,4 @@
-"""What is inferred for small models: each point of the type language, of the flow of values, and of narrowing."""
+"""Tests the types inferred for small models: each kind of type, assignments, narrowing and recursion."""
 
 from __future__ import annotations
 
@@ -13,7 +13,7 @@ from .models import CONFIG, infer, of_step, shown
 
 
 @pytest.mark.parametrize(
-    ("first", "following", "expected"),
+    ("first", "next_value", "expected"),
     [
         ("0", "1 - x", "0..1"),
         ("0", "(x + 1) % N", "0..4"),
@@ -27,12 +27,12 @@ from .models import CONFIG, infer, of_step, shown
         ('"a"', "ToString(x)", "Str"),
     ],
 )
-def test_atoms(first: str, following: str, expected: str, tmp_path: Path) -> None:
-    assert of_step(tmp_path, first, following) == expected
+def test_atoms(first: str, next_value: str, expected: str, tmp_path: Path) -> None:
+    assert of_step(tmp_path, first, next_value) == expected
 
 
 @pytest.mark.parametrize(
-    ("first", "following", "expected"),
+    ("first", "next_value", "expected"),
     [
         ("{}", "x \\cup {Nil}", "Set(Nil)"),
         ("Server", "x", "{s1, s2, s3}"),
@@ -46,12 +46,12 @@ def test_atoms(first: str, following: str, expected: str, tmp_path: Path) -> Non
         ("DOMAIN [a |-> 1]", "x", '{"a"}'),
     ],
 )
-def test_sets(first: str, following: str, expected: str, tmp_path: Path) -> None:
-    assert of_step(tmp_path, first, following) == expected
+def test_sets(first: str, next_value: str, expected: str, tmp_path: Path) -> None:
+    assert of_step(tmp_path, first, next_value) == expected
 
 
 @pytest.mark.parametrize(
-    ("first", "following", "expected"),
+    ("first", "next_value", "expected"),
     [
         ("[s \\in Server |-> 0]", "[x EXCEPT ![CHOOSE s \\in Server : TRUE] = 1]", "{s1, s2, s3} -> 0..1"),
         ("[s \\in Server |-> {}]", "[x EXCEPT ![CHOOSE s \\in Server : TRUE] = @ \\cup {1}]", "{s1, s2, s3} -> Set(1)"),
@@ -77,11 +77,11 @@ def test_sets(first: str, following: str, expected: str, tmp_path: Path) -> None
         ("[s \\in SUBSET {1} |-> 0]", "x", "{{}, {1}} -> 0"),
     ],
 )
-def test_functions(first: str, following: str, expected: str, tmp_path: Path) -> None:
-    assert of_step(tmp_path, first, following) == expected
+def test_functions(first: str, next_value: str, expected: str, tmp_path: Path) -> None:
+    assert of_step(tmp_path, first, next_value) == expected
 
 
-def test_a_union_of_messages_is_told_apart_by_fields(tmp_path: Path) -> None:
+def test_messages_with_different_fields_form_a_union(tmp_path: Path) -> None:
     body = """
 VARIABLE msgs
 Init == msgs = {}
@@ -93,7 +93,7 @@ Next == \\/ msgs' = msgs \\cup {[type |-> "vote", term |-> 1, granted |-> TRUE]}
     )
 
 
-def test_records_of_the_same_fields_are_told_apart_by_their_tag(tmp_path: Path) -> None:
+def test_records_with_the_same_fields_are_split_by_their_tag(tmp_path: Path) -> None:
     body = """
 VARIABLES msgs, got
 Init == msgs = {} /\\ got = 0
@@ -107,7 +107,7 @@ Next == \\/ Send("number", 3)
     assert found["got"] == "0..3"
 
 
-def test_a_tag_that_tells_nothing_apart_is_none(tmp_path: Path) -> None:
+def test_a_field_that_distinguishes_nothing_is_not_a_tag(tmp_path: Path) -> None:
     body = """
 VARIABLE log
 Init == log = <<>>
@@ -121,7 +121,7 @@ def test_tuples_of_few_lengths_stay_apart(tmp_path: Path) -> None:
     assert of_step(tmp_path, "<<1>>", 'IF Len(x) = 1 THEN <<"a", Nil>> ELSE <<1>>') == '<<1>> | <<"a", Nil>>'
 
 
-def test_nesting_without_end_is_unknown_and_says_where(tmp_path: Path) -> None:
+def test_unbounded_nesting_is_unknown_with_a_location(tmp_path: Path) -> None:
     types = infer(tmp_path, "VARIABLE x\nInit == x = {}\nNext == x' = {x}")
     (unknown,) = types.unknown().values()
     assert isinstance(unknown, AnyType)
@@ -147,7 +147,7 @@ def test_inclusion_assigns_subsets(tmp_path: Path) -> None:
     assert variables(tmp_path, "x = {} /\\ y = 0", "x' \\subseteq Server /\\ UNCHANGED y")["x"] == "Set(s1 | s2 | s3)"
 
 
-def test_the_second_mention_tests(tmp_path: Path) -> None:
+def test_a_second_occurrence_is_a_test(tmp_path: Path) -> None:
     assert variables(tmp_path, "x = 0 /\\ y = 0", "x' \\in 0..9 /\\ x' < 3 /\\ y' = x'") == {"x": "0..2", "y": "0..2"}
 
 
@@ -156,12 +156,12 @@ def test_a_next_value_is_known_where_it_is_read(tmp_path: Path) -> None:
     assert found["y"] == '"one" | Nil'
 
 
-def test_arms_meet_again(tmp_path: Path) -> None:
+def test_branches_are_joined(tmp_path: Path) -> None:
     found = variables(tmp_path, "x = 0 /\\ y = 0", "(x' = 1 \\/ x' = Nil) /\\ y' = x'")
     assert found == {"x": "0..1 | Nil", "y": "0..1 | Nil"}
 
 
-def test_a_variable_given_in_one_arm_and_behind(tmp_path: Path) -> None:
+def test_a_variable_assigned_in_one_branch_and_after_it(tmp_path: Path) -> None:
     found = variables(tmp_path, "x = 0 /\\ y = 0", "(x' = 1 \\/ TRUE) /\\ x' \\in {1, 2} /\\ UNCHANGED y")
     assert found["x"] == "0..2"
 
@@ -202,7 +202,7 @@ def test_a_missing_next_value_is_unknown(tmp_path: Path) -> None:
     assert {v.name for v in types.unknown()} == {"y"}
 
 
-def test_what_is_not_reached_adds_nothing(tmp_path: Path) -> None:
+def test_unreachable_code_adds_no_values(tmp_path: Path) -> None:
     found = variables(tmp_path, "x = 0 /\\ y = 0", "(x = 7 /\\ x' = Nil /\\ UNCHANGED y) \\/ (FALSE /\\ x' = TRUE)")
     assert found == {"x": "0", "y": "0"}
 
@@ -247,7 +247,7 @@ def test_a_guard_narrows_a_component_and_a_next_value(tmp_path: Path) -> None:
     assert found == {"x": "{a: 0 | Nil, b: 0..3}", "y": "0..3"}
 
 
-def test_a_field_of_a_union_is_that_of_the_members_that_have_it(tmp_path: Path) -> None:
+def test_a_field_of_a_union_comes_from_the_variants_that_have_it(tmp_path: Path) -> None:
     body = """
 VARIABLES msgs, y
 Init == msgs = {[t |-> "a", v |-> 1], [t |-> "b", w |-> Nil]} /\\ y = 0
@@ -266,7 +266,7 @@ Bound == \\A s \\in Server : x[s] <= N
     assert shown(infer(tmp_path, body, CONFIG + "CONSTRAINT Bound\n"))["x"] == "{s1, s2, s3} -> 0..6"
 
 
-def test_what_holds_of_each_by_one_or_the_other_narrows_neither(tmp_path: Path) -> None:
+def test_a_disjunction_under_a_universal_quantifier_does_not_narrow(tmp_path: Path) -> None:
     body = """
 VARIABLES x, y
 Init == x = <<1, 7>> /\\ y = 0
@@ -324,7 +324,7 @@ def test_replacements_are_followed(tmp_path: Path) -> None:
     assert shown(infer(tmp_path, body, config))["x"] == "0..2 | Nil"
 
 
-def test_constants_and_what_is_called(tmp_path: Path) -> None:
+def test_constants_parameters_and_definitions(tmp_path: Path) -> None:
     body = "VARIABLE x\nTwice(n) == 2 * n\nInit == x = 1\nNext == x < N /\\ x' = Twice(x)"
     types = infer(tmp_path, body)
     assert {c.name: show(t) for c, t in types.constants.items()} == {"Server": "{s1, s2, s3}", "Nil": "Nil", "N": "5"}

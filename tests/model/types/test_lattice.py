@@ -1,4 +1,4 @@
-"""Joins, inclusion, meets, differences and widening: what each promises of the values that types describe."""
+"""Property tests for the lattice of types: join, inclusion, meet, difference and widening."""
 
 from __future__ import annotations
 
@@ -58,7 +58,7 @@ def test_join_is_commutative_and_idempotent(a: Type, b: Type) -> None:
 
 @many
 @given(TYPES, TYPES)
-def test_join_with_what_is_above_adds_nothing(a: Type, b: Type) -> None:
+def test_join_absorbs_an_included_type(a: Type, b: Type) -> None:
     joined = join(a, b)
     assert join(joined, a) is joined
 
@@ -95,7 +95,7 @@ def test_inclusion_is_transitive(a: Type, b: Type, c: Type) -> None:
 
 @many
 @given(VALUE_LISTS, TYPES, TYPES)
-def test_meet_has_what_both_have(values: list[Any], a: Type, b: Type) -> None:
+def test_meet_contains_the_common_values(values: list[Any], a: Type, b: Type) -> None:
     a = join_all([a, *map(exact_type, values)])
     b = join_all([b, *map(exact_type, values[:3])])
     both = meet(a, b)
@@ -105,7 +105,7 @@ def test_meet_has_what_both_have(values: list[Any], a: Type, b: Type) -> None:
 
 @many
 @given(VALUE_LISTS, TYPES)
-def test_what_is_taken_away(values: list[Any], t: Type) -> None:
+def test_without_keeps_the_other_values(values: list[Any], t: Type) -> None:
     t = join_all([t, *map(exact_type, values)])
     taken = frozenset(values[:2])
     left = without(t, taken)
@@ -115,28 +115,28 @@ def test_what_is_taken_away(values: list[Any], t: Type) -> None:
 
 @many
 @given(st.lists(TYPES, min_size=1, max_size=8))
-def test_widening_is_above_and_comes_to_an_end(types: list[Type]) -> None:
+def test_widening_is_an_upper_bound(types: list[Type]) -> None:
     widened = types[0]
     for t in types:
-        following = widen(widened, t, (0, 3))
-        assert leq(widened, following) and leq(t, following)
-        widened = following
+        wider = widen(widened, t, (0, 3))
+        assert leq(widened, wider) and leq(t, wider)
+        widened = wider
 
 
 def test_a_counter_is_widened_threshold_by_threshold() -> None:
     counter: Type = IntType(0, 0)
     seen = []
     for step in range(1, 20):
-        following = widen(counter, IntType(0, step), (0, 3, 7))
-        if following is not counter:
-            seen.append(show(following))
-        counter = following
+        wider = widen(counter, IntType(0, step), (0, 3, 7))
+        if wider is not counter:
+            seen.append(show(wider))
+        counter = wider
     assert seen == ["0..3", "0..7", "Nat"]
 
 
 @many
 @given(VALUE_LISTS, st.integers(0, 3))
-def test_a_limit_on_depth_takes_nothing_away(values: list[Any], depth: int) -> None:
+def test_a_depth_limit_loses_no_values(values: list[Any], depth: int) -> None:
     t = join_all(map(exact_type, values))
     assert leq(t, limit_depth(t, depth, Reason("deep")))
 
@@ -154,7 +154,7 @@ def test_a_universe_is_complete(values: list[Any]) -> None:
 
 @many
 @given(VALUE_LISTS)
-def test_parts_told_apart_by_a_tag_differ_in_it(values: list[Any]) -> None:
+def test_tagged_parts_have_distinct_tags(values: list[Any]) -> None:
     found = tags_of(join_all(map(exact_type, values)))
     assert len(set(found)) == len(found)
 
@@ -164,5 +164,5 @@ def test_equal_types_are_one_object(t: Type) -> None:
     assert pickle.loads(pickle.dumps(t)) is t
 
 
-def test_unknown_is_told_from_values() -> None:
+def test_a_range_has_no_exact_value() -> None:
     assert exact_value(IntType(0, 1)) is UNKNOWN

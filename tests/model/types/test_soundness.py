@@ -1,8 +1,8 @@
-"""Every value that is met belongs to the type inferred for it: in expressions, small specs, and public models.
+"""Tests soundness: every computed value belongs to its inferred type, in expressions and in models.
+
+To also check the first states of every public model, run:
 
     pytest tests/model/types/test_soundness.py --examples ../Examples -rA
-
-looks at the first states of every public model too.
 """
 
 from __future__ import annotations
@@ -43,7 +43,7 @@ STATES_OF_PUBLIC_MODELS = 1500
 
 
 def not_of_their_type(texts: list[str], extends: str, folder: Path) -> list[str]:
-    """Constant expressions whose value is not of the type inferred; those without a value have none."""
+    """Describe each constant expression whose value is outside its inferred type. Skip those that fail."""
     lines = [f"E{number} == {text}" for number, text in enumerate(texts)]
     file = folder / "Expressions.tla"
     file.write_text(f"---- MODULE Expressions ----\nEXTENDS {extends}\n" + "\n".join(lines) + "\n====\n")
@@ -55,7 +55,7 @@ def not_of_their_type(texts: list[str], extends: str, folder: Path) -> list[str]
     for number, text in enumerate(texts):
         body = module.definitions[f"E{number}"].body
         try:
-            # In normal form: what has none is an error wherever it is compared, stored or printed.
+            # Normalise the value. One that cannot be normalised is an error wherever it is compared, stored or printed.
             value = InternTable().examined(Program(problem).evaluate(body))
         except (SpecError, RecursionError, *FAILURES):
             continue
@@ -95,14 +95,14 @@ def test_an_indirect_assignment(name: str, tmp_path: Path) -> None:
 
 
 @pytest.mark.parametrize("config", sorted(SPECS.glob("*.cfg")), ids=lambda path: path.stem)
-def test_a_spec_on_semantics(config: Path) -> None:
+def test_a_semantics_test_spec(config: Path) -> None:
     types, _, wrong = contradictions(load_problem(find_target(str(config.with_suffix(".tla")))), STATES)
     assert wrong == []
     assert bool(types.unknown()) is (config.stem in NOT_FOLLOWED)
 
 
 NOT_FOLLOWED = {"RecursiveOperatorInAction"}
-"""Where recursive definitions give variables their values, which inference does not follow."""
+"""Specifications that assign variables inside recursive definitions, which inference does not analyse."""
 
 
 @pytest.mark.parametrize(
@@ -114,7 +114,7 @@ NOT_FOLLOWED = {"RecursiveOperatorInAction"}
         r"B(P(_)) == n' = 2 /\ P(2) /\ r' = n'   Next == B(LAMBDA v : n' = v)",
     ],
 )
-def test_next_values_by_other_names(action: str, tmp_path: Path) -> None:
+def test_next_values_read_through_other_names(action: str, tmp_path: Path) -> None:
     body = (
         f"VARIABLES n, r\nInit == n = 0 /\\ r = 0\nRECURSIVE R(_)\nR(k) == IF k = 0 THEN r' = 1 ELSE R(k - 1)\n{action}"
     )

@@ -14,7 +14,7 @@ ATOMS = st.one_of(
 
 
 def _homogeneous(inner: st.SearchStrategy) -> st.SearchStrategy:
-    """Containers of `inner`."""
+    """Return a strategy for sets, sequences, records and functions of `inner` values."""
     return st.one_of(
         st.frozensets(inner, max_size=3),
         st.lists(inner, max_size=3).map(sequence),
@@ -25,4 +25,4 @@ def _homogeneous(inner: st.SearchStrategy) -> st.SearchStrategy:
 
 VALUES = st.recursive(ATOMS, _homogeneous, max_leaves=8)
 INTEGERS = st.recursive(st.integers(-5, 5), _homogeneous, max_leaves=8)
-"""Values whose atoms are integers alone: far more of them compare with each other."""
+"""Values whose only atoms are integers, so that far more pairs of them are comparable."""

@@ -1,4 +1,4 @@
-"""Sequences that share their entries are the tuples they stand for."""
+"""Tests that persistent sequences behave like the tuples they represent."""
 
 from __future__ import annotations
 
@@ -27,23 +27,23 @@ RELATIONS = {"=": operator.eq, ">": operator.gt, "\\geq": operator.ge, "\\leq": 
 @given(st.lists(entries, min_size=LONG_SEQUENCE, max_size=40), changes)
 @settings(deadline=None, derandomize=True)
 def test_any_history_of_versions(first: list[Value], steps: list[tuple[int, int, list[Value]]]) -> None:
-    """Each version begins like one of those before it, and none of them changes."""
+    """Derive each version from a prefix of a random earlier one, then check that all versions are still correct."""
     versions: list[tuple[Value, Value]] = [(sequence(first), PersistentSequence.of(sequence(first)))]
     for origin, cut, more in steps:
-        plain, grown = versions[-1 - origin % len(versions)]
-        kept = max(LONG_SEQUENCE, len(plain) - 1 - cut)
-        versions.append((sequence((*plain[1 : kept + 1], *more)), grown.up_to(kept).with_items(more)))
-    for plain, grown in versions:
-        assert (grown.expand(), len(grown), hash(grown)) == (plain, len(plain), hash(plain))
-        assert grown == plain
-        assert plain == grown
-        assert {plain, grown} == {plain}
-        assert pickle.loads(pickle.dumps(grown)) == plain
-        assert show(grown) == show(plain)
-        assert not differ(grown, sequence(plain[1:-1]))
+        plain, persistent = versions[-1 - origin % len(versions)]
+        size = max(LONG_SEQUENCE, len(plain) - 1 - cut)
+        versions.append((sequence((*plain[1 : size + 1], *more)), persistent.up_to(size).with_items(more)))
+    for plain, persistent in versions:
+        assert (persistent.expand(), len(persistent), hash(persistent)) == (plain, len(plain), hash(plain))
+        assert persistent == plain
+        assert plain == persistent
+        assert {plain, persistent} == {plain}
+        assert pickle.loads(pickle.dumps(persistent)) == plain
+        assert show(persistent) == show(plain)
+        assert not differ(persistent, sequence(plain[1:-1]))
         for tests in TESTS:
             indices = range(1, len(plain))
-            found = list(grown.places(indices, tests))
+            found = list(persistent.places(indices, tests))
             assert {at for at in indices if all(_may_pass(plain[at], *test) for test in tests)} <= set(found)
             assert len(found) == len(set(found))
             assert set(found) <= set(indices)
@@ -52,12 +52,12 @@ def test_any_history_of_versions(first: list[Value], steps: list[tuple[int, int,
 
 
 def _may_pass(entry: Value, field: str, wanted: Value, relation: str) -> bool:
-    """Whether a test is TRUE, or has no value."""
+    """Test whether a field test is TRUE or would raise an error."""
     position = entry[0].get(field)
     return position is None or type(entry[position]) is not type(wanted) or RELATIONS[relation](entry[position], wanted)
 
 
-def test_a_beginning_is_no_part_of_what_came_later() -> None:
+def test_appending_does_not_change_earlier_versions() -> None:
     first = PersistentSequence.of(sequence(range(LONG_SEQUENCE)))
     later = first.with_items([7])
     other = first.with_items([8])
@@ -71,7 +71,7 @@ def test_a_beginning_is_no_part_of_what_came_later() -> None:
     assert first.up_to(5) == sequence(range(5))
 
 
-def test_what_does_not_compare_is_refused_each_time():
+def test_an_incomparable_sequence_is_rejected_every_time():
     kinds = Kinds()
     assert kinds.admit(sequence(["a", "b"]))
     numbers = PersistentSequence.of(sequence(range(LONG_SEQUENCE)))

@@ -1,4 +1,4 @@
-"""Sets that share their elements are the frozensets they stand for."""
+"""Tests that persistent sets behave like the frozensets they represent."""
 
 from __future__ import annotations
 
@@ -27,26 +27,26 @@ changes = st.lists(st.tuples(st.booleans(), st.integers(0, 20), st.frozensets(me
 @given(st.frozensets(messages, max_size=6), changes)
 @settings(deadline=None, derandomize=True)
 def test_any_history_of_versions(first: frozenset[Value], steps: list[tuple[bool, int, frozenset[Value]]]) -> None:
-    """Each version grows out of any of those before it, and none of them changes."""
+    """Derive each version from a random recent one, then check that all versions are still correct."""
     versions: list[tuple[frozenset[Value], PersistentSet]] = [(first, PersistentSet.of(first))]
     for is_union, origin, elements in steps:
-        plain, grown = versions[-1 - origin % min(len(versions), 3)]
+        plain, persistent = versions[-1 - origin % min(len(versions), 3)]
         changed = (
-            (plain | elements, grown.with_elements(elements))
+            (plain | elements, persistent.with_elements(elements))
             if is_union
-            else (plain - elements, grown.without(elements))
+            else (plain - elements, persistent.without(elements))
         )
         versions.append(changed)
-    for plain, grown in versions:
-        assert (grown.expand(), len(grown), hash(grown)) == (plain, len(plain), hash(plain))
-        assert grown == plain
-        assert plain == grown
-        assert {plain, grown} == {plain}
-        assert pickle.loads(pickle.dumps(grown)) == plain
-        assert show(grown) == show(plain)
+    for plain, persistent in versions:
+        assert (persistent.expand(), len(persistent), hash(persistent)) == (plain, len(plain), hash(plain))
+        assert persistent == plain
+        assert plain == persistent
+        assert {plain, persistent} == {plain}
+        assert pickle.loads(pickle.dumps(persistent)) == plain
+        assert show(persistent) == show(plain)
         for tests in TESTS:
             wanted = {one for one in plain if all(_passes(one, *test) for test in tests)}
-            candidates = list(grown.candidates(tests))
+            candidates = list(persistent.candidates(tests))
             assert wanted <= set(candidates) <= plain
             assert len(candidates) == len(set(candidates))
     for (earlier, before), (later, after) in itertools.pairwise(versions):
@@ -76,24 +76,24 @@ def _passes(message: Value, field: str, wanted: Value, relation: str) -> bool:
     return RELATIONS[relation](message[message[0][field]], wanted)
 
 
-def test_only_what_fails_a_test_is_left_out() -> None:
-    """A field that some elements lack is no reason to leave one out: there the test has no value."""
-    grown = PersistentSet.of(
+def test_candidates_omit_only_elements_that_fail_a_test() -> None:
+    """An element for which a test would raise an error, such as a missing field, must remain a candidate."""
+    persistent = PersistentSet.of(
         frozenset([record({"type": "a", "n": 1}), record({"type": "b"}), record({"type": "a", "n": 2})])
     )
-    assert len(list(grown.candidates((("type", "a", "="), ("n", 1, "="))))) == 1
-    assert len(list(grown.candidates((("type", "a", "="), ("n", 1, ">"))))) == 1
-    assert len(list(grown.candidates((("type", "a", "="), ("m", 1, "="))))) == 2
-    assert len(list(grown.candidates((("type", "a", "="), ("n", "a", "="))))) == 2
-    assert len(list(grown.candidates((("n", 1, "="),)))) == 3
-    assert len(list(grown.candidates((("type", 5, "="),)))) == 3
+    assert len(list(persistent.candidates((("type", "a", "="), ("n", 1, "="))))) == 1
+    assert len(list(persistent.candidates((("type", "a", "="), ("n", 1, ">"))))) == 1
+    assert len(list(persistent.candidates((("type", "a", "="), ("m", 1, "="))))) == 2
+    assert len(list(persistent.candidates((("type", "a", "="), ("n", "a", "="))))) == 2
+    assert len(list(persistent.candidates((("n", 1, "="),)))) == 3
+    assert len(list(persistent.candidates((("type", 5, "="),)))) == 3
 
 
-def test_operators_know_it_as_a_set_that_is_written_out() -> None:
-    grown = PersistentSet.of(frozenset(range(40)))
-    assert (cardinality(grown), is_member(3, grown), is_member(50, grown)) == (40, True, False)
-    assert is_subset(frozenset([1, 2]), grown)
+def test_operators_treat_it_as_an_expanded_set() -> None:
+    persistent = PersistentSet.of(frozenset(range(40)))
+    assert (cardinality(persistent), is_member(3, persistent), is_member(50, persistent)) == (40, True, False)
+    assert is_subset(frozenset([1, 2]), persistent)
     with pytest.raises(EvaluationError):
-        is_member("a", grown)
+        is_member("a", persistent)
     with pytest.raises(EvaluationError):
-        grown.with_elements(["a"])
+        persistent.with_elements(["a"])

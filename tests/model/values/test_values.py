@@ -1,4 +1,4 @@
-"""The representation keeps apart what TLA+ keeps apart, and joins what it joins."""
+"""Tests the representation of values: equality, order, lazy sets, printing and serialisation."""
 
 from __future__ import annotations
 
@@ -40,7 +40,7 @@ from hypothesis import strategies as st
 from .strategies import INTEGERS, VALUES
 
 
-def test_booleans_are_no_integers() -> None:
+def test_booleans_are_not_integers() -> None:
     assert len(frozenset({1, TRUE})) == 2
     assert len(frozenset({0, FALSE})) == 2
     assert sequence([1]) != sequence([TRUE])
@@ -62,7 +62,7 @@ def test_domains_are_interned() -> None:
     assert record({"a": 1})[0] is function({"a": 2})[0]
 
 
-def test_a_lazy_function_is_the_function() -> None:
+def test_a_lazy_function_equals_its_expansion() -> None:
     squares = LazyFunction(frozenset({1, 2, 3}), lambda n: n * n)
     assert squares == sequence([1, 4, 9])
     assert sequence([1, 4, 9]) == squares
@@ -135,7 +135,7 @@ def test_sorting_by_key_is_sorting_by_comparison(values: list) -> None:
 
 @given(VALUES)
 def test_itf_round_trip(value: object) -> None:
-    """Model values come back as strings; all else as it was."""
+    """A round trip is stable after the first one, which turns model values into strings."""
     once = from_itf(json.loads(json.dumps(to_itf(value))))
     assert from_itf(json.loads(json.dumps(to_itf(once)))) == once
 
@@ -148,7 +148,7 @@ def test_pickle_round_trip(value: object) -> None:
 @pytest.mark.parametrize(
     "data", [None, 1.5, {"#set": 3}, {"#unknown": []}, {"#map": [[1]]}, {"a": None}, {"#bigint": "²"}]
 )
-def test_what_is_no_itf_is_refused(data: object) -> None:
+def test_invalid_itf_is_rejected(data: object) -> None:
     with pytest.raises(TraceError):
         from_itf(data)
 
@@ -183,7 +183,7 @@ def test_a_lazy_set_is_the_set_of_its_elements(values: lazy.LazySet) -> None:
     assert all(is_member(element, values) for element in elements)
 
 
-def test_infinite_sets_test_and_do_not_enumerate() -> None:
+def test_infinite_sets_support_membership_but_not_enumeration() -> None:
     assert is_member(3, lazy.NAT)
     assert not is_member(-3, lazy.NAT)
     assert is_member(sequence([1, 2, 1]), lazy.Sequences(S))
@@ -230,7 +230,7 @@ def test_printing(value: object, text: str) -> None:
 
 
 @given(st.lists(st.frozensets(st.lists(st.integers(0, 3), max_size=3).map(sequence))))
-def test_a_union_is_in_order_however_its_parts_lie(parts: list[frozenset[Value]]) -> None:
+def test_a_union_is_sorted_even_if_its_parts_interleave(parts: list[frozenset[Value]]) -> None:
     assert united(parts) == sort(frozenset().union(*parts))
 
 
@@ -238,8 +238,8 @@ RANGES = [frozenset({1, 2, 3}), frozenset({"b", "a"}), frozenset({sequence([2, 1
 
 
 @pytest.mark.parametrize("base", RANGES, ids=["numbers", "strings", "sequences"])
-def test_sets_by_rule_give_their_elements_in_order(base: frozenset[Value]) -> None:
-    """Their order is kept with them, and is that in which CHOOSE and searches take them."""
+def test_lazy_sets_enumerate_in_sorted_order(base: frozenset[Value]) -> None:
+    """The enumeration order is cached as the sorted order, which CHOOSE and the search rely on."""
     functions = [lazy.FunctionSet(frozenset(range(1, size + 1)), base) for size in range(4)]
     for values in (
         *functions,
