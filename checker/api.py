@@ -9,6 +9,7 @@ Checks run one at a time, because the order of strings, which decides how sets a
 from __future__ import annotations
 
 import os
+import sys
 from collections.abc import Iterable, Mapping
 from pathlib import Path
 from threading import RLock
@@ -164,7 +165,11 @@ def _load(target: Target, request: Request) -> Problem:
 
 def _run_plain(target: Target, request: Request) -> Result:
     with _ONE_AT_A_TIME:  # the conversion reads the string order of this check
-        return plain_result(run_check(target, request))
+        recursion_limit = sys.getrecursionlimit()
+        try:
+            return plain_result(run_check(target, request))
+        finally:
+            sys.setrecursionlimit(recursion_limit)  # loading a module raises it
 
 
 # --- arguments from Python --------------------------------------------------------------------------------------------
