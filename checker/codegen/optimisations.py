@@ -42,6 +42,21 @@ class Optimisations(NamedTuple):
         """Return a copy with the named optimisations switched off."""
         return self._replace(**dict.fromkeys(names, False))
 
+    def keeping_all_evaluations(self) -> Optimisations:
+        """Switch off what skips, repeats or reorders evaluations. Full coverage and side effects would show it."""
+        return self.without(
+            "field_prefilter",
+            "invariant_cache",
+            "packed_states",
+            "bit_set_prefilter",
+            "subset_pruning",
+            "memoisation",
+            "refinement_cache",
+            "application_reuse",
+            "merged_except",
+            "fairness_labels",
+        )
+
 
 def configured() -> Optimisations:
     """Return all optimisations except those that the environment switches off."""

@@ -243,19 +243,19 @@ class _Handover(Checkpoints):
 
     def _start(self) -> None:
         """Translate, here and now, and start to compile."""
-        from .generate.unit import Declined
+        from .generate.unit import NotCompilable
         from .toolchain import build
 
         try:
             beyond = self.run.beyond_state()
             if beyond.dependence is Dependence.ORDER:
                 what = f"`{beyond.name}` depends on what was evaluated before, and a search is not begun anew with it"
-                raise Declined(what, beyond.span)
+                raise NotCompilable(what, beyond.span)
             compiler = build.find_compiler()
             unit = self.run.unit()
             translation = unit.translation()
-        except (Declined, build.CompilerMissing) as reason:
-            span = reason.span if isinstance(reason, Declined) else None
+        except (NotCompilable, build.CompilerMissing) as reason:
+            span = reason.span if isinstance(reason, NotCompilable) else None
             place = "" if span is None else f" ({span.place})"
             self.run.warnings.append(f"interpreted, which is slower: {reason}{place}")
             return

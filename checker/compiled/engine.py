@@ -26,7 +26,7 @@ from ..interpreted.reduction import Exact
 from ..interpreted.runtime import EVALUATION_FAILURES
 from ..interpreted.search import UNNAMED_ACTION, Search
 from ..result import CheckResult, Fingerprints, StateGraph, Stats, Verdict, Violation
-from .optimise.effects import Beyond, Dependence, foreign_places, furthest
+from .optimise.effects import CallbackUse, Dependence, callback_uses, furthest
 
 if TYPE_CHECKING:
     from ..interpreted.behaviours import Behaviours
@@ -172,7 +172,7 @@ class CompiledRun(Run):
             return False
         assumed = [one.expr for one in self.problem.module.assumptions]
         is_pure = all(map(self.program.analysis.is_closed, assumed))
-        return is_pure and not any(foreign_places(self.program, assumed, in_constants=True))
+        return is_pure and not any(callback_uses(self.program, assumed, in_constants=True))
 
     @property
     def records_graph(self) -> bool:
@@ -195,7 +195,7 @@ class CompiledRun(Run):
         self.creates_strings = self.creates_strings or self.saved.creates_strings
 
     def unit(self) -> Unit:
-        """The problem as a translation unit to be. Raises Declined."""
+        """The problem as a translation unit to be. Raises NotCompilable."""
         from .generate.unit import Unit
 
         beyond = self.beyond_state()
@@ -215,7 +215,7 @@ class CompiledRun(Run):
             creates_strings=self.creates_strings,
         )
 
-    def beyond_state(self) -> Beyond:
+    def beyond_state(self) -> CallbackUse:
         """The place that looks furthest beyond the state."""
         return furthest(self.program)
 
@@ -250,12 +250,12 @@ class CompiledRun(Run):
 
     def translated(self) -> tuple[Unit, Translation]:
         """The problem in C++. Raises UnsupportedModelError where this engine declines it."""
-        from .generate.unit import Declined
+        from .generate.unit import NotCompilable
 
         try:
             unit = self.unit()
             return unit, unit.translation()
-        except Declined as declined:
+        except NotCompilable as declined:
             hint = "`--engine interpreted` does it"
             raise UnsupportedModelError(str(declined), declined.span, hint=hint) from declined
 

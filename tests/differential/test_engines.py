@@ -234,7 +234,11 @@ class _Unfolded(CompiledRun):
     """A run in which constant expressions are evaluated by the compiled search."""
 
     def unit(self) -> Unit:
-        return Unit(self.program, folds=False, creates_strings=self.creates_strings)
+        return Unit(
+            self.program,
+            optimisations=self.program.optimisations.without("constant_folding"),
+            creates_strings=self.creates_strings,
+        )
 
 
 @pytest.mark.parametrize("all_of_tlc", [False, True])

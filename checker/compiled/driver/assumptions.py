@@ -9,7 +9,7 @@ from ...engine import Limits
 from ...interpreted.program import Program
 from ..generate.cpp import Cpp
 from ..generate.memo import has_loop
-from ..generate.unit import Declined, Unit
+from ..generate.unit import NotCompilable, Unit
 from ..toolchain import build
 from . import process
 
@@ -58,6 +58,6 @@ def are_confirmed(problem: Problem) -> bool:
     unit.define(f"[[maybe_unused]] static const u64 limited = arena_limit = {ARENA_BYTES};")
     try:
         answer = process.run(build.build(unit.translation()), 1, Limits(), False, lambda *_: None)
-    except (Declined, build.CompilerMissing, build.CompilationFailed, process.SearchFailed, OSError):
+    except (NotCompilable, build.CompilerMissing, build.CompilationFailed, process.SearchFailed, OSError):
         return False
     return answer.verdict == "pass" and answer.generated == 0

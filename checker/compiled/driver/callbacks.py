@@ -20,7 +20,7 @@ from ...interpreted.runtime import EVALUATION_FAILURES
 from ...interpreted.search import behaviour
 from ...operators import ROWS
 from ...result import Counterexample, Stats
-from ..generate.callbacks import Site
+from ..generate.unit_base import CallbackSite
 from ..notation import NotEncodable, Reader, encode
 from ..optimise.effects import GET
 from .process import UnorderedString
@@ -132,7 +132,7 @@ class Foreign:
             return encode(evaluated(value), self.known)
 
     @staticmethod
-    def _located(error: Exception, site: Site) -> SpecError:
+    def _located(error: Exception, site: CallbackSite) -> SpecError:
         if isinstance(error, SpecError):
             return error.located(site.span)
         module, name = site.key

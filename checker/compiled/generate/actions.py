@@ -1,39 +1,36 @@
-"""Init and Next → C++ functions that produce states: the walk of `interpreted.walk`, written in C++.
+"""The C++ statements for the walk of Init and Next (`codegen.walk`), which becomes a function that reports states.
 
-A path that more text follows is a `do { … } while (0)`, which `continue` leaves; functions are lambdas.
+A path is a `do { … } while (0)`, which `continue` abandons. The functions of the walk are lambdas.
 """
 
 from __future__ import annotations
 
-import re
-from collections.abc import Callable, Iterator, Sequence
-from contextlib import contextmanager
+from collections.abc import Callable, Collection, Iterator, Sequence
+from contextlib import AbstractContextManager, contextmanager
 
 from ....model.semantics import ir
-from ...codegen.bindings import CURRENT, Binding, Context
+from ...codegen.bindings import Binding, Context
 from ...codegen.coverage import Coverage
-from ...codegen.paths import Continuation, Entry, Instances
-from ...codegen.tree import Const, Expr, NextValue, Statement, StateWord
+from ...codegen.paths import Entry, Instances
+from ...codegen.tree import Do, Expr, Let, Name, NextValue, Return, Statement, StateWord, call, join, prim, printed
 from ...codegen.walk import Walk
 from ..optimise.layouts import Array, Layout, Values
 from ..optimise.subset_pruning import narrowed
 from .bit_sets import field_domains, field_loops
 from .bits import words_of
-from .cpp import Cpp, atom, equality
+from .cpp import CURRENT_STATE, FALSE, NULLPTR, TRUE, UNSET, Cpp, Domain, atom, equality, type_of
 from .emitter import Emitter
 from .encoding import coded, is_direct
-from .memo import is_made, recalled
-from .outlining import outlined
+from .memo import allocates, memoised
+from .outlining import outline
 from .packed import component, fitted
-from .printer import lines_of
-from .sets import Domain, loop_domain
-from .writer import Writer
-
-DECLARATION = re.compile(r"V (v_\d+) = (.*);")
+from .printer import CONTINUE, Path
+from .sets import loop_domain
+from .unit_base import NO_CONDITIONS, Conditions
 
 
 class CppWalk(Walk):
-    """Writes C++."""
+    """Writes the walk of an action in C++."""
 
     emitter: Emitter
 
@@ -43,51 +40,73 @@ class CppWalk(Walk):
 
     @property
     def returns(self) -> str:
-        """What the functions of the walk return."""
+        """The return type of the functions of the walk."""
         return "bool" if self.is_test else "void"
 
-    def statement(self, text: str) -> None:
-        self.emitter.writer.write(f"{text};")
+    def label_number(self, conditions: Conditions = NO_CONDITIONS) -> int:
+        """Return the label for the steps of the current action that belong to these fairness conditions."""
+        return self.emitter.unit.label_number(self.action, conditions, is_step=self.is_step)
 
-    def call(self, text: str) -> None:
-        self.emitter.writer.declared.setdefault(str(text).partition("(")[0], "auto")  # it may be written further down
-        self.emitter.writer.write(f"if ({text}) return true;" if self.is_test else f"{text};")
+    # --- control flow -------------------------------------------------------------------------------------------------
+
+    def statement(self, effect: Expr) -> None:
+        self.emitter.writer.do(effect)
+
+    def call(self, invocation: Expr) -> None:
+        self.emitter.writer.declared.setdefault(str(invocation).partition("(")[0], "auto")
+        if self.is_test:
+            self.emitter.writer.when(invocation, Return(TRUE))
+        else:
+            self.statement(invocation)
 
     def succeed(self) -> None:
-        self.emitter.writer.write("return true;")
+        self.emitter.writer.return_(TRUE)
 
     def leave(self) -> None:
-        self.emitter.writer.write("return false;" if self.is_test else "return;")
+        self.emitter.writer.return_(FALSE if self.is_test else None)
 
-    def fail(self) -> str:
-        if self.emitter.writer.loops:
-            return "continue;"
-        return "return false;" if self.is_test else "return;"
+    def fail(self) -> Statement:
+        return CONTINUE if self.emitter.writer.loops else Return(FALSE if self.is_test else None)
 
     def failing(self, node: ir.Expr, context: Context) -> None:
-        self.emitter.writer.write(self.fail())
+        self.emitter.writer.add(self.fail())
+
+    def when(self, condition: Expr) -> AbstractContextManager[None]:
+        return self.emitter.writer.if_(condition)
+
+    def otherwise(self) -> AbstractContextManager[None]:
+        return self.emitter.writer.else_()
+
+    def is_deep(self, more: int) -> bool:
+        return False
 
     def branch(self, emit: Callable[[], None]) -> None:
-        writer = self.emitter.writer
-        with writer.capture() as lines, writer.block("do", "} while (0);"), self.path():
+        emitter, writer = self.emitter, self.emitter.writer
+        with writer.capture() as statements, writer.path(), self.path():
             emit()
             title = self._title()
-        self._hoist_applications(lines)
-        if self.is_test or not self._outlined(title, lines):
-            writer.replay(lines)
+        (path,) = statements
+        assert isinstance(path, Path)
+        self._hoist_applications(path.statements)
+        invocation = (
+            None if self.is_test else outline(emitter.unit, title, path, writer.declared, is_init=emitter.is_init)
+        )
+        writer.add(path if invocation is None else Do(invocation))
 
-    def _hoist_applications(self, lines: list[Statement]) -> None:
+    def last(self, emit: Callable[[], None]) -> None:
+        self.branch(emit)  # it needs a block too, because it declares names
+
+    def _hoist_applications(self, body: list[Statement]) -> None:
         """Move the applications that begin a disjunct, such as `pc[self]`, before it: later disjuncts reuse them."""
-        while (
-            lines[0].body
-            and (found := DECLARATION.fullmatch(lines_of(lines[0].body[:1])[0]))
-            and found[2] in self.emitter.applications
-        ):
-            self.emitter.writer.replay([lines[0].body.pop(0)], -1)
-            self.emitter.writer.remember(found[2], found[1])
+        emitter = self.emitter
+        while body and isinstance(first := body[0], Let):
+            if first.name not in emitter.shared_names or first.value not in emitter.applications:
+                return
+            emitter.writer.add(body.pop(0))
+            emitter.writer.remember(first.value, first.name)
 
     def _title(self) -> str:
-        """What the path that is being walked is called in the specification."""
+        """Return the name that the current path has in the specification."""
         node = self.disjunct
         while isinstance(node, ir.Quantifier):
             node = node.body
@@ -95,107 +114,64 @@ class CppWalk(Walk):
             return node.target.name
         return "path" if self.action is None else self.action.name
 
-    def _outlined(self, hint: str, lines: Sequence[Statement]) -> bool:
-        """Whether these lines, a path that is complete, have become a function, and a call of it."""
-        unit, writer = self.emitter.unit, self.emitter.writer
-        found = outlined(lines, writer.declared)
-        if found is None:
-            return False
-        name = unit.fresh(hint)
-        function = Writer()
-        with function.function(f"static NOINLINE void {name}({found.parameters})", end="}"):
-            function.replay(lines, 1 - writer.indent)
-        unit.add_function(function)
-        writer.write(f"{name}({found.arguments});")
-        return True
+    # --- next values --------------------------------------------------------------------------------------------------
 
-    def last(self, emit: Callable[[], None]) -> None:
-        self.branch(emit)  # names are declared in it
+    def _word_count(self, index: int) -> int:
+        return words_of(self.emitter.unit.layout(index))
 
-    @contextmanager
-    def function(self, name: str, values: Sequence[str] = ()) -> Iterator[None]:
-        with self._lambda(name, [f"{self._type(value)} {value}" for value in values]):
-            yield
+    def next_type(self, index: int) -> str:
+        return type_of(self.emitter.unit.layout(index)) if self._word_count(index) > 1 else "V"
 
-    def _layout(self, name: str) -> Layout | None:
-        """The layout of the next value of that name."""
-        return self.emitter.unit.layout(name.variable) if isinstance(name, NextValue) else None
+    def declare(self, name: NextValue, value: Expr) -> None:
+        self.emitter.writer.let(name, value)
 
-    def _type(self, name: str) -> str:
-        """What a next value is held as: the code of one that is some words, and the word of any other."""
-        layout = self._layout(name)
-        return Cpp("", layout).type if words_of(layout) > 1 else "V"
+    def differ(self, left: Cpp, right: Cpp) -> Expr:
+        return prim("!{}", equality(left, right))
 
-    @contextmanager
-    def _lambda(self, name: str, parameters: Sequence[str]) -> Iterator[None]:
-        header = f"auto {name} = [&]({', '.join(parameters)}) -> {self.returns}"
-        with self.emitter.writer.function(header), self.path():
-            yield
-            if self.is_test:
-                self.leave()
+    def argument(self, index: int) -> Expr:
+        return self.emitter.variable(index, primed=True).expr if self._word_count(index) > 1 else self.assigned[index]
 
-    def is_deep(self, more: int) -> bool:
-        return False
-
-    @contextmanager
-    def when(self, condition: str) -> Iterator[None]:
-        with self.emitter.writer.block(f"if ({condition})"):
-            yield
-
-    @contextmanager
-    def otherwise(self) -> Iterator[None]:
-        with self.emitter.writer.block("else"):
-            yield
-
-    def declare(self, name: str, text: str) -> None:
-        self.emitter.writer.write(f"{self._type(name)} {name} = {text};")
-
-    def assign(self, index: int, value: Expr | str, then: Continuation) -> None:
-        word = re.fullmatch(r"s\[(\d+)\]", str(value))
-        super().assign(index, StateWord(CURRENT, int(word[1])) if word else Const(str(value)), then)
-
-    def differ(self, left: Cpp, right: Cpp) -> str:
-        return f"!{equality(left, right)}"
-
-    def argument(self, index: int) -> str:
-        is_wide = words_of(self.emitter.unit.layout(index)) > 1
-        return self.emitter.variable(index, primed=True).text if is_wide else self.assigned[index]
-
-    def next_value(self, index: int, node: ir.Expr, context: Context) -> str:
+    def next_value(self, index: int, node: ir.Expr, context: Context) -> Expr:
         layout = self.emitter.unit.layout(index)
 
-        def emit() -> str:
+        def emit() -> Expr:
             if layout is None:
                 return self.emitter.value(node, context).boxed
             return component(layout, coded(self.emitter, node, layout, context))
 
         if layout is not None and (words_of(layout) > 1 or is_direct(self.emitter, node, layout, context)):
             return emit()
-        found = recalled(self.emitter, node, context, emit) if is_made(self.emitter.unit, node) else None
+        found = memoised(self.emitter, node, context, emit) if allocates(self.emitter.unit, node) else None
         return emit() if found is None else found
+
+    def stored(self, index: int, value: Cpp) -> Expr:
+        layout = self.emitter.unit.layout(index)
+        return value.boxed if layout is None else component(layout, fitted(layout, value))
+
+    def require_member(self, argument: Expr, domain: Cpp) -> None:
+        self.emitter.writer.when(prim("!{}", call("member", argument, domain.boxed)), Do(call("outside_domain")))
+
+    def count_composed(self) -> None:
+        self.statement(prim("composed++"))
+
+    # --- loops --------------------------------------------------------------------------------------------------------
 
     def narrowed(self, bound: ir.Bound, body: ir.Expr, context: Context) -> tuple[ir.Bound, ir.Expr]:
         return narrowed(self.emitter, bound, body, context, self.action_name)
 
-    def stored(self, index: int, value: Cpp) -> str:
-        layout = self.emitter.unit.layout(index)
-        return value.boxed if layout is None else component(layout, fitted(layout, value))
-
-    @contextmanager
-    def elements(self, index: int, node: ir.Expr, context: Context, *, of_powerset: bool) -> Iterator[Cpp]:
+    def elements(
+        self, index: int, node: ir.Expr, context: Context, *, of_powerset: bool
+    ) -> AbstractContextManager[Cpp]:
         layout = self.emitter.unit.layout(index)
         fields = None if of_powerset or layout is None else field_domains(self.emitter, node, layout, context)
         if fields is not None:
             assert isinstance(layout, Array)
-            with field_loops(self.emitter, layout, fields) as element:
-                yield element
-            return
+            return field_loops(self.emitter, layout, fields)
         if of_powerset:
-            domain: Domain = (f"subset_of({self.emitter.value(node, context).boxed})",)
+            domain: Domain = (call("subset_of", self.emitter.value(node, context).boxed),)
         else:
             domain = loop_domain(self.emitter, node, context)
-        with self.emitter.each(domain, "e") as element:
-            yield element
+        return self.emitter.each(domain, "e")
 
     @contextmanager
     def tested_elements(self, index: int, bound: ir.Bound, predicate: ir.Expr, context: Context) -> Iterator[Context]:
@@ -211,112 +187,111 @@ class CppWalk(Walk):
             yield context.bind({bound.locals[0]: atom(element)})
 
     def begin_iteration(self) -> None:
-        if self.emitter.is_init and not self.is_test:
-            loop = self.emitter.fresh("round")
-            self.emitter.writer.write(f"InitialLoop {loop};")
-            self.emitter.writer.write(f"if ({loop}.skips({self.emitter.innermost})) continue;")
-
-    def require_member(self, argument: str, domain: Cpp) -> None:
-        self.emitter.writer.write(f"if (!member({argument}, {domain.boxed})) outside_domain();")
-
-    @contextmanager
-    def reentrant(self, entry: Entry) -> Iterator[None]:
-        parameters = [f"{name.type} {name}" for name in entry.parameters]
-        parameters += [f"{self._type(value)} {value}" for value in entry.next_values]
-        parameters.append(f"const Continuation<{self.returns}>* {entry.then}")
-        with self._lambda(entry.name, [f"auto& {entry.name}", *parameters]):
-            self.emitter.writer.write(f"DepthGuard {self.emitter.fresh('deeper')};")
-            for name in (*entry.parameters, *entry.next_values, entry.then, entry.name):
-                self.emitter.writer.write(f"(void){name};")
-            yield
-
-    def reenter(self, entry: Entry, arguments: Sequence[str], continuations: Sequence[str]) -> None:
-        handed = self.emitter.fresh("k")
-        made = ", ".join(map(str, [*continuations, "nullptr"]))
-        self.emitter.writer.write(f"const Continuation<{self.returns}> {handed}[] = {{{made}}};")
-        self.call(f"{entry.name}({', '.join(map(str, [entry.name, *arguments, handed]))})")
-
-    @contextmanager
-    def continuation(self, name: str, values: Sequence[str]) -> Iterator[None]:
-        given = self.emitter.fresh("given")
-        with self._lambda(name, [f"[[maybe_unused]] const V* {given}"]):
-            index = 0
-            for value in values:
-                words = words_of(self._layout(value))
-                text = f"{given}[{index}]" if words == 1 else f"bits_at<{words}>({given} + {index})"
-                self.emitter.writer.write(f"{self._type(value)} {value} = {text};")
-                index += words
-            yield
-
-    def resume(self, then: str, index: int, values: Sequence[str]) -> None:
-        given = self.emitter.fresh("given")
-        words = [word for value in values for word in self._words(value)]
-        self.emitter.writer.write(f"const V {given}[] = {{{', '.join([*words, 'UNSET'])}}};")
-        self.call(f"{then}[{index}]({given})")
-
-    def _words(self, name: str) -> list[str]:
-        words = words_of(self._layout(name))
-        return [str(name)] if words == 1 else [f"word_of({name}, {word})" for word in range(words)]
-
-    def count_composed(self) -> None:
-        self.statement("composed++")
+        emitter = self.emitter
+        if emitter.is_init and not self.is_test:
+            loop = emitter.writer.let(emitter.name("round", "InitialLoop"))
+            iterator = join(", ", [] if emitter.innermost is None else [emitter.innermost])
+            emitter.writer.when(prim("{}.skips({})", loop, iterator, op="skips"), CONTINUE)
 
     def instances(self, node: ir.Quantifier, context: Context) -> Instances:
         emitter, writer = self.emitter, self.emitter.writer
-        rows = emitter.fresh("l")
+        rows = writer.let(emitter.name("l", "Collector"))
         names = [local for bound in node.bounds for local in bound.locals]
-        writer.write(f"Collector {rows};")
-        kinds: list[Layout | None] = []
+        layouts: list[Layout | None] = []
         with emitter.loops(node.bounds, context, [node.body]) as inner:
             for local in names:
                 element = emitter.local(local, inner)
-                kinds.append(element.kind if isinstance(element.kind, Values) else None)
-                word = element.boxed if kinds[-1] is None else f"packed({element.text})"
-                writer.write(f"{rows}.add({word});")
-        width = len(names)
-        count = f"{rows}.size / {width}"
+                layouts.append(element.kind if isinstance(element.kind, Values) else None)
+                word = element.boxed if layouts[-1] is None else call("packed", element.expr)
+                writer.do(prim("{}.add({})", rows, word, op="add"))
+        count = prim("{}.size / {}", rows, len(names))
 
-        def bind(index: str) -> dict[object, Binding]:
-            row = emitter.fresh("row")
+        def bind(index: Name) -> dict[object, Binding]:
             # TLC takes the first instance first, and the others from the last backwards.
-            writer.write(f"const V* {row} = {rows}.items + ({index} == 0 ? 0 : {count} - {index}) * {width};")
+            start = prim("{0}.items + ({1} == 0 ? 0 : {2} - {1}) * {3}", rows, index, count, len(names))
+            row = writer.let(emitter.name("row", "const V*"), start)
+            words = [prim("{}[{}]", row, place) for place in range(len(names))]
             return {
-                local: atom(_row_item(f"{row}[{place}]", kind))
-                for place, (local, kind) in enumerate(zip(names, kinds, strict=True))
+                local: atom(Cpp(word if layout is None else call("code_of", word), layout, True))
+                for local, word, layout in zip(names, words, layouts, strict=True)
             }
 
         return Instances(count, bind)
 
+    # --- functions ----------------------------------------------------------------------------------------------------
+
+    def function(self, name: Name, values: Sequence[NextValue] = ()) -> AbstractContextManager[None]:
+        return self._lambda(name, values)
+
     @contextmanager
-    def instance_function(self, name: str, index: str) -> Iterator[str]:
-        this = self.emitter.fresh("self")
-        with self._lambda(name, [f"[[maybe_unused]] auto& {this}", f"u64 {index}"]):
-            yield f"{this}({this}, {index} + 1)"
+    def _lambda(self, name: Name, parameters: Sequence[Name], maybe_unused: Collection[Name] = ()) -> Iterator[None]:
+        writer = self.emitter.writer
+        with writer.closure(name, self.returns, parameters, by_reference=True, maybe_unused=maybe_unused), self.path():
+            yield
+            if self.is_test:
+                self.leave()
 
-    def call_instance(self, name: str, index: str) -> None:
-        self.call(f"{name}({name}, {index})")
+    @contextmanager
+    def instance_function(self, name: Name, index: Name) -> Iterator[Expr]:
+        this = self.emitter.name("self", "auto&")
+        with self._lambda(name, [this, index], [this]):
+            yield call(this, this, prim("{} + 1", index))
 
+    def call_instance(self, name: Name, index: Expr) -> None:
+        self.call(call(name, name, index))
 
-def _row_item(text: str, kind: Layout | None) -> Cpp:
-    return Cpp(text, None, True) if kind is None else Cpp(f"code_of({text})", kind, True)
+    def continuations_type(self) -> str:
+        return f"const Continuation<{self.returns}>*"
+
+    @contextmanager
+    def reentrant(self, entry: Entry) -> Iterator[None]:
+        # A lambda cannot refer to its own name, so it receives itself as its first parameter.
+        this = Name(printed(entry.name), "auto&")
+        parameters = [*entry.parameters, *entry.next_values, entry.then]
+        with self._lambda(entry.name, [this, *parameters]):
+            self.emitter.writer.let(self.emitter.name("deeper", "DepthGuard"))
+            self.emitter.writer.mark_used(*parameters, this)
+            yield
+
+    def reenter(self, entry: Entry, arguments: Sequence[Expr], continuations: Sequence[Name]) -> None:
+        array = self.emitter.name("k", f"const Continuation<{self.returns}>[]")
+        self.emitter.writer.let_array(array, [*continuations, NULLPTR])
+        self.call(call(entry.name, entry.name, *arguments, array))
+
+    @contextmanager
+    def continuation(self, name: Name, values: Sequence[NextValue]) -> Iterator[None]:
+        given = self.emitter.name("given", "const V*")
+        with self._lambda(name, [given], [given]):
+            start = 0
+            for value in values:
+                count = self._word_count(value.variable)
+                form = "{}[{}]" if count == 1 else f"bits_at<{count}>({{}} + {{}})"
+                self.declare(value, prim(form, given, start))
+                start += count
+            yield
+
+    def resume(self, then: Name, index: int, values: Sequence[Expr]) -> None:
+        words: list[Expr] = []
+        for value in values:
+            words += self.emitter.words_of_state(value.variable, value) if isinstance(value, NextValue) else [value]
+        given = self.emitter.writer.let_array(self.emitter.name("given", "const V[]"), [*words, UNSET])
+        self.call(call(prim("{}[{}]", then, index), given))
 
 
 def finish_state(walk: CppWalk, label: int) -> None:
-    """Write that a state is found: all its values are known, or it is a fault."""
-    emitter, writer = walk.emitter, walk.emitter.writer
+    """Write the code that reports a state to the search, or the error if a variable is still unassigned."""
+    emitter, writer, unit = walk.emitter, walk.emitter.writer, walk.emitter.unit
     count = emitter.program.variable_count
     if any(index not in walk.assigned for index in range(count)):
-        writer.write("incomplete();")
+        writer.do(call("incomplete"))
         return
     if emitter.is_init:
-        writer.write(f"if (skips_initial_state()) {walk.fail()}")
-        for index, name in sorted(walk.assigned.items()):
-            if isinstance(name, NextValue) and emitter.unit.layout(index) is None:
-                writer.write(f"{name} = intern({name});")  # once for all rounds of inner loops
-    words = [word for index in range(count) for word in emitter.words_of_state(index, str(walk.assigned[index]))]
-    changed = {at: word for at, word in enumerate(words) if word != f"s[{at}]"}
-    step = emitter.unit.table("u32", map(str, [label, emitter.unit.hit(walk.change_point()), len(changed), *changed]))
-    values = emitter.fresh("next") if changed else "nullptr"
-    if changed:
-        writer.write(f"V {values}[] = {{{', '.join(changed.values())}}};")
-    writer.write(f"found({'nullptr' if emitter.is_init else 's'}, {step}, {values});")
+        writer.when(call("skips_initial_state"), walk.fail())
+        for index, value in sorted(walk.assigned.items()):
+            if isinstance(value, NextValue) and unit.layout(index) is None:
+                writer.set(value, call("intern", value))  # so that later iterations of inner loops find it interned
+    words = [word for index in range(count) for word in emitter.words_of_state(index, walk.assigned[index])]
+    changed = {at: word for at, word in enumerate(words) if word != StateWord(CURRENT_STATE, at)}
+    step = unit.table("u32", [label, unit.hit(walk.change_point()), len(changed), *changed])
+    values = writer.let_array(emitter.name("next", "V[]"), changed.values()) if changed else NULLPTR
+    writer.do(call("found", NULLPTR if emitter.is_init else CURRENT_STATE, step, values))

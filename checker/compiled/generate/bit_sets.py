@@ -175,7 +175,7 @@ def _bit(emitter: Emitter, node: ir.Expr, layout: Mask, context: Context, among:
     if isinstance(element, Numbers) and cpp.kind == "int":
         code = f"code_or_none({cpp.text}, {element.low}, {element.count})"
         return f"bit_of_word({code})" if words_of_mask(element) == 1 else bit(element, code)
-    return f"bit_of({layout.name}, {among}, {cpp.boxed})"
+    return f"bit_of({layout.name}, {among}, {cpp.btext})"
 
 
 def set_operation(emitter: Emitter, node: ir.Builtin, context: Context) -> Cpp | None:
@@ -328,7 +328,7 @@ def membership(emitter: Emitter, item: Cpp, value: Value | None, set_: Cpp) -> s
         known = recoded(emitter, item, layout.element)
         if known is not None:
             return f"has_bit({set_.text}, {known})"
-    return f"is_in_bit_set({layout.name}, {set_.text}, {item.boxed})"
+    return f"is_in_bit_set({layout.name}, {set_.text}, {item.btext})"
 
 
 def constructed_member(emitter: Emitter, item: ir.Argument, node: ir.Expr, context: Context) -> str | None:

@@ -1,74 +1,59 @@
-"""Operators that have no C++: the search asks the interpreter for their values (`foreign`)."""
+"""Translates operators that have no C++ implementation into host callbacks, which the interpreter answers."""
 
 from __future__ import annotations
 
-from collections.abc import Sequence
-from typing import TYPE_CHECKING, Final
+from typing import Final
 
 from ....model.semantics.operators import Operator
-from ....model.source import Span
-from ....model.structs import Struct
 from ...codegen.bindings import Context
+from ...codegen.tree import Expr, call, prim
 from ...operators import Key
-from ..optimise.effects import GET, LEVEL, Args, dependence_of, figure_of
+from ..optimise.effects import GET, LEVEL, Args, dependence_of, register_name
 from .cpp import Cpp
-
-if TYPE_CHECKING:
-    from .emitter import Emitter
+from .emitter import Emitter
+from .unit_base import CallbackSite
 
 GET_AND_SET: Final = ("TLCExt", "TLCGetAndSet")
-OF_BEHAVIOUR: Final = frozenset({"action", "stats"})
-"""Figures that are about the behaviour to the state at hand."""
-
-
-class Site(Struct, eq=True):
-    """A place where a value is asked for: the operator, whether it stands under a prime, where that is."""
-
-    key: Key
-    primed: bool
-    span: Span | None
+TRACE_REGISTERS: Final = frozenset({"action", "stats"})
+"""The arguments of TLCGet whose answers depend on the behaviour that leads to the current state."""
 
 
 def foreign_value(emitter: Emitter, operator: Operator, args: Args, context: Context) -> Cpp:
-    """The value of an operator that has no C++."""
+    """Return the value of an operator that has no C++ implementation."""
     unit, key = emitter.unit, (operator.module, operator.name)
-    figure = figure_of(key, args)
+    register = register_name(key, args)
     if dependence_of(operator, args) > unit.dependence:
-        # The search was thought to find this among its constants, and it has no value.
+        # The analysis of effects skipped this use as part of a constant, but that constant could not be evaluated.
         unit.decline(f"`{operator.name}` in a definition that has no value", emitter.span)
-    if figure == LEVEL:
-        return Cpp("(level_now() + 1)" if context.primed else "level_now()", "int")
+    if register == LEVEL:
+        level = call("level_now")
+        return Cpp(prim("({} + 1)", level) if context.primed else level, "int")
     if key == GET_AND_SET:
-        return _got_and_set(emitter, args, context)
-    assert not operator.operator_params, f"{operator} is handed an operator"
-    texts = [emitter.value(arg, context).boxed for arg in args]
-    return _asked(
-        emitter, Site(key, context.primed, emitter.span), texts, is_of_behaviour=_is_of_behaviour(key, figure)
-    )
+        return _get_and_set(emitter, args, context)
+    assert not operator.operator_params, f"{operator} takes an operator, which a callback cannot pass"
+    arguments = [emitter.value(arg, context).boxed for arg in args]
+    return _callback(emitter, key, context, *arguments, needs_trace=_needs_trace(key, register))
 
 
-def _is_of_behaviour(key: Key, figure: str | None) -> bool:
+def _needs_trace(key: Key, register: str | None) -> bool:
     if key == GET:
-        return figure is None or figure in OF_BEHAVIOUR
+        return register is None or register in TRACE_REGISTERS
     return key == ("TLCExt", "Trace")
 
 
-def _asked(emitter: Emitter, site: Site, texts: Sequence[str], *, is_of_behaviour: bool = False) -> Cpp:
-    function = "host_callback_with_trace" if is_of_behaviour else "host_callback"
-    return emitter.in_order(Cpp(f"{function}({', '.join([str(emitter.unit.foreign_site(site)), *texts])})"))
+def _callback(emitter: Emitter, key: Key, context: Context, *arguments: Expr, needs_trace: bool = False) -> Cpp:
+    number = emitter.unit.callback_number(CallbackSite(key, context.primed, emitter.span))
+    function = "host_callback_with_trace" if needs_trace else "host_callback"
+    return emitter.in_order(Cpp(call(function, number, *arguments)))
 
 
-def _got_and_set(emitter: Emitter, args: Args, context: Context) -> Cpp:
-    """`TLCGetAndSet(key, Op, value, default)`, by the two that it is made of: an operator cannot be handed over."""
-
-    def site(module: str, name: str) -> Site:
-        return Site((module, name), context.primed, emitter.span)
-
+def _get_and_set(emitter: Emitter, args: Args, context: Context) -> Cpp:
+    """Translate `TLCGetAndSet(key, Op, value, default)` as a get and a set, because a callback cannot pass `Op`."""
     key = emitter.keep(emitter.value(args[0], context)).boxed
     op = emitter.callable(emitter.argument(args[1], context), 2, primed=context.primed)
     value = emitter.keep(emitter.value(args[2], context)).boxed
     default = emitter.keep(emitter.value(args[3], context)).boxed
-    old = _asked(emitter, site("TLCExt", "TLCGetOrDefault"), [key, default])
-    new = emitter.keep(Cpp(f"call({op}, {old.text}, {value})"))
-    _asked(emitter, site("TLC", "TLCSet"), [key, new.text])
+    old = _callback(emitter, ("TLCExt", "TLCGetOrDefault"), context, key, default)
+    new = emitter.keep(Cpp(call("call", op, old.expr, value)))
+    _callback(emitter, ("TLC", "TLCSet"), context, key, new.expr)
     return old

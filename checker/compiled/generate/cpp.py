@@ -20,6 +20,7 @@ Anything else is a V, which may be known to be a "set", a "str" or a "seq" (a se
 TRUE: Final = Const(True, "true")
 FALSE: Final = Const(False, "false")
 UNSET: Final = Const(None, "UNSET")
+TRUE_VALUE: Final = Const(True, "TRUE_VALUE")
 NULLPTR: Final = Const(None, "nullptr")
 CURRENT_STATE: Final = Name("s", "const V*")
 NEXT_STATE: Final = Name("t", "const V*")
@@ -37,6 +38,11 @@ class Integer(Const):
 def global_name(identifier: str, type: str = "") -> Name:
     """Return the name of something that every function can see."""
     return Name(identifier, type, Role.GLOBAL)
+
+
+def failure(function: str, placeholder: Expr = UNSET) -> Expr:
+    """Return a call of a runtime function that raises an error, as an expression with the type of `placeholder`."""
+    return prim("({}, {})", call(function), placeholder)
 
 
 def layout_name(layout: Layout) -> Name:
@@ -63,14 +69,16 @@ class Cpp(NamedTuple):
         return str(self.expr)
 
     @property
+    def btext(self) -> str:
+        return str(self.boxed)
+
+    @property
     def type(self) -> str:
         return type_of(self.kind)
 
     @property
     def boxed(self) -> Expr:
         """The value as a V. For an enumeration, this is a primitive with the op "enumerated"."""
-        if isinstance(self.expr, str):
-            return str(self._replace(expr=Const(self.expr)).boxed)
         if self.kind == "int":
             return call("integer", self.expr)
         if self.kind == "bool":
@@ -79,7 +87,7 @@ class Cpp(NamedTuple):
             return prim("{}.values[{}]", layout_name(self.kind), self.expr, op="enumerated")
         if isinstance(self.kind, Layout):
             return call("unpacked", layout_name(self.kind), self.expr)
-        return self.expr
+        return Const(self.expr) if isinstance(self.expr, str) else self.expr
 
 
 class Codes(NamedTuple):
@@ -95,8 +103,6 @@ Domain = tuple[Expr, ...] | Codes
 
 def equality(left: Cpp, right: Cpp) -> Expr:
     """Return the test `left = right`. It fails at run time on values that TLC refuses to compare."""
-    if isinstance(left.expr, str):
-        return str(equality(left._replace(expr=Const(left.expr)), right))
     if isinstance(left.kind, Layout) and left.kind is right.kind and left.kind.compares:
         return prim("({} == {})", left.expr, right.expr)
     if {left.kind, right.kind} == {"int", "bool"} or isinstance(left.kind, Layout) or isinstance(right.kind, Layout):

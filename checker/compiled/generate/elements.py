@@ -120,7 +120,7 @@ def _place(emitter: Emitter, cpp: Cpp, items: Sequence[Value], none: int, stride
         layout = emitter.unit.layouts.of_values(items)
         if layout is None:
             return None
-        values, index = layout.values, f"code_or_last({layout.name}, {cpp.boxed})"
+        values, index = layout.values, f"code_or_last({layout.name}, {cpp.btext})"
     else:
         return None
     if compares and not _compare([*values, *([0] if cpp.kind == "int" else [])], items):

@@ -71,7 +71,7 @@ def coded(emitter: Emitter, node: ir.Expr, layout: Layout, context: Context) -> 
         case ir.Record() if is_direct(emitter, node, layout, context):
             return _coded_record(emitter, node, layout, context)
         case ir.If() if is_direct(emitter, node, layout, context):
-            condition = emitter.branch(node.condition, context)
+            condition = emitter.branch_text(node.condition, context)
             return emitter.select(
                 condition,
                 lambda: Cpp(coded(emitter, node.then, layout, context), layout),

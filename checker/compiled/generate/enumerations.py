@@ -7,6 +7,7 @@ from collections.abc import Sequence
 from typing import TYPE_CHECKING
 
 from ....model.values.core import TRUE, Bool, ModelValue, Value
+from ...codegen.tree import Const
 from ..notation import INTEGER_LIMIT
 from ..optimise.layouts import Array, Layout, Values
 from .cpp import Cpp
@@ -86,7 +87,7 @@ def place_of_listed(emitter: Emitter, layout: Array, key: Cpp) -> str | None:
     own = key.kind
     if layout.keys is not None and own is layout.keys:
         return key.text
-    if layout.low is not None and own == "int" and (values := emitter.unit.ranges.get(key.text)) is not None:
+    if layout.low is not None and own == "int" and (values := emitter.unit.ranges.get(Const(key.text))) is not None:
         is_inside = layout.low <= values.start and values.stop <= layout.low + len(layout.parts)
         return f"u64({key.text} - {layout.low})" if is_inside else None
     if not isinstance(own, Values):

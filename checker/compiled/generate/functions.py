@@ -7,6 +7,7 @@ from collections.abc import Sequence
 
 from ....model.semantics import ir
 from ...codegen.bindings import Binding, Context
+from ...codegen.tree import Const
 from ...interpreted.generate.membership import may_be_infinite
 from ..optimise.layouts import Array, Values
 from .cpp import Cpp, atom
@@ -40,7 +41,7 @@ def function_constructor(emitter: Emitter, node: ir.FunctionConstructor, context
         listed = _listed_keys(emitter, node, context)
         if listed is not None:
             env[names[0]] = atom(Cpp(f"u64({index})", listed, True))
-        value = emitter.value(node.body, context.with_env(env)).boxed
+        value = emitter.value(node.body, context.with_env(env)).btext
         emitter.writer.write(f"{built}.object->items()[{index}] = {value};")
     return Cpp(f"value_of({built}.object)")
 
@@ -57,7 +58,7 @@ def _listed_keys(emitter: Emitter, node: ir.FunctionConstructor, context: Contex
 def _domain(emitter: Emitter, sets: Sequence[ir.Expr], context: Context) -> str:
     """The text of the domain of a function of one or several arguments."""
     if len(sets) == 1:
-        return emitter.value(sets[0], context).boxed
+        return emitter.value(sets[0], context).btext
     return f"product({value_list(emitter, sets, context)}, {len(sets)})"
 
 
@@ -94,13 +95,13 @@ def _lazy_function(emitter: Emitter, node: ir.FunctionConstructor, sets: Sequenc
     with emitter.writer.function(header, is_closure=True, end="});"):
         emitter.writer.write(f"(void){this};")
         _bind_key(emitter, node, names, key, env)
-        emitter.writer.write(f"return {emitter.value(node.body, context.with_env(env)).boxed};")
+        emitter.writer.write(f"return {emitter.value(node.body, context.with_env(env)).btext};")
     return Cpp(name, None, True)
 
 
 @emits_value(ir.Record)
 def record(emitter: Emitter, node: ir.Record, context: Context) -> Cpp:
-    values = {name: emitter.keep(emitter.value(item, context)).boxed for name, item in node.fields}
+    values = {name: emitter.keep(emitter.value(item, context)).btext for name, item in node.fields}
     domain, names = emitter.unit.record_domain(values)
     array = emitter.fresh("l")
     emitter.writer.write(f"V {array}[] = {{{', '.join(values[name] for name in names)}}};")
@@ -137,7 +138,7 @@ def function_application(emitter: Emitter, node: ir.FunctionApplication, context
     if known is not None and isinstance(layout_of(emitter, node.arg, context), Values):
         argument = emitter.keep(emitter.value(node.arg, context))
         item = value_at_listed(emitter, known, argument)
-        return Cpp(f"apply({emitter.value(node.function, context).boxed}, {argument.boxed})") if item is None else item
+        return Cpp(f"apply({emitter.value(node.function, context).btext}, {argument.btext})") if item is None else item
     function = emitter.value(node.function, context)
     if isinstance(function.kind, Array):
         field = application(emitter, function, node, context)
@@ -150,16 +151,16 @@ def function_application(emitter: Emitter, node: ir.FunctionApplication, context
             return item
     function = emitter.keep(function)
     argument = emitter.value(node.arg, context)
-    return _applied(emitter, function, argument.text if argument.kind == "int" else argument.boxed)
+    return _applied(emitter, function, argument.text if argument.kind == "int" else argument.btext)
 
 
 def _applied(emitter: Emitter, function: Cpp, argument: str) -> Cpp:
     """`function[argument]`. It is evaluated once on each path if both texts always mean the same."""
-    text = f"apply({function.boxed}, {argument})"
-    if emitter.unit.counts_all or not (FIXED.fullmatch(function.boxed) and FIXED.fullmatch(argument)):
+    text = f"apply({function.btext}, {argument})"
+    if emitter.unit.counts_all or not (FIXED.fullmatch(function.btext) and FIXED.fullmatch(argument)):
         return Cpp(text)
-    emitter.applications.add(text)
-    return emitter.shared(text, lambda: Cpp(text))
+    emitter.applications.add(Const(text))
+    return emitter.shared(Const(text), lambda: Cpp(Const(text)))
 
 
 @emits_value(ir.Except)
@@ -204,23 +205,23 @@ def _is_same_key(one: ir.Expr, other: ir.Expr) -> bool:
 def _update_item(emitter: Emitter, function: Cpp, updates: Sequence[ir.Update], step: int, context: Context) -> Cpp:
     """`function` after updates that share their key at `step`. Outside the domain nothing changes, as in TLC."""
     writer, coverage = emitter.writer, emitter.unit.coverage
-    old = emitter.keep(function if function.type == "V" else Cpp(function.boxed)).text
-    key = emitter.keep(emitter.value(updates[0].path[step], context)).boxed
+    old = emitter.keep(function if function.type == "V" else Cpp(function.btext)).text
+    key = emitter.keep(emitter.value(updates[0].path[step], context)).btext
     first = updates[0]
     is_last = step + 1 == len(first.path)
     is_known = is_last and not isinstance(first.value, ir.VariableRef) and emitter.is_safe(first.value, context)
     if is_known and function.kind != "seq":
         hit = emitter.unit.hit(None if coverage is None else coverage.missing(first))
-        return emitter.keep(Cpp(f"updated({old}, {key}, {emitter.value(first.value, context).boxed}, {hit})"))
+        return emitter.keep(Cpp(f"updated({old}, {key}, {emitter.value(first.value, context).btext}, {hit})"))
     result = emitter.fresh("w")
     writer.write(f"V {result} = {old};")
     with writer.block(f"if ({'is_sequence_updated' if function.kind == 'seq' else 'is_updated'}({old}, {key}))"):
         item = emitter.keep(Cpp(f"apply({old}, {key})", None, is_last))
 
         def emit() -> str:
-            return apply_updates(emitter, item, updates, step + 1, context).boxed
+            return apply_updates(emitter, item, updates, step + 1, context).btext
 
-        found = None if is_last or step else recalled_item(emitter, item.text, updates, step + 1, context, emit)
+        found = None if is_last or step else recalled_item(emitter, Const(item.text), updates, step + 1, context, emit)
         writer.write(f"{result} = updated({old}, {key}, {found or emit()});")
     if coverage is not None:
         with writer.block("else"):

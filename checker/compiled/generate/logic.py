@@ -1,11 +1,14 @@
-"""Names, literals, connectives, conditions, LET, primes and ENABLED."""
+"""Translates names, literals, connectives, IF, CASE, LET, primes and ENABLED."""
 
 from __future__ import annotations
 
 from ....model.semantics import ir
 from ...analysis.conjuncts import variables_of
+from ...codegen.action_tests import composition_test, enabled_test
 from ...codegen.bindings import Context
-from .cpp import Cpp, equality
+from ...codegen.tree import Expr, join, prim
+from .actions import CppWalk
+from .cpp import FALSE, TRUE, Cpp, equality, failure
 from .emitter import Emitter, emits_test, emits_value
 
 
@@ -30,7 +33,7 @@ def call(emitter: Emitter, node: ir.Call, context: Context) -> Cpp:
 
 
 @emits_test(ir.Call)
-def call_test(emitter: Emitter, node: ir.Call, context: Context) -> str:
+def call_test(emitter: Emitter, node: ir.Call, context: Context) -> Expr:
     inlined = emitter.inlined(node, context) if node.args else None
     if inlined is not None:
         return emitter.test(*inlined)
@@ -38,7 +41,7 @@ def call_test(emitter: Emitter, node: ir.Call, context: Context) -> str:
 
 
 @emits_test(ir.Junction)
-def junction(emitter: Emitter, node: ir.Junction, context: Context) -> str:
+def junction(emitter: Emitter, node: ir.Junction, context: Context) -> Expr:
     emitters = [lambda item=item: emitter.branch(item, context) for item in node.items]
     return emitter.chain(emitters, is_and=node.is_and)
 
@@ -52,21 +55,21 @@ def if_(emitter: Emitter, node: ir.If, context: Context) -> Cpp:
 
 
 @emits_test(ir.If)
-def if_test(emitter: Emitter, node: ir.If, context: Context) -> str:
+def if_test(emitter: Emitter, node: ir.If, context: Context) -> Expr:
     condition = emitter.branch(node.condition, context)
     chosen = emitter.select(
         condition,
         lambda: Cpp(emitter.test(node.then, context), "bool"),
         lambda: Cpp(emitter.test(node.otherwise, context), "bool"),
     )
-    return chosen.text
+    return chosen.expr
 
 
 @emits_value(ir.Case)
 def case(emitter: Emitter, node: ir.Case, context: Context) -> Cpp:
     def arm(index: int) -> Cpp:
         if index == len(node.arms):
-            return Cpp("(no_case(), UNSET)") if node.other is None else emitter.value(node.other, context)
+            return Cpp(failure("no_case")) if node.other is None else emitter.value(node.other, context)
         guard, body = node.arms[index]
         condition = emitter.branch(guard, context)
         return emitter.select(condition, lambda: emitter.value(body, context), lambda: arm(index + 1))
@@ -80,7 +83,7 @@ def let(emitter: Emitter, node: ir.Let, context: Context) -> Cpp:
 
 
 @emits_test(ir.Let)
-def let_test(emitter: Emitter, node: ir.Let, context: Context) -> str:
+def let_test(emitter: Emitter, node: ir.Let, context: Context) -> Expr:
     return emitter.test(node.body, emitter.bind_let(node, context))
 
 
@@ -90,48 +93,39 @@ def prime(emitter: Emitter, node: ir.Prime, context: Context) -> Cpp:
 
 
 @emits_test(ir.Unchanged)
-def unchanged(emitter: Emitter, node: ir.Unchanged, context: Context) -> str:
+def unchanged(emitter: Emitter, node: ir.Unchanged, context: Context) -> Expr:
     variables = variables_of(emitter.program, node.expr)
     if variables and not context.primed and all(map(emitter.has_both_values, variables)):
         pairs = [(emitter.variable(index, primed=False), emitter.variable(index, primed=True)) for index in variables]
-        return f"({' && '.join(str(equality(*pair)) for pair in pairs if pair[0] != pair[1]) or 'true'})"
+        return prim("({})", join(" && ", [equality(old, new) for old, new in pairs if old != new] or [TRUE]))
     parts = node.expr.elements if isinstance(node.expr, ir.Tuple) and node.expr.elements else (node.expr,)
-    now = [emitter.keep(emitter.value(part, context)) for part in parts]
-    following = [emitter.keep(emitter.value(part, context.under_prime())) for part in parts]
-    return f"({' && '.join(map(str, map(equality, now, following)))})"
+    before = [emitter.keep(emitter.value(part, context)) for part in parts]
+    after = [emitter.keep(emitter.value(part, context.under_prime())) for part in parts]
+    return prim("({})", join(" && ", map(equality, before, after)))
 
 
 @emits_test(ir.ActionSubscript)
-def action_subscript(emitter: Emitter, node: ir.ActionSubscript, context: Context) -> str:
-    same = ir.Unchanged(node.subscript.span, node.subscript)
-    if node.is_angle:
-        return emitter.chain(
-            [lambda: emitter.test(node.action, context), lambda: f"!{emitter.test(same, context)}"], is_and=True
-        )
-    return emitter.chain(
-        [lambda: emitter.test(node.action, context), lambda: emitter.test(same, context)], is_and=False
-    )
+def action_subscript(emitter: Emitter, node: ir.ActionSubscript, context: Context) -> Expr:
+    def subscript() -> Expr:
+        same = emitter.test(ir.Unchanged(node.subscript.span, node.subscript), context)
+        return prim("!{}", same) if node.is_angle else same
+
+    return emitter.chain([lambda: emitter.test(node.action, context), subscript], is_and=node.is_angle)
 
 
 @emits_test(ir.Enabled)
-def enabled(emitter: Emitter, node: ir.Enabled, context: Context) -> str:
-    from ...codegen.action_tests import enabled_test
-    from .actions import CppWalk
-
+def enabled(emitter: Emitter, node: ir.Enabled, context: Context) -> Expr:
     return enabled_test(CppWalk, emitter, node, context)
 
 
 @emits_test(ir.TemporalOperator)
-def composition(emitter: Emitter, node: ir.TemporalOperator, context: Context) -> str:
-    from ...codegen.action_tests import composition_test
-    from .actions import CppWalk
-
+def composition(emitter: Emitter, node: ir.TemporalOperator, context: Context) -> Expr:
     if node.kind == r"\cdot":
         return composition_test(CppWalk, emitter, node, context)
-    return "(unsupported(), false)"
+    return failure("unsupported", FALSE)
 
 
 @emits_value(ir.UnboundedQuantifier, ir.Box, ir.Diamond, ir.LeadsTo, ir.Fairness)
-def refused(_emitter: Emitter, _node: ir.Node, _context: Context) -> Cpp:
-    """What no engine evaluates is a fault where it is reached; the interpreter has the words for it."""
-    return Cpp("(unsupported(), UNSET)")
+def unsupported(_emitter: Emitter, _node: ir.Node, _context: Context) -> Cpp:
+    """Fail at run time on a node that no engine evaluates. The replay in the interpreter produces the message."""
+    return Cpp(failure("unsupported"))

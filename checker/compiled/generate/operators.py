@@ -34,7 +34,7 @@ def builtin_test(emitter: Emitter, node: ir.Builtin, context: Context) -> str:
     key = (node.operator.module, node.operator.name)
     if key in TESTS:
         return TESTS[key](emitter, node.args, context)
-    return emitter.truth(operator_value(emitter, node.operator, node.args, context))
+    return emitter.truth_text(operator_value(emitter, node.operator, node.args, context))
 
 
 def operator_value(emitter: Emitter, operator: Operator, args: Args, context: Context) -> Cpp:
@@ -60,9 +60,9 @@ def native_call(emitter: Emitter, row: Row, args: Args, arities: Sequence[int], 
         if counted is not None:
             return counted
     texts = [
-        emitter.callable(emitter.argument(arg, context), arity, primed=context.primed)
+        emitter.callable_text(emitter.argument(arg, context), arity, primed=context.primed)
         if arity
-        else emitter.value(arg, context).boxed
+        else emitter.value(arg, context).btext
         for arg, arity in zip(args, arities, strict=True)
     ]
     return emitter.in_order(Cpp(f"{row.cpp}({', '.join(texts)})", row.cpp_kind))
@@ -72,7 +72,7 @@ def native_call(emitter: Emitter, row: Row, args: Args, arities: Sequence[int], 
 
 
 def _not(emitter: Emitter, args: Args, context: Context) -> str:
-    return f"!({emitter.test(args[0], context)})"
+    return f"!({emitter.test_text(args[0], context)})"
 
 
 def _implies(emitter: Emitter, args: Args, context: Context) -> str:
@@ -84,14 +84,14 @@ def _implies(emitter: Emitter, args: Args, context: Context) -> str:
         coverage = emitter.unit.coverage
         if coverage is not None:
             emitter.record(coverage.antecedent(antecedent), holds=True)
-        return emitter.branch(consequent, context)
+        return emitter.branch_text(consequent, context)
 
-    return emitter.chain([lambda: f"!({emitter.branch(antecedent, context)})", where_it_holds], is_and=False)
+    return emitter.chain_text([lambda: f"!({emitter.branch_text(antecedent, context)})", where_it_holds], is_and=False)
 
 
 def _equivalent(emitter: Emitter, args: Args, context: Context) -> str:
-    left = emitter.test(args[0], context)
-    return f"(({left}) == ({emitter.test(args[1], context)}))"
+    left = emitter.test_text(args[0], context)
+    return f"(({left}) == ({emitter.test_text(args[1], context)}))"
 
 
 def _equal(emitter: Emitter, args: Args, context: Context) -> str:
@@ -125,12 +125,12 @@ def _subset(emitter: Emitter, args: Args, context: Context) -> str:
         return of_masks
     left = emitter.value(args[0], context)
     assert not isinstance(args[1], (ir.Lambda, ir.OperatorRef))
-    return f"is_subset({left.boxed}, {superset(emitter, args[1], context)})"
+    return f"is_subset({left.btext}, {superset(emitter, args[1], context)})"
 
 
 def _ordering(symbol: str) -> Callable[[Emitter, Args, Context], str]:
     def emit(emitter: Emitter, args: Args, context: Context) -> str:
-        return f"({emitter.number(args[0], context)} {symbol} {emitter.number(args[1], context)})"
+        return f"({emitter.number_text(args[0], context)} {symbol} {emitter.number_text(args[1], context)})"
 
     return emit
 
@@ -155,14 +155,14 @@ TESTS: Final[dict[Key, Callable[[Emitter, Args, Context], str]]] = {
 
 def _arithmetic(function: str) -> Callable[[Emitter, Args, Context], Cpp]:
     def emit(emitter: Emitter, args: Args, context: Context) -> Cpp:
-        numbers = [emitter.number(arg, context) for arg in args]
+        numbers = [emitter.number_text(arg, context) for arg in args]
         return Cpp(f"{function}({', '.join(numbers)})", "int")
 
     return emit
 
 
 def _interval(emitter: Emitter, args: Args, context: Context) -> Cpp:
-    return Cpp(f"interval({emitter.number(args[0], context)}, {emitter.number(args[1], context)})", "set")
+    return Cpp(f"interval({emitter.number_text(args[0], context)}, {emitter.number_text(args[1], context)})", "set")
 
 
 def _tested(function: str) -> Callable[[Emitter, Args, Context], Cpp]:
@@ -171,7 +171,7 @@ def _tested(function: str) -> Callable[[Emitter, Args, Context], Cpp]:
     def emit(emitter: Emitter, args: Args, context: Context) -> Cpp:
         left, right = args
         assert not isinstance(left, (ir.Lambda, ir.OperatorRef)) and not isinstance(right, (ir.Lambda, ir.OperatorRef))
-        left_text = emitter.value(left, context).boxed
+        left_text = emitter.value(left, context).btext
         return Cpp(f"{function}({left_text}, {superset(emitter, right, context)})", "set")
 
     return emit
@@ -184,14 +184,14 @@ def _constant(text: str) -> Callable[[Emitter, Args, Context], Cpp]:
 def _assert(emitter: Emitter, args: Args, context: Context) -> Cpp:
     """The message is not evaluated: where the assertion fails the interpreter says so."""
     condition = emitter.value(args[0], context)
-    return Cpp(f"require({condition.boxed})", "bool")
+    return Cpp(f"require({condition.btext})", "bool")
 
 
 def _assert_error(emitter: Emitter, args: Args, context: Context) -> Cpp:
     """The expression is evaluated within what looks whether it fails."""
     expression = args[1]
     assert not isinstance(expression, (ir.Lambda, ir.OperatorRef))
-    return Cpp(f"fails({emitter.thunk(expression, context)})", "bool")
+    return Cpp(f"fails({emitter.thunk_text(expression, context)})", "bool")
 
 
 VALUES: Final[dict[Key, Callable[[Emitter, Args, Context], Cpp]]] = {

@@ -1,80 +1,53 @@
-"""Long paths of Init and Next as functions of their own, of the names that they read.
+"""Moves long paths of Init and Next into top-level functions, whose parameters are the free names of the path.
 
-A function as long as Next takes a compiler more time than its parts do, and parts can be compiled side by side.
+A compiler takes longer for one huge function than for its parts, and the parts can be compiled in parallel.
 """
 
 from __future__ import annotations
 
-import re
 from collections.abc import Sequence
-from functools import lru_cache
 
-from ....model.structs import Struct
-from ...codegen.tree import Statement
+from ...codegen.scopes import free_names
+from ...codegen.tree import Expr, Name, Prim, Statement, call, statements_in, subexpressions
 from ..optimise.layouts import MOST_WORDS
-from .printer import lines_of
-from .writer import DECLARED
+from .outlining_text import outlined
+from .printer import line_count
+from .unit_base import UnitBase
+from .writer import Writer
 
 SHORTEST_LINES = 25
-"""What has fewer lines stays where it is."""
-UNREAD = re.compile(r'/\*.*?\*/|"(?:[^"\\]|\\.)*"|(?:\.|->)\s*\w+')
-"""Comments, strings and members: what is in them is no name."""
-NAME = re.compile(r"([A-Za-z_]\w*)(\(?)")
-LOCAL = re.compile(r"\w+_\d+")
-"""What `Unit.fresh` makes: names of values and functions."""
-PASSED = frozenset({"V", "i64", "u64", "u32", "bool", "const V*", "V*", "Op*", "Thunk*"}) | {
+"""A path with fewer lines is not outlined."""
+COPYABLE = frozenset({"V", "i64", "u64", "u32", "bool", "const V*", "V*", "Op*", "Thunk*"}) | {
     f"Bits<{words}>" for words in range(2, MOST_WORDS + 1)
 }
-"""Types of which a copy is as good: what is assigned to later is a slot of a value that may be evaluated again."""
+"""The types that can be passed by value. A path may fill its copy of a slot: the caller then evaluates it again."""
+INITIAL_STATE_CALLS = frozenset({"skips", "holds_on_stack"})
+"""The primitives by which Init enumerates and filters its candidates. A path that has one stays in Init."""
 
 
-class Outlined(Struct, eq=True):
-    """The parameters of a function of its own, and the arguments it is called with."""
-
-    parameters: str
-    arguments: str
-
-
-def outlined(statements: Sequence[Statement], known: dict[str, str]) -> Outlined | None:
-    """How to write the lines as a function of their own; None where that is not worth it, or cannot be done.
-
-    `known`: the types of the names that may be declared around them.
-    """
-    lines = lines_of(statements)
-    if len(lines) < SHORTEST_LINES:
+def outline(unit: UnitBase, hint: str, path: Statement, known, *, is_init: bool) -> Expr | None:
+    """Move a finished path into a new function, and return the call. Return None if the path stays where it is."""
+    if not unit.optimisations.outlining or (is_init and _enumerates_initial_states(path)):
         return None
-    read: dict[str, str] = {}
-    declared: dict[str, int] = {}  # with the depth of the outermost block that declares each, innermost last
-    for line in lines:
-        indent = (len(line) - len(line.lstrip())) // 4
-        while declared and next(reversed(declared.values())) > indent:
-            declared.popitem()
-        declarations, uses = _scanned(line)
-        for name, is_inner in declarations:
-            declared.setdefault(name, indent + is_inner)
-        for name, is_local in uses:
-            if name in declared:
-                continue
-            if name in known:
-                read[name] = known[name]
-            elif is_local:
-                return None  # a name of unknown type
-    if not PASSED.issuperset(read.values()):
+    found = outlined([path], known)
+    parameters = found and [Name(one, known[one]) for one in found.arguments.split(", ") if one]
+    if parameters is None:
         return None
-    return Outlined(", ".join(f"{type_} {name}" for name, type_ in read.items()), ", ".join(read))
+    name, writer = unit.function_name(hint), Writer()
+    with writer.func(name, "NOINLINE void", parameters):
+        writer.add(path)
+    unit.add_function(writer)
+    return call(name, *parameters)
 
 
-@lru_cache(maxsize=1 << 14)
-def _scanned(line: str) -> tuple[list[tuple[str, bool]], list[tuple[str, bool]]]:
-    """The names that a line declares, and those that it uses.
+def parameters_of(statements: Sequence[Statement]) -> list[Name] | None:
+    """Return the parameters of a function with this body, or None if it is short or a free name is not copyable."""
+    if line_count(statements) < SHORTEST_LINES:
+        return None
+    names = free_names(statements)
+    return names if all(name.type in COPYABLE for name in names) else None
 
-    A declaration is marked if it stands in parentheses: then it belongs to the block that the line opens, as
-    parameters do. A use is marked if it must be a local value.
-    """
-    text = UNREAD.sub("", line)
-    declarations = [
-        (match[2], text.count("(", 0, match.start()) > text.count(")", 0, match.start()))
-        for match in DECLARED.finditer(text)
-    ]
-    uses = [(name, not called and LOCAL.fullmatch(name) is not None) for name, called in NAME.findall(text)]
-    return sorted(declarations, key=lambda found: found[1]), uses
+
+def _enumerates_initial_states(path: Statement) -> bool:
+    nodes = (node for statement in statements_in([path]) for read in statement.reads for node in subexpressions(read))
+    return any(isinstance(node, Prim) and node.op in INITIAL_STATE_CALLS for node in nodes)

@@ -1,20 +1,21 @@
 """Values held as codes (`layouts`): which they are, reading and changing their fields, comparing them.
 
 The kind of a value that is emitted as a code is its layout. Truths and numbers are taken out of their fields at once;
-what is not done on codes here is done on the value that the code stands for (`Cpp.boxed`).
+what is not done on codes here is done on the value that the code stands for (`Cpp.btext`).
 """
 
 from __future__ import annotations
 
 import re
-from typing import TYPE_CHECKING, NamedTuple
+from typing import TYPE_CHECKING
 
 from ....model.semantics import ir
 from ....model.values.core import Value
 from ...codegen.bindings import Context, Deferred, Evaluated
+from ...codegen.tree import StateWord
 from ..optimise.layouts import Array, Layout, Mask, Numbers, Truths, Values
 from .bits import mask_constant, mask_type, words_of
-from .cpp import Cpp, atom
+from .cpp import CURRENT_STATE, Codes, Cpp, atom  # noqa: F401
 from .enumerations import NO_CODE, has_all, items_for, layout_of_items, looked_up, place_of_listed, recoded
 
 if TYPE_CHECKING:
@@ -24,13 +25,6 @@ COMPONENT = re.compile(r"(?:code_of\(|bits_at<\d>\(&)((?:s\[\d+\]|[A-Za-z_]\w*))
 """The code of a component of a state, as it stands."""
 SET_OPERATORS = {r"\cup": "|", r"\cap": "&", "\\": "& ~"}
 """What is done on masks: the operator, in C++."""
-
-
-class Codes(NamedTuple):
-    """Values of one layout: the text of the mask of their codes."""
-
-    element: Layout
-    mask: str
 
 
 def decoded(layout: Layout, text: str, *, simple: bool = False) -> Cpp:
@@ -46,9 +40,9 @@ def decoded(layout: Layout, text: str, *, simple: bool = False) -> Cpp:
 
 def component(layout: Layout, code: str) -> str:
     """The text of a component of a state that has a code; of one of some words, its first word, or the code."""
-    found = COMPONENT.fullmatch(code)
+    found = COMPONENT.fullmatch(str(code))
     if found:
-        return found[1]
+        return StateWord(CURRENT_STATE, int(found[1][2:-1])) if found[1].startswith("s[") else found[1]
     return code if words_of(layout) > 1 else f"packed({code})"
 
 
@@ -61,7 +55,7 @@ def fitted(layout: Layout, cpp: Cpp) -> str:
     if isinstance(layout, Numbers) and cpp.kind == "int":
         return f"encode_number({cpp.text}, {layout.low}, {layout.count})"
     words = words_of(layout)
-    return f"encode({layout.name}, {cpp.boxed})" if words == 1 else f"encode_bits<{words}>({layout.name}, {cpp.boxed})"
+    return f"encode({layout.name}, {cpp.btext})" if words == 1 else f"encode_bits<{words}>({layout.name}, {cpp.btext})"
 
 
 def constant_code(layout: Layout, code: int) -> str:
@@ -194,21 +188,21 @@ def field_of_value(emitter: Emitter, function: Cpp, key: Value) -> Cpp | None:
     if items is None:
         return None
     function = emitter.keep(function)
-    return looked_up(emitter, items, function.text, f"apply({function.boxed}, {emitter.unit.embed(key).boxed})")
+    return looked_up(emitter, items, function.text, f"apply({function.btext}, {emitter.unit.embed(key).btext})")
 
 
 def _place_or_fault(layout: Array, function: Cpp, argument: Cpp) -> str:
     if layout.low is not None and argument.kind == "int":
         size = len(layout.parts)
         return f"place_in_range_or_fault({layout.name}, {function.text}, {argument.text}, {layout.low}, {size})"
-    return f"place_or_fault({layout.name}, {function.text}, {argument.boxed})"
+    return f"place_or_fault({layout.name}, {function.text}, {argument.btext})"
 
 
 def _place(layout: Array, argument: Cpp) -> str:
     """The place of a key, or -1."""
     if layout.low is not None and argument.kind == "int":
         return f"place_in_range({argument.text}, {layout.low}, {len(layout.parts)})"
-    return f"place_of_key({layout.name}, {argument.boxed})"
+    return f"place_of_key({layout.name}, {argument.btext})"
 
 
 def field_at(function: Cpp, place: int) -> Cpp:
@@ -253,7 +247,7 @@ def updated(emitter: Emitter, function: Cpp, update: ir.Update, step: int, conte
         changed = _with_field(emitter, function, _shift(layout, at), 0, update, step, context)
         writer.write(f"{result} = {changed.text};")
     with writer.block("else"):
-        writer.write(f"no_place_to_change({layout.name}, {function.text}, {argument.boxed});")
+        writer.write(f"no_place_to_change({layout.name}, {function.text}, {argument.btext});")
         if emitter.unit.coverage is not None:
             emitter.record(emitter.unit.coverage.missing(update), holds=True)
     return Cpp(result, layout, True)

@@ -1,161 +1,189 @@
-"""Invariants, constraints and action properties, evaluated as seldom as possible.
+"""Translates invariants, constraints and action properties, and caches their results.
 
-Each is split into its conjuncts, as in `interpreted.predicates`. Components of states are interned, so a conjunct is a
-function of the addresses of the few variables it reads: what it was for a combination of them is remembered.
+Each predicate is split into conjuncts, as in the interpreter. The components of states are interned, so a conjunct is a
+function of the words of the few variables that it reads. Those words are the key of its cache.
 """
 
 from __future__ import annotations
 
 import re
 from collections.abc import Sequence
-from typing import TYPE_CHECKING
 
 from ....model.problem import NamedExpr
 from ....model.semantics import ir
+from ....model.values.core import ModelValue
 from ...codegen.bindings import Context
+from ...codegen.tree import Const, Expr, Func, Loop, Name, Prim, Return, call, join, prim, statements_in, subexpressions
 from ...interpreted.predicates import MAX_KEY, MIN_SIZE, conjuncts
 from ...interpreted.program import NO_VALUES, Values
-from .cpp import Cpp, atom
-from .emitter import Emitter
-from .printer import lines_of
+from .cpp import CURRENT_STATE, FALSE, NEXT_STATE, TRUE, atom
+from .cpp_emitter import CppEmitter
+from .printer import line_count, lines_of
 from .refinement import emit_mapped_test, mapping_of
+from .unit_base import UnitBase
 from .writer import Writer
 
-if TYPE_CHECKING:
-    from .unit import Unit
-
-STATE, STEP = "const V* s", "const V* s, const V* t"
-CALLED = re.compile(r"([A-Za-z_]\w*)\(")
+SKIPPED = Name("skipped", "const u8*")
+"""For each predicate, a flag that tells the function not to check it."""
 CHEAP = frozenset(
-    {"if", "for", "code_of", "i64", "u64", "bool", "equal", "place_in_range_or_fault", "count_of", "has_bit"}
-    | {"code_or_none", "__builtin_ctzll", "UNLIKELY", "LIKELY"}
+    {"code_of", "i64", "u64", "bool", "equal", "place_in_range_or_fault", "count_of", "has_bit", "code_or_none"}
+    | {"__builtin_ctzll", "UNLIKELY", "LIKELY", "bits_at"}
 )
-"""What is called, on codes alone, by tests that take no longer than looking them up."""
-CHEAP_LINES = 12
+"""The runtime functions that only do arithmetic on packed values. Calling them is no slower than a cache lookup."""
+CHEAP_LINES = 11
+"""The longest body that counts as cheap."""
 LAST_BIT = 63
-"""Of `unchanged_words` in `runtime/search.hpp`."""
-HOLDS = "return true;"
+"""In the runtime's `unchanged_words`, this bit stands for all words from here on."""
 
 
-def emit_predicates(unit: Unit, name: str, predicates: Sequence[NamedExpr], *, is_action: bool = False) -> None:
-    """The function of that name: the index of the first predicate that is FALSE and not to be skipped, or -1."""
-    arguments = "s, t" if is_action else "s"
-    calls: list[tuple[str, int]] = []
-    known: dict[ir.Expr, tuple[str, int]] = {}
+def state_parameters(*, is_action: bool) -> list[Name]:
+    """Return the parameters of a test of a state or of a step."""
+    return [CURRENT_STATE, NEXT_STATE] if is_action else [CURRENT_STATE]
+
+
+def emit_predicates(unit: UnitBase, name: Name, predicates: Sequence[NamedExpr], *, is_action: bool = False) -> None:
+    """Write a function that returns the index of the first predicate that is FALSE and not skipped, or -1."""
+    tests: list[tuple[Expr, int]] = []
+    seen: dict[ir.Expr, tuple[Expr, int]] = {}
     for index, predicate in enumerate(predicates):
         for part in conjuncts(unit.program, predicate.expr):
-            if part in known:  # it holds, unless the predicate that had it first is skipped
-                call, first = known[part]
-                calls.append((f"!skipped[{first}] || {call}", index))
+            if part in seen:  # it has just held, unless the earlier predicate is skipped
+                test, first = seen[part]
+                tests.append((prim("!{}[{}] || {}", SKIPPED, first, test), index))
                 continue
-            call = _conjunct(unit, part, predicate.name, arguments)
-            if call is None:
+            test = _conjunct(unit, part, predicate.name, is_action=is_action)
+            if test is None:
                 continue
-            calls.append((call if is_action else _unless_unchanged(unit, part, call), index))
-            if not (unit.counts_all or unit.program.analysis.facts(part).impure):
-                known[part] = calls[-1]
-    emitter = Emitter(unit)
-    header = f"static int {name}({STEP if is_action else STATE}, const u8* skipped)"
-    with emitter.writer.function(header, end="}"):
-        emitter.writer.write("(void)s, (void)skipped;")
+            tests.append((test if is_action else _unless_unchanged(unit, part, test), index))
+            if _may_cache(unit, part):
+                seen[part] = tests[-1]
+    writer = Writer()
+    with writer.func(name, "int", [*state_parameters(is_action=is_action), SKIPPED]):
+        writer.do(prim("(void){}, (void){}", CURRENT_STATE, SKIPPED))
         if is_action:
-            emitter.writer.write("(void)t;")
-        for call, index in calls:
-            emitter.writer.write(f"if (!skipped[{index}] && !({call})) return {index};")
-        emitter.writer.write("return -1;")
-    unit.add_function(emitter.writer)
+            writer.mark_used(NEXT_STATE)
+        for test, index in tests:
+            writer.when(prim("!{}[{}] && !({})", SKIPPED, index, test), Return(Const(index)))
+        writer.return_(Const(-1))
+    unit.add_function(writer)
 
 
-def _unless_unchanged(unit: Unit, conjunct: ir.Expr, call: str) -> str:
-    """What a conjunct was in the state before it is still where no component that it reads has changed."""
-    facts = unit.program.analysis.facts(conjunct)
-    if unit.counts_all or facts.impure or not facts.reads:
-        return call
-    mask = sum({1 << min(word, LAST_BIT) for word in unit.words(facts.reads)})
-    return f"(~unchanged_words & {mask:#x}u) == 0 || {call}"
+def _may_cache(unit: UnitBase, conjunct: ir.Expr) -> bool:
+    return unit.optimisations.invariant_cache and not unit.program.analysis.facts(conjunct).impure
 
 
-def _conjunct(unit: Unit, conjunct: ir.Expr, title: str, arguments: str) -> str | None:
-    """The text of a call that tells whether a conjunct holds; None where it does in any state that there is."""
-    is_action = "t" in arguments
-    # [A]_v holds where A does; A alone reads few variables where v is often all of them.
+def _unless_unchanged(unit: UnitBase, conjunct: ir.Expr, test: Expr) -> Expr:
+    """Skip the test if the step changed no variable that the conjunct reads: it held in the previous state."""
+    reads = unit.program.analysis.facts(conjunct).reads
+    if not reads or not _may_cache(unit, conjunct):
+        return test
+    mask = sum({1 << min(word, LAST_BIT) for word in unit.words(reads)})
+    return prim("(~unchanged_words & {}) == 0 || {}", Const(mask, f"{mask:#x}u"), test)
+
+
+def _conjunct(unit: UnitBase, conjunct: ir.Expr, title: str, *, is_action: bool) -> Expr | None:
+    """Return a call that tests a conjunct, or None if it holds in every state that the layouts can represent."""
+    states = state_parameters(is_action=is_action)
+    # For [A]_v, cache A alone: it reads few variables, while v is often all of them.
     square = conjunct if isinstance(conjunct, ir.ActionSubscript) and not conjunct.is_angle else None
     mapping = None if square is None else mapping_of(unit, square)
     if mapping is not None:
-        square = None  # the mapping also tells whether v is unchanged
-    remembered = conjunct if square is None else square.action
-    reads = _key(unit, remembered)
+        square = None  # the mapped values also decide if v is unchanged
+    cached = conjunct if square is None else square.action
+    reads = _key(unit, cached)
     if reads is None and mapping is None:
-        return f"{emit_test(unit, conjunct, title, is_action=is_action)}({arguments})"
-    known, test = _test(unit, remembered, title, is_action=is_action)
-    if square is None and lines_of(test.finished().body) == [HOLDS]:
+        return call(emit_test(unit, conjunct, title, is_action=is_action), *states)
+    writer = _test(unit, cached, title, is_action=is_action)
+    function = writer.finished()
+    if square is None and len(function.body) == 1:  # only the final `return true`
         return None
-    unit.add_function(test)
-    if square is None and mapping is None and _is_cheap(test):
-        return f"{known}({arguments})"
-    if mapping is not None:
-        known = emit_mapped_test(unit, mapping, known)
-    call = f"{known}({arguments})"
-    if reads is not None:
+    unit.add_function(writer)
+    if square is None and mapping is None and _is_cheap(function):
+        return call(function.name, *states)
+    name = function.name if mapping is None else emit_mapped_test(unit, mapping, function.name)
+    if reads is None:
+        test = call(name, *states)
+    else:
         words = unit.words(reads)
-        call = f"holds({unit.memo()}, {unit.table('u32', map(str, [len(words), *words]))}, {known}, {arguments})"
+        test = call("holds", unit.memo(), unit.table("u32", [len(words), *words]), name, *states)
     if square is None:
-        return call
-    same = ir.Unchanged(square.subscript.span, square.subscript)
-    return f"({call} || {emit_test(unit, same, title, is_action=True)}({arguments}))"
+        return test
+    same = emit_test(unit, ir.Unchanged(square.subscript.span, square.subscript), title, is_action=True)
+    return prim("({})", join(" || ", [test, call(same, *states)]))
 
 
-def _is_cheap(test: Writer) -> bool:
-    """Whether to evaluate a test takes no longer than to look it up."""
-    texts = lines_of(test.statements)[1:]
-    loops = [line for line in texts if line.lstrip().startswith("for ")]
-    called = {name for text in texts for name in CALLED.findall(text)}
-    return len(texts) <= CHEAP_LINES and called <= CHEAP and all(line.startswith("    for ") for line in loops)
+def _key(unit: UnitBase, conjunct: ir.Expr) -> list[int] | None:
+    """Return the variables that a conjunct reads, or None if its result is not worth caching."""
+    facts = unit.program.analysis.facts(conjunct)
+    reads = sorted(facts.reads)
+    if not _may_cache(unit, conjunct) or not reads or len(reads) > MAX_KEY or facts.size < MIN_SIZE:
+        return None
+    if len(reads) == unit.program.variable_count:
+        return None  # each state or step is checked only once, so the key would never recur
+    return reads
 
 
-def emit_test(unit: Unit, node: ir.Expr, title: str, *, is_action: bool, values: Values = NO_VALUES) -> str:
-    """The name of a function that evaluates a conjunct, in which bound variables have the given values."""
-    name, test = _test(unit, node, title, is_action=is_action, values=values)
-    unit.add_function(test)
-    return name
+def _is_cheap(test: Func) -> bool:
+    """Test whether a function is as fast as a cache lookup: short, without inner loops, and only arithmetic."""
+    texts = lines_of([test])[1:]
+    called = {name for text in texts for name in re.findall(r"([A-Za-z_]\w*)\(", text)}
+    if True:
+        return (
+            len(texts) <= 12
+            and called <= CHEAP | {"if", "for"}
+            and not any(t.startswith("     ") and t.lstrip().startswith("for ") for t in texts)
+        )
+    if line_count(test.body) > CHEAP_LINES:
+        return False
+    if any(isinstance(inner, Loop) for outer in test.body for inner in statements_in(outer.body)):
+        return False
+    nodes = (
+        node for statement in statements_in(test.body) for read in statement.reads for node in subexpressions(read)
+    )
+    return not any(map(_is_costly, nodes))
 
 
-def emit_general_test(unit: Unit, node: ir.Expr, title: str, *, is_action: bool, names: Sequence[ir.Local]) -> str:
-    """The name of a function that evaluates a conjunct, and takes the values of these bound variables last."""
+def _is_costly(node: Expr) -> bool:
+    """Test whether a node calls a function that is not CHEAP. Templates count as cheap: they work on bit sets."""
+    if isinstance(node, Const):
+        return isinstance(node.value, (str, ModelValue))  # these are looked up at run time
+    return isinstance(node, Prim) and node.op.isidentifier() and node.op not in CHEAP
+
+
+def emit_test(unit: UnitBase, node: ir.Expr, title: str, *, is_action: bool, values: Values = NO_VALUES) -> Name:
+    """Write a function that tests a formula whose bound variables have the given values, and return its name."""
+    writer = _test(unit, node, title, is_action=is_action, values=values)
+    unit.add_function(writer)
+    return writer.finished().name
+
+
+def emit_general_test(unit: UnitBase, node: ir.Expr, title: str, *, is_action: bool, names: Sequence[ir.Local]) -> Name:
+    """Write a function that tests a formula and takes the bound variables `names` as its last parameters."""
     unit.program.verify(node, names)
-    emitter = Emitter(unit, current="s", following="t" if is_action else None)
-    name = unit.fresh(f"holds_{title}")
-    bound = {local: unit.fresh(local.name) for local in names}
-    context = Context({local: atom(Cpp(text, None, True)) for local, text in bound.items()})
-    parameters = ", ".join([STEP if is_action else STATE, *(f"V {text}" for text in bound.values())])
-    with emitter.writer.function(f"static bool {name}({parameters})", end="}"):
-        emitter.guard(node, context, "return false;")
-        emitter.writer.write(HOLDS)
+    emitter = _emitter(unit, is_action=is_action)
+    name = unit.function_name(f"holds_{title}")
+    bound = {local: emitter.name(local.name) for local in names}
+    context = Context({local: atom(emitter.operand(parameter)) for local, parameter in bound.items()})
+    with emitter.writer.func(name, "bool", [*state_parameters(is_action=is_action), *bound.values()]):
+        emitter.guard(node, context, Return(FALSE))
+        emitter.writer.return_(TRUE)
     unit.add_function(emitter.writer)
     return name
 
 
-def _test(unit: Unit, node: ir.Expr, title: str, *, is_action: bool, values: Values = NO_VALUES) -> tuple[str, Writer]:
-    """A function that evaluates a conjunct, and its name."""
+def _test(unit: UnitBase, node: ir.Expr, title: str, *, is_action: bool, values: Values = NO_VALUES) -> Writer:
+    """Write a function that tests a formula, without adding it to the unit."""
     unit.program.verify(node, values)
-    emitter = Emitter(unit, current="s", following="t" if is_action else None)
-    name = unit.fresh(f"holds_{title}")
-    facts = unit.program.analysis.facts(node)
-    # A part that depends on less than the whole is cached, unless all of it is arithmetic on codes.
-    emitter.recalls = not unit.counts_all and any(unit.layout(index) is None for index in facts.reads)
-    emitter.recalling = None if is_action else frozenset(f"s[{word}]" for word in unit.words(facts.reads))
-    with emitter.writer.function(f"static bool {name}({STEP if is_action else STATE})", end="}"):
-        emitter.guard(node, unit.context(values), "return false;")
-        emitter.writer.write(HOLDS)
-    return name, emitter.writer
+    emitter = _emitter(unit, is_action=is_action)
+    reads = unit.program.analysis.facts(node).reads
+    # Memoise the parts that read less than the whole formula, unless everything is arithmetic on packed values.
+    emitter.memoises = unit.optimisations.memoisation and any(unit.layout(index) is None for index in reads)
+    emitter.enclosing_key = None if is_action else frozenset(unit.current_words(reads))
+    with emitter.writer.func(unit.function_name(f"holds_{title}"), "bool", state_parameters(is_action=is_action)):
+        emitter.guard(node, unit.context(values), Return(FALSE))
+        emitter.writer.return_(TRUE)
+    return emitter.writer
 
 
-def _key(unit: Unit, conjunct: ir.Expr) -> list[int] | None:
-    """The variables that a conjunct reads; None where its value is not worth remembering."""
-    facts = unit.program.analysis.facts(conjunct)
-    reads = sorted(facts.reads)
-    if unit.counts_all or facts.impure or not reads or len(reads) > MAX_KEY or facts.size < MIN_SIZE:
-        return None
-    if len(reads) == unit.program.variable_count:
-        return None  # a state, or a step, is looked at once
-    return reads
+def _emitter(unit: UnitBase, *, is_action: bool) -> CppEmitter:
+    return CppEmitter(unit, current_state=CURRENT_STATE, next_state=NEXT_STATE if is_action else None)

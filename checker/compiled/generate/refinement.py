@@ -1,44 +1,43 @@
-"""Action properties `[A]_v` that are cached by the values of a refinement mapping.
+"""Caches action properties `[A]_v` by the values of a refinement mapping.
 
-The specification that is refined sees a step only through the state functions in `v`. Many steps look the same there,
-so `A`, which tries all actions of that specification, is evaluated once for all of them.
+The abstract specification sees a step only through the state functions in `v`, and many steps map to the same abstract
+step. `A`, which tries every action of that specification, is evaluated once for all of them.
 """
 
 from __future__ import annotations
 
 from collections.abc import Iterator
-from typing import TYPE_CHECKING
 
 from ....model.semantics import ir
 from ....model.structs import Struct
 from ...analysis.conjuncts import innermost
 from ...codegen.bindings import Context
+from ...codegen.tree import Name, StateWord, call
 from ...interpreted.program import Program
 from ..optimise.layouts import Layout
 from .bits import words_of
-from .emitter import Emitter
+from .cpp import CURRENT_STATE, NEXT_STATE
+from .cpp_emitter import CppEmitter
 from .memo import has_loop, is_known
 from .packed import component
+from .unit_base import UnitBase
 from .writer import Writer
 
-if TYPE_CHECKING:
-    from .unit import Unit
-
 MOST_MAPPED = 16
-"""Words of a mapped state, as in `runtime/recall.hpp`."""
+"""The most words that a mapped state may have. The runtime has the same limit."""
 
 
 class RefinementMapping(Struct):
-    """All that an action reads of a state: state functions, and the variables that it reads outside of them."""
+    """The inputs of an action: the state functions that it reads, and the variables that it reads directly."""
 
     functions: list[ir.Expr]
     variables: set[int]
 
 
-def mapping_of(unit: Unit, square: ir.ActionSubscript) -> RefinementMapping | None:
-    """The mapping through which `[A]_v` sees states; None if caching by it is wrong or gains nothing."""
+def mapping_of(unit: UnitBase, square: ir.ActionSubscript) -> RefinementMapping | None:
+    """Return the mapping through which `[A]_v` reads states, or None if a cache would be unsound or useless."""
     program, facts = unit.program, unit.program.analysis.facts(square)
-    if unit.counts_all or facts.impure or facts.free:
+    if not unit.optimisations.refinement_cache or facts.impure or facts.free:
         return None
     functions = list(_state_functions(program, square.subscript))
     if not functions or not is_known(unit, square) or not has_loop(program, square.action):
@@ -50,7 +49,7 @@ def mapping_of(unit: Unit, square: ir.ActionSubscript) -> RefinementMapping | No
 
 
 def _state_functions(program: Program, subscript: ir.Expr) -> Iterator[ir.Expr]:
-    """The elements of a nested tuple that are computed from variables."""
+    """Yield the elements of a nested tuple that are computed from variables."""
     body = innermost(program, subscript)
     facts = program.analysis.facts(body)
     if isinstance(body, ir.Tuple):
@@ -82,21 +81,22 @@ def _read_by(program: Program, action: ir.Expr, functions: list[ir.Expr]) -> Ref
     return mapping
 
 
-def emit_mapped_test(unit: Unit, mapping: RefinementMapping, test: str) -> str:
-    """The name of a function that is `test`, a function of a step, cached by the mapping."""
-    emitter, mapped = Emitter(unit, current="s"), unit.fresh("mapping")
-    emitter.recalls = True
-    with emitter.writer.function(f"static void {mapped}(const V* s, V* key)", end="}"):
-        words = [f"s[{word}]" for word in unit.words(mapping.variables)]
+def emit_mapped_test(unit: UnitBase, mapping: RefinementMapping, test: Name) -> Name:
+    """Write a function that caches the step predicate `test` by the mapped values of both states. Return its name."""
+    emitter, mapper = CppEmitter(unit, current_state=CURRENT_STATE), unit.function_name("mapping")
+    emitter.memoises = unit.optimisations.memoisation
+    key = Name("key", "V*")
+    with emitter.writer.func(mapper, "void", [CURRENT_STATE, key]):
+        words = unit.current_words(mapping.variables)
         for function in mapping.functions:
             cpp = emitter.keep(emitter.value(function, Context({})))
             kind = cpp.kind
-            words.append(component(kind, cpp.text) if isinstance(kind, Layout) and words_of(kind) == 1 else cpp.boxed)
+            words.append(component(kind, cpp.expr) if isinstance(kind, Layout) and words_of(kind) == 1 else cpp.boxed)
         for index, word in enumerate(words):
-            emitter.writer.write(f"key[{index}] = {word};")
+            emitter.writer.set(StateWord(key, index), word)
     unit.add_function(emitter.writer)
-    writer, name = Writer(), unit.fresh("holds_mapped")
-    with writer.function(f"static bool {name}(const V* s, const V* t)", end="}"):
-        writer.write(f"return holds_mapped({unit.memo()}, {len(words)}, {mapped}, {test}, s, t);")
+    writer, name = Writer(), unit.function_name("holds_mapped")
+    with writer.func(name, "bool", [CURRENT_STATE, NEXT_STATE]):
+        writer.return_(call("holds_mapped", unit.memo(), len(words), mapper, test, CURRENT_STATE, NEXT_STATE))
     unit.add_function(writer)
     return name

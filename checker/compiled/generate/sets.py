@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import re
 from collections.abc import Sequence
 from contextlib import contextmanager
 from typing import TYPE_CHECKING, TypeGuard
@@ -18,13 +19,14 @@ from ..optimise.subset_pruning import Condition, NarrowedSubsets, narrowed, narr
 from .bit_sets import among, codes_of, membership
 from .bits import bit, is_empty, mask_constant, mask_type
 from .cpp import Cpp, atom
-from .emitter import CONSTANT_NUMBER, Emitter, emits_test, emits_value
+from .emitter import Emitter, emits_test, emits_value
 from .memo import recalled_elements
 from .packed import Codes, fitted, known_value, layout_of, mask_of_listed, set_of_listed
 
 if TYPE_CHECKING:
     from collections.abc import Iterator
 
+CONSTANT_NUMBER = re.compile(r"i64\((-?\d+)\)")
 Domain = tuple[str, ...] | Codes
 """What a loop runs over: the text of a set, or those of the bounds of an interval; values that have codes."""
 
@@ -36,7 +38,7 @@ def is_interval(node: ir.Node) -> TypeGuard[ir.Builtin]:
 def loop_domain(emitter: Emitter, node: ir.Expr, context: Context, *, as_set: bool = False) -> Domain:
     """What a loop over the elements of `node` runs over, evaluated here. `as_set` rules out cached elements."""
     if is_interval(node):
-        low, high = (emitter.number(arg, context) for arg in node.args)
+        low, high = (emitter.number_text(arg, context) for arg in node.args)
         return tuple(emitter.keep(Cpp(end, "int", bool(CONSTANT_NUMBER.fullmatch(end)))).text for end in (low, high))
     if isinstance(node, NarrowedSubsets):
         return (_narrowed_domain(emitter, node, context),)
@@ -50,7 +52,7 @@ def loop_domain(emitter: Emitter, node: ir.Expr, context: Context, *, as_set: bo
         assert codes is not None
         return sifted_codes(emitter, node, codes, context)
     if isinstance(node, ir.SetFilter) and emitter.is_lazy_set(node.bound.set, context):
-        return (emitter.keep(_filtered(emitter, node, context), "s").boxed,)  # TLC tests all elements before the loop
+        return (emitter.keep(_filtered(emitter, node, context), "s").btext,)  # TLC tests all elements before the loop
     codes = codes_of(emitter, node, context)
     if codes is not None:
         return codes
@@ -59,9 +61,9 @@ def loop_domain(emitter: Emitter, node: ir.Expr, context: Context, *, as_set: bo
         return f"i64({bounds[0]})", f"i64({bounds[1]})"
     constant = emitter.unit.constant(node)
     if constant is not None:
-        return (constant.boxed,)
+        return (constant.btext,)
     cached = None if as_set else recalled_elements(emitter, node, context)
-    return (cached or emitter.keep(emitter.value(node, context), "s").boxed,)
+    return (cached or emitter.keep(emitter.value(node, context), "s").btext,)
 
 
 def _narrowed_domain(emitter: Emitter, node: NarrowedSubsets, context: Context) -> str:
@@ -73,9 +75,9 @@ def _narrowed_domain(emitter: Emitter, node: NarrowedSubsets, context: Context) 
     if emitter.unit.constant(source) is not None:
         known = f"&{name}_known"
         emitter.unit.declare(f"static __thread KnownSubsets {name}_known;")
-    emitter.writer.write(f"Subsets {name}({base.boxed}, {known});")
+    emitter.writer.write(f"Subsets {name}({base.btext}, {known});")
     emitters = [lambda one=one: f"{name}.{_condition(emitter, one, node.action, context)}" for one in node.conditions]
-    emitter.writer.write(f"(void)({emitter.chain(emitters, is_and=True)});")
+    emitter.writer.write(f"(void)({emitter.chain_text(emitters, is_and=True)});")
     return f"&{name}"
 
 
@@ -85,7 +87,7 @@ def _condition(emitter: Emitter, condition: Condition, action: str | None, conte
     if condition.method == "within" and condition.operand is not None:
         arguments.append(superset(emitter, condition.operand, context))
     elif condition.operand is not None:
-        arguments.append(emitter.value(condition.operand, context).boxed)
+        arguments.append(emitter.value(condition.operand, context).btext)
     coverage = emitter.unit.coverage
     point = None if coverage is None else coverage.conjunct(condition.conjunct, action)
     if point is not None:
@@ -155,7 +157,7 @@ def choose(emitter: Emitter, node: ir.Choose, context: Context) -> Cpp:
     bound, body = narrowed(emitter, node.bound, node.body, context)
     with elements(emitter, bound, context, node.body) as (element, inner):
         emitter.guard(body, inner, "continue;")
-        emitter.writer.write(f"{result} = {element.boxed if layout is None else fitted(layout, element)};")
+        emitter.writer.write(f"{result} = {element.btext if layout is None else fitted(layout, element)};")
         emitter.writer.write("break;")
     emitter.writer.write(f"if ({is_none}) choose_failed();")
     return Cpp(result, layout, True)
@@ -178,7 +180,7 @@ def _filtered(emitter: Emitter, node: ir.SetFilter, context: Context) -> Cpp:
     bound, predicate = narrowed(emitter, node.bound, node.predicate, context)
     with elements(emitter, bound, context, node.predicate) as (element, inner):
         emitter.guard(predicate, inner, "continue;")
-        emitter.writer.write(f"{result}.add({element.boxed});")
+        emitter.writer.write(f"{result}.add({element.btext});")
     return Cpp(f"{result}.filtered()", "set")
 
 
@@ -209,14 +211,14 @@ def _lazy_filter(emitter: Emitter, node: ir.SetFilter, context: Context) -> Cpp:
             emitter.unpack(node.bound.locals, Cpp(element), env)
         else:
             env[node.bound.locals[0]] = atom(Cpp(element, None, True))
-        emitter.writer.write(f"return {emitter.test(node.predicate, context.with_env(env))};")
+        emitter.writer.write(f"return {emitter.test_text(node.predicate, context.with_env(env))};")
     closures = [test]
     if not emitter.unit.is_infinite(node.bound.set) and not emitter.analysis.facts(node.bound.set).impure:
         emitter.prepare_closure([node.bound.set], context)
         with emitter.writer.function(f"auto {made} = [=]() -> V", is_closure=True):
-            emitter.writer.write(f"return {_filtered(emitter, node, context).boxed};")
+            emitter.writer.write(f"return {_filtered(emitter, node, context).btext};")
         closures.append(made)
-    emitter.writer.write(f"V {name} = filtered_set({source.boxed}, {', '.join(closures)});")
+    emitter.writer.write(f"V {name} = filtered_set({source.btext}, {', '.join(closures)});")
     return Cpp(name, "set", True)
 
 
@@ -225,7 +227,7 @@ def set_map(emitter: Emitter, node: ir.SetMap, context: Context) -> Cpp:
     result = emitter.fresh("l")
     emitter.writer.write(f"Collector {result};")
     with emitter.loops(node.bounds, context, [node.element]) as inner:
-        emitter.writer.write(f"{result}.add({emitter.value(node.element, inner).boxed});")
+        emitter.writer.write(f"{result}.add({emitter.value(node.element, inner).btext});")
     return Cpp(f"{result}.set()", "set")
 
 
@@ -234,7 +236,7 @@ def set_map(emitter: Emitter, node: ir.SetMap, context: Context) -> Cpp:
 
 def value_list(emitter: Emitter, items: Sequence[ir.Expr], context: Context) -> str:
     """The name of an array of the values of `items`."""
-    texts = [emitter.value(item, context).boxed for item in items]
+    texts = [emitter.value(item, context).btext for item in items]
     name = emitter.fresh("l")
     emitter.writer.write(f"V {name}[] = {{{', '.join(texts)}}};" if texts else f"V* {name} = nullptr;")
     return name
@@ -243,13 +245,13 @@ def value_list(emitter: Emitter, items: Sequence[ir.Expr], context: Context) -> 
 @emits_value(ir.SetEnumeration)
 def set_enumeration(emitter: Emitter, node: ir.SetEnumeration, context: Context) -> Cpp:
     if len(node.elements) == 1:
-        return Cpp(f"singleton({emitter.keep(emitter.value(node.elements[0], context)).boxed})", "set")
+        return Cpp(f"singleton({emitter.keep(emitter.value(node.elements[0], context)).btext})", "set")
     return Cpp(f"make_set({value_list(emitter, node.elements, context)}, {len(node.elements)})", "set")
 
 
 @emits_value(ir.RecordSet)
 def record_set(emitter: Emitter, node: ir.RecordSet, context: Context) -> Cpp:
-    values = {name: emitter.keep(emitter.value(item, context)).boxed for name, item in node.fields}
+    values = {name: emitter.keep(emitter.value(item, context)).btext for name, item in node.fields}
     keys, names = emitter.unit.field_names(values)
     array = emitter.fresh("l")
     emitter.writer.write(f"V {array}[] = {{{', '.join(values[name] for name in names)}}};")
@@ -267,8 +269,8 @@ def times(emitter: Emitter, node: ir.Times, context: Context) -> Cpp:
 def superset(emitter: Emitter, node: ir.Expr, context: Context) -> str:
     """C++ text of the right side of `\\subseteq`: of UNION it turns out later whether it unites sets."""
     if isinstance(node, ir.Builtin) and node.operator.name == "UNION":
-        return f"united({emitter.value(node.args[0], context).boxed})"
-    return emitter.value(node, context).boxed
+        return f"united({emitter.value(node.args[0], context).btext})"
+    return emitter.value(node, context).btext
 
 
 def member_test(emitter: Emitter, item: Cpp, node: ir.Expr, context: Context, value: Value | None = None) -> str:
@@ -287,12 +289,12 @@ def member_test(emitter: Emitter, item: Cpp, node: ir.Expr, context: Context, va
             return of_codes
     constant = emitter.unit.constant(node)
     if constant is not None:
-        return f"member({item.boxed}, {constant.boxed})"
+        return f"member({item.btext}, {constant.btext})"
     structural = _structural(emitter, item, node, context)
     if structural is not None:
         return structural
     item = emitter.keep(item)
-    return f"member({item.boxed}, {emitter.value(node, context).boxed})"
+    return f"member({item.btext}, {emitter.value(node, context).btext})"
 
 
 def _structural(emitter: Emitter, item: Cpp, node: ir.Expr, context: Context) -> str | None:
@@ -309,8 +311,8 @@ def _structural(emitter: Emitter, item: Cpp, node: ir.Expr, context: Context) ->
         return None
     kept = emitter.keep(item)
     if is_interval(node):
-        low, high = (emitter.number(arg, context) for arg in node.args)
-        return f"member_of_interval({kept.text if kept.kind == 'int' else kept.boxed}, {low}, {high})"
+        low, high = (emitter.number_text(arg, context) for arg in node.args)
+        return f"member_of_interval({kept.text if kept.kind == 'int' else kept.btext}, {low}, {high})"
     if node.operator.name == "\\cup":
         left, right = node.args
         assert not isinstance(left, (ir.Lambda, ir.OperatorRef)) and not isinstance(right, (ir.Lambda, ir.OperatorRef))
@@ -318,7 +320,7 @@ def _structural(emitter: Emitter, item: Cpp, node: ir.Expr, context: Context) ->
             return None  # TLC evaluates both
         if emitter.is_lazy_set(left, context) and not emitter.is_lazy_set(right, context):
             left, right = right, left  # TLC looks first into the one that is written out
-        return emitter.chain(
+        return emitter.chain_text(
             [lambda: member_test(emitter, kept, left, context), lambda: member_test(emitter, kept, right, context)],
             is_and=False,
         )
@@ -328,12 +330,12 @@ def _structural(emitter: Emitter, item: Cpp, node: ir.Expr, context: Context) ->
 def _in_filter(emitter: Emitter, item: Cpp, node: ir.SetFilter, context: Context) -> str:
     kept = emitter.keep(item)
     if node.bound.is_tuple or len(node.bound.locals) != 1:
-        return f"member({kept.boxed}, {emitter.value(node, context).boxed})"
+        return f"member({kept.btext}, {emitter.value(node, context).btext})"
     inner = context.bind({node.bound.locals[0]: atom(kept)})
-    return emitter.chain(
+    return emitter.chain_text(
         [
             lambda: member_test(emitter, kept, node.bound.set, context),
-            lambda: emitter.test(node.predicate, inner),
+            lambda: emitter.test_text(node.predicate, inner),
         ],
         is_and=True,
     )

@@ -1,71 +1,50 @@
-"""The translation unit of a Problem: its constants, one C++ function for each definition that is called, Init, Next and
-the predicates, and the table by which the runtime knows them."""
+"""Translates a problem into one C++ translation unit.
+
+The unit has the constants, a function for each definition that is called, Init, Next, the predicates, and the table
+`SPECIFICATION` through which the runtime finds them.
+"""
 
 from __future__ import annotations
 
 import re
-from collections.abc import Iterable, Iterator, Mapping, Sequence
-from contextlib import contextmanager
-from typing import Never
+from collections.abc import Mapping, Sequence
 
 from ....model.problem import NamedExpr, Problem
 from ....model.semantics import ir
-from ....model.source import Span
-from ....model.structs import Struct
-from ....model.values import core, sets
-from ....model.values.core import ModelValue, Value, boolean, domain_of
+from ....model.values import core
+from ....model.values.core import Value
 from ....model.values.order import rank_of, string_order
 from ...analysis.conjuncts import variables_of
 from ...codegen.bindings import INLINE_SIZE, Context
-from ...codegen.coverage import Coverage, Point
-from ...codegen.optimisations import configured
-from ...interpreted.program import Label, Program
-from ...interpreted.program import Values as Bound
+from ...codegen.coverage import Coverage
+from ...codegen.optimisations import Optimisations
+from ...codegen.tree import Expr, Name, Return, call, prim, printed
+from ...interpreted.program import Program
 from ...liveness.formula import Atom
 from ...liveness.plan import Obligation, atoms
-from ...operators import Row, native_of, row_of
+from ...operators import native_of, row_of
 from ..notation import NotEncodable, encode
-from ..optimise.effects import Dependence, foreign_places
-from ..optimise.fair_actions import NO_CONDITIONS, Conditions, FairActions, Labelled, NextWalk, to_compile
-from ..optimise.folding import Folding
+from ..optimise.effects import Dependence, callback_uses
+from ..optimise.fair_actions import FairActions, Labelled, NextWalk, to_compile
 from ..optimise.layouts import Array, Layout, Layouts, Mask, Numbers, Values
 from ..toolchain.translation import HEADERS, Translation
-from . import functions as _functions  # noqa: F401  # these modules register with the emitter
-from . import logic, operators  # noqa: F401
-from . import sets as _sets  # noqa: F401
+from . import operators
 from .actions import CppWalk, finish_state
-from .bits import words_of
-from .callbacks import Site
-from .cpp import Cpp, atom
-from .emitter import Emitter
+from .cpp import CURRENT_STATE, NEXT_STATE, NULLPTR, Cpp, global_name, type_of
+from .cpp_emitter import CppEmitter
 from .encoding import coded
-from .memo import is_recalled, write_recall
+from .memo import is_memoisable, write_memoised
 from .predicates import emit_predicates
-from .printer import prototype_of, source_of
 from .temporal import Key, emit_questions
-from .writer import Writer
+from .unit_base import Function, NotCompilable, UnitBase
 
 Permutation = Mapping[Value, Value]
 MAX_WRITTEN_ELEMENTS = 5_000
+"""The search computes a larger constant set faster than it can be written into the code and parsed again."""
 
 
-class Declined(Exception):
-    """The compiled engine does not do this problem; the message says why, and where in the specification."""
-
-    def __init__(self, message: str, span: Span | None = None) -> None:
-        super().__init__(message)
-        self.span = span
-
-
-class Function(Struct, eq=True):
-    """The C++ function of a definition: its name, and the kind of its value where that is known."""
-
-    name: str
-    kind: str | Layout | None
-
-
-class Unit:
-    """Emits on demand. Labels of actions are added to those of `program`, so that both engines number them alike."""
+class Unit(UnitBase):
+    """The translation of one problem. `translation` generates it; the other attributes then describe the result."""
 
     def __init__(
         self,
@@ -74,137 +53,34 @@ class Unit:
         coverage: Coverage | None = None,
         obligations: Sequence[Obligation] = (),
         *,
-        folds: bool = True,
+        optimisations: Optimisations | None = None,
         labels_fairness: bool = True,
         layouts: Layouts | None = None,
         dependence: Dependence = Dependence.STATE,
         creates_strings: bool = False,
     ) -> None:
-        self.program = program
-        self.optimisations = configured()
-        self.folds = folds
-        """Whether closed expressions are evaluated now."""
+        chosen = program.optimisations if optimisations is None else optimisations
+        if not labels_fairness or dependence is not Dependence.STATE:
+            chosen = chosen.without("fairness_labels")
+        layouts = Layouts() if layouts is None else layouts
+        super().__init__(program, coverage, layouts, chosen, dependence, creates_strings=creates_strings)
         self.group = group
-        self.coverage = coverage
-        self.points: dict[int, int] = {}
-        """Index of a point of coverage → its place in the text, which depends on nothing but the text."""
         self.obligations = obligations
         self.questions: dict[Key, int] = {}
-        """The parts of temporal properties that can be asked about (`emit_temporal`)."""
-        self.dependence = dependence
-        """How far evaluations look beyond the state."""
-        self.is_ordered = creates_strings or dependence is Dependence.ORDER
-        """True if one worker evaluates in the order of the interpreter. Only such a search may create strings."""
-        self.labels_fairness = labels_fairness and dependence is Dependence.STATE and not self.counts_all
-        """Whether labels may decide fairness conditions (`fair_actions`)."""
+        """The numbers of the compiled parts of temporal properties (see `temporal`)."""
         self.labelled: dict[Atom, Labelled] = {}
-        """The atoms that they do decide."""
-        self.sites: list[Site] = []
-        """Where values are asked for that have no C++, by number."""
-        self.layouts = layouts if layouts is not None else Layouts()
-        self.labels: list[Label] = []
-        """By the number that the search has for them. An action has several if fairness tells its steps apart."""
-        self.label_conditions: list[Conditions] = []
-        """By the same number: the fairness conditions that such a step belongs to."""
-        self._label_numbers: dict[tuple[Label, Conditions], int] = {}
+        """The atoms of fairness conditions that step labels decide (see `fair_actions`)."""
         self.names: list[str] = []
-        """Of strings and model values, by place, as the text has them."""
-        self._counter = 0
-        self._starts = [0]
-        self._functions: dict[ir.Definition, Function] = {}
-        self._declarations: list[str] = []
-        self._bodies: list[str] = []
-        self._definitions: list[str] = []
-        self._constants: dict[str, int] = {}
-        self._domains: dict[frozenset[str], str] = {}
-        self._once: dict[int, tuple[object, str]] = {}
-        self._memos = 0
-        self._tables: dict[tuple[str, str], str] = {}
-        self._sites = 0
-        self._viewed = "nullptr"
-        self._recalled: dict[ir.Definition, bool] = {}
+        """The strings and model values, by their rank in the generated code."""
+        self._view: Expr = NULLPTR
+        self._viewed: Expr = NULLPTR
+        self._memoised: dict[ir.Definition, bool] = {}
         self._layouts_of_definitions: dict[ir.Definition, Layout | None] = {}
-        self._by_element: dict[tuple[object, ...], tuple[ir.Expr, Sequence[Value | None]]] = {}
-        self.ranges: dict[str, range] = {}
-        """The values of the counters of loops with constant bounds, by name."""
-        self.known: set[object] = set()
-        """The nodes of which facts are known to tell all that they read (`emit_recall`)."""
-        self.folding = Folding(program, leaves_large=not self.counts_all)
-
-    @property
-    def counts_all(self) -> bool:
-        """Whether each evaluation counts, so that none is spared."""
-        return self.is_ordered or (self.coverage is not None and self.coverage.everything)
-
-    def place_of(self, point: Point) -> int:
-        return self.points.setdefault(point.index, len(self.points))
-
-    # --- names --------------------------------------------------------------------------------------------------------
-
-    def serial(self) -> int:
-        """Return a number that no generated name uses yet."""
-        self._counter += 1
-        return self._counter
-
-    def fresh(self, hint: str) -> str:
-        return f"{identifier(hint)}_{self.serial()}"
-
-    def declare(self, text: str) -> None:
-        self._declarations.append(text)
-
-    def add_function(self, writer: Writer) -> None:
-        """A function that is complete; its first line is its header."""
-        self._bodies.append(source_of(writer.finished()))
-        self.declare(prototype_of(writer.finished()))
-
-    def define(self, text: str) -> None:
-        """What comes behind all functions."""
-        self._definitions.append(text)
-
-    @contextmanager
-    def attempt(self, *declining: type[Exception]) -> Iterator[None]:
-        """What is declined meanwhile leaves nothing behind."""
-        functions, once = set(self._functions), set(self._once)
-        sizes = len(self._declarations), len(self._bodies)
-        try:
-            yield
-        except (Declined, *declining):
-            self._functions = {key: name for key, name in self._functions.items() if key in functions}
-            self._once = {key: name for key, name in self._once.items() if key in once}
-            del self._declarations[sizes[0] :], self._bodies[sizes[1] :]
-
-    def context(self, values: Bound) -> Context:
-        """The context in which bound variables have these values."""
-        return Context({local: atom(self.embed(value)) for local, value in values.items()})
-
-    def decline(self, what: str, span: Span | None) -> Never:
-        raise Declined(f"the compiled engine does not evaluate {what}", span)
-
-    def native_of(self, definition: ir.Definition) -> Row | None:
-        """The function of the runtime that stands for a definition, if there is one."""
-        row = native_of(definition)
-        return row if row is not None and row.cpp else None
-
-    def layout(self, index: int) -> Layout | None:
-        """The layout of the variable of that index; None where states hold its values."""
-        return self.layouts.variables.get(index)
-
-    def start_of(self, index: int) -> int:
-        """The first word of the component of a variable, or of what comes behind those of all."""
-        starts = self._starts
-        while len(starts) <= index:
-            starts.append(starts[-1] + words_of(self.layout(len(starts) - 1)))
-        return starts[index]
-
-    def words(self, indices: Iterable[int]) -> list[int]:
-        """The words of the components of some variables, in order."""
-        return [word for index in sorted(indices) for word in range(self.start_of(index), self.start_of(index + 1))]
 
     # --- constants ----------------------------------------------------------------------------------------------------
 
     def constant(self, node: ir.Expr) -> Cpp | None:
-        """Text for the value of a closed expression; None where it is not closed or has no value."""
-        if not self.folds or isinstance(node, (ir.Literal, ir.LocalRef, ir.VariableRef)):
+        if not self.optimisations.constant_folding or isinstance(node, (ir.Literal, ir.LocalRef, ir.VariableRef)):
             return None
         value = self.folding.value(node)
         if value is None:
@@ -218,224 +94,142 @@ class Unit:
         return cpp._replace(kind="seq") if cpp.kind is None and kind_of_form(node) == "seq" else cpp
 
     def _is_better_computed(self, node: ir.Expr, value: Value) -> bool:
-        """Whether a constant is so large that the search builds it faster than it is written out and read."""
+        """Test whether a constant is a large set that the search can compute itself."""
         if type(value) is not frozenset or len(value) <= MAX_WRITTEN_ELEMENTS or self.counts_all:
             return False
-        return not any(foreign_places(self.program, [node], in_constants=True))
-
-    def embed(self, value: Value) -> Cpp:
-        """Text for a value known now. Raises NotEncodable."""
-        if value is core.TRUE or value is core.FALSE:
-            return Cpp("true" if value is core.TRUE else "false", "bool", True)
-        text = encode(value)
-        if type(value) is int:
-            return Cpp(f"i64({value})", "int", True)
-        if type(value) is str:
-            return Cpp(f"string_value({rank_of(value)} /* {_comment(value)} */)", "str", True)
-        if type(value) is ModelValue:
-            return Cpp(f"model_value({rank_of(value.name)} /* {_comment(value.name)} */)", None, True)
-        return Cpp(self._constant(text), "set" if sets.is_set(value) else None, True)
-
-    def embed_literal(self, value: int | str | bool, span: Span) -> Cpp:
-        try:
-            return self.embed(boolean(value) if isinstance(value, bool) else value)
-        except NotEncodable as error:
-            raise Declined(f"the compiled engine cannot hold {error}", span) from error
-
-    def _constant(self, text: str) -> str:
-        return f"C[{self._constant_number(text)}]"
-
-    def _constant_number(self, text: str) -> int:
-        return self._constants.setdefault(text, len(self._constants))
-
-    def one_of(self, values: Sequence[Value], index: str) -> str:
-        """Text for the value at an index that is known at run time. Raises NotEncodable."""
-        numbers = self.table("u32", (str(self._constant_number(encode(value))) for value in values))
-        return f"C[{numbers}[{index}]]"
+        return not any(callback_uses(self.program, [node], in_constants=True))
 
     def _evaluated_once(self, node: ir.Expr) -> Cpp | None:
-        """A call of a function that evaluates a closed expression for each worker once; None within that function."""
-        found = self._once.get(id(node))
-        if found is None:
-            name = self.fresh("once")
-            self._once[id(node)] = (node, "")
-            emitter = Emitter(self)
-            with emitter.writer.function(f"static V {name}()", end="}"):
-                emitter.writer.write("static __thread V value;")
-                emitter.writer.write("if (LIKELY(u64(value) != 0)) return value;")
-                emitter.writer.write("PermanentScope permanent_scope;")
-                text = emitter.value(node, Context({})).boxed
-                is_written_out = type(self.folding.value(node)) is frozenset or self.folding.is_large(node)
-                emitter.writer.write(f"return value = {f'shared_constant({text})' if is_written_out else text};")
-            self.add_function(emitter.writer)
-            found = self._once[id(node)] = (node, name)
-        return Cpp(f"{found[1]}()") if found[1] else None
+        """Return a call of a function that evaluates a closed expression once per worker. Inside it, return None."""
+        if id(node) not in self._once:
+            self._once[id(node)] = (node, None)
+            self._once[id(node)] = (node, self._write_once(node))
+        _, name = self._once[id(node)]
+        return None if name is None else Cpp(call(name))
 
-    def is_infinite(self, node: ir.Expr) -> bool:
-        """Whether an expression is a constant infinite set."""
-        value = self.folding.value(node)
-        return value is not None and self.program.is_infinite(value)
-
-    def field_names(self, values: Mapping[str, object]) -> tuple[str, list[str]]:
-        """(text of the set of the names, the names in order)."""
-        domain = domain_of(frozenset(values))
-        return self.embed(domain.as_set).text, list(domain.keys_in_order)
-
-    def record_domain(self, values: Mapping[str, object]) -> tuple[str, list[str]]:
-        """(name of the domain of records with these fields, the fields in order)."""
-        _, names = self.field_names(values)
-        return self._domains.setdefault(frozenset(names), f"D[{len(self._domains)}]"), names
-
-    def foreign_site(self, site: Site) -> int:
-        """The number of a place where a value is asked for."""
-        if site not in self.sites:
-            self.sites.append(site)
-        return self.sites.index(site)
-
-    def site(self) -> str:
-        """A new place of `runtime/recall.hpp`."""
-        self._sites += 1
-        return f"sites[{self._sites - 1}]"
-
-    def table(self, kind: str, items: Iterable[str]) -> str:
-        """The name of a constant array."""
-        text = ", ".join(items)
-        name = self._tables.get((kind, text))
-        if name is None:
-            name = self._tables[kind, text] = f"T{len(self._tables)}"
+    def _write_once(self, node: ir.Expr) -> Name:
+        name, emitter = self.function_name("once"), CppEmitter(self)
+        writer = emitter.writer
+        with writer.func(name, "V"):
+            cached = writer.let(Name("value", "static __thread V"))
+            writer.when(prim("LIKELY(u64({}) != 0)", cached), Return(cached))
+            writer.let(Name("permanent_scope", "PermanentScope"))
+            value = emitter.value(node, Context({})).boxed
+            if type(self.folding.value(node)) is frozenset or self.folding.is_large(node):
+                value = call("shared_constant", value)
+            writer.return_(prim("{} = {}", cached, value))
+        self.add_function(writer)
         return name
 
-    def by_element(
-        self, element: Values, local: ir.Local, node: ir.Expr, others: Mapping[ir.Local, Value]
-    ) -> Sequence[Value | None]:
-        """The value of `node` for each of the values of a layout, as `Program.tabulated` has it."""
-        key = (id(node), element.number, *others.values())
-        found = self._by_element.get(key)
-        if found is None:
-            found = self._by_element[key] = (node, self.program.tabulated(node, local, element.values, others))
-        return found[1]
-
-    def memo(self) -> str:
-        """A new cache of a definition or a predicate."""
-        self._memos += 1
-        return f"memos[{self._memos - 1}]"
-
-    def hit(self, point: Point | None) -> str:
-        """The index of the counter that says that a point was TRUE."""
-        return "NO_HIT" if point is None else str(2 * self.place_of(point))
-
-    # --- functions ----------------------------------------------------------------------------------------------------
+    # --- definitions --------------------------------------------------------------------------------------------------
 
     def function(self, definition: ir.Definition) -> Function:
-        """The function of a definition, emitted when first asked for."""
         found = self._functions.get(definition)
-        if found is not None:
-            return found
-        facts = self.program.analysis.body(definition)
-        layout = self.layout_of_definition(definition)
-        kind = layout or kind_of_form(definition.body)
-        found = self._functions[definition] = Function(self.fresh(definition.name), kind)
-        has_state = facts.state or facts.primed
-        emitter = Emitter(self, current="s" if has_state else None, following="t" if facts.primed else None)
-        emitter.reader = "code_of_given"  # Init and Next call it before all variables have values
-        typed, env = emitter.parameters(definition)
-        parameters = ["const V* s"] * has_state + ["const V* t"] * facts.primed
-        parameters += [f"{type_} {name}" for type_, name in typed]
-        evaluated = f"{found.name}_evaluated" if self.is_recalled(definition) else found.name
-        type_of_value = "bool" if kind == "bool" else Cpp("", layout).type
-        header = f"static {type_of_value} {evaluated}({', '.join(parameters)})"
-        with emitter.at(definition.body, Context(env)), emitter.writer.function(header, end="}"):
-            for name in [*(["s"] * has_state), *(["t"] * facts.primed), *(name for _, name in typed)]:
-                emitter.writer.write(f"(void){name};")
-            if definition.is_recursive:
-                emitter.writer.write("DepthGuard deeper;")
-            if layout is not None:
-                emitter.writer.write(f"return {coded(emitter, definition.body, layout, Context(env))};")
-            elif kind == "bool":
-                emitter.writer.write(f"return {emitter.test(definition.body, Context(env))};")
-            else:
-                emitter.writer.write(f"return {emitter.value(definition.body, Context(env)).boxed};")
-        self.add_function(emitter.writer)
-        if self.is_recalled(definition):
-            words = [f"s[{word}]" for word in self.words(facts.reads)]
-            words += [text if type_ == "V" else f"?{text}" for type_, text in typed]
-            write_recall(self, found.name, evaluated, header, words, type_of_value, reads_state=has_state)
+        if found is None:
+            kind = self.layout_of_definition(definition) or kind_of_form(definition.body)
+            found = self._functions[definition] = Function(self.function_name(definition.name), kind)
+            self._write_function(definition, found)
         return found
 
+    def _write_function(self, definition: ir.Definition, function: Function) -> None:
+        facts, body = self.program.analysis.body(definition), definition.body
+        current_state = CURRENT_STATE if facts.state or facts.primed else None
+        next_state = NEXT_STATE if facts.primed else None
+        emitter = CppEmitter(self, current_state=current_state, next_state=next_state)
+        emitter.has_partial_states = True  # Init and Next may call it before they have assigned all variables
+        arguments, env = emitter.parameters(definition)
+        parameters = [state for state in (current_state, next_state) if state is not None] + arguments
+        is_memoised = self.is_memoised(definition)
+        name = global_name(f"{printed(function.name)}_evaluated") if is_memoised else function.name
+        writer, context, result = emitter.writer, Context(env), type_of(function.kind)
+        with emitter.at(body, context), writer.func(name, result, parameters):
+            writer.mark_used(*parameters)
+            if definition.is_recursive:
+                writer.let(Name("deeper", "DepthGuard"))
+            if isinstance(function.kind, Layout):
+                writer.return_(coded(emitter, body, function.kind, context))
+            elif function.kind == "bool":
+                writer.return_(emitter.test(body, context))
+            else:
+                writer.return_(emitter.value(body, context).boxed)
+        self.add_function(writer)
+        if is_memoised:
+            write_memoised(self, function.name, name, result, parameters, self.current_words(facts.reads))
+
     def layout_of_definition(self, definition: ir.Definition) -> Layout | None:
-        """The layout of the value of a definition that is a function of its own, and one of the state alone."""
         if definition not in self._layouts_of_definitions:
-            self._layouts_of_definitions[definition] = self._layout_of_value(definition)
+            self._layouts_of_definitions[definition] = self._layout_of_result(definition)
         return self._layouts_of_definitions[definition]
 
-    def _layout_of_value(self, definition: ir.Definition) -> Layout | None:
+    def _layout_of_result(self, definition: ir.Definition) -> Layout | None:
+        if not self.optimisations.packed_states:
+            return None
         facts = self.program.analysis.body(definition)
-        if definition.params or definition.is_recursive or native_of(definition) is not None or self.counts_all:
+        if definition.params or definition.is_recursive or native_of(definition) is not None:
             return None
         if not facts.reads or facts.primed or facts.impure or facts.free or kind_of_form(definition.body) is not None:
             return None
-        is_function = facts.size > INLINE_SIZE or self.is_recalled(definition)
+        is_function = facts.size > INLINE_SIZE or self.is_memoised(definition)
         return self.layouts.of_state_function(definition.body) if is_function else None
 
-    def is_recalled(self, definition: ir.Definition) -> bool:
-        """Whether the function of a definition looks first for what its value was."""
-        found = self._recalled.get(definition)
+    def is_memoised(self, definition: ir.Definition) -> bool:
+        found = self._memoised.get(definition)
         if found is None:
-            found = self._recalled[definition] = is_recalled(self, definition)
+            found = self._memoised[definition] = is_memoisable(self, definition)
         return found
 
-    def _walk(self, name: str, parameters: str, node: ir.Expr, walk: CppWalk) -> None:
-        with walk.emitter.writer.function(f"static void {name}({parameters})", end="}"):
-            walk.run(node, Context({}))
-        self.add_function(walk.emitter.writer)
-
-    def label_index(self, walk: CppWalk, conditions: Conditions = NO_CONDITIONS) -> int:
-        """The number of the label of the action that is being walked, for its steps that belong to these conditions."""
-        label = Label.of(walk.action)
-        index = self._label_numbers.setdefault((label, conditions), len(self.labels))
-        if index == len(self.labels):
-            self.labels.append(label)
-            self.label_conditions.append(conditions)
-        if label not in self.program.labels:
-            self.program.labels.append(label)
-        if walk.is_step:
-            self.program.action_labels[self.program.labels.index(label)] = None
-        return index
-
-    # --- the whole ----------------------------------------------------------------------------------------------------
+    # --- the whole unit -----------------------------------------------------------------------------------------------
 
     def translation(self) -> Translation:
-        """The problem in C++. Raises Declined."""
-        problem = self.program.problem
-        assert problem.init is not None and problem.next is not None
+        """Generate the C++ for the problem. Raises NotCompilable."""
         try:
-            init = Emitter(self, following={})
-            init.is_init = True
-            self._walk("init", "", problem.init, CppWalk(init, lambda walk: finish_state(walk, self.label_index(walk))))
-            following = Emitter(self, current="s", following={})
-            following.recalls = not self.counts_all
-            fair = FairActions(self, atoms(self.obligations) if self.labels_fairness else ())
-            self._walk("next", "const V* s", problem.next, NextWalk(following, fair))
-            self.labelled = fair.labelled()
-            for name, predicates, is_action in _predicates(problem):
-                emit_predicates(self, name, predicates, is_action=is_action)
-            self._view()
+            self._write_init()
+            self._write_next()
+            for name, predicates, is_action in _predicates(self.program.problem):
+                emit_predicates(self, global_name(name), predicates, is_action=is_action)
+            self._write_view()
             self.questions = emit_questions(self, to_compile(atoms(self.obligations), self.labelled))
             return self._assembled()
         except NotEncodable as error:
-            raise Declined(f"the compiled engine cannot hold {error}") from error
+            raise NotCompilable(f"the compiled engine cannot hold {error}") from error
 
-    def _view(self) -> None:
-        view = self.program.problem.view
-        if view is None:
-            return
-        emitter = Emitter(self, current="s")
-        with emitter.writer.function("static V view(const V* s)", end="}"):
-            emitter.writer.write(f"return {emitter.value(view.expr, Context({})).boxed};")
+    def _write_init(self) -> None:
+        init, emitter = self.program.problem.init, CppEmitter(self, next_state={})
+        assert init is not None
+        emitter.is_init = True
+        with emitter.writer.func(global_name("init"), "void"):
+            CppWalk(emitter, lambda walk: finish_state(walk, walk.label_number())).run(init, Context({}))
         self.add_function(emitter.writer)
-        variables = variables_of(self.program, view.expr)
-        if self.group and variables is not None and not self.counts_all:
-            self._viewed = self.table("u8", (str(int(i in variables)) for i in range(self.program.variable_count)))
+
+    def _write_next(self) -> None:
+        action, emitter = self.program.problem.next, CppEmitter(self, current_state=CURRENT_STATE, next_state={})
+        assert action is not None
+        emitter.memoises = self.optimisations.memoisation
+        fair = FairActions(self, atoms(self.obligations) if self.optimisations.fairness_labels else ())
+        with emitter.writer.func(global_name("next"), "void", [CURRENT_STATE]):
+            NextWalk(emitter, fair).run(action, Context({}))
+        self.add_function(emitter.writer)
+        self.labelled = fair.labelled()
+
+    def _write_view(self) -> None:
+        problem, must_permute = self.program.problem, not self.optimisations.symmetry_without_permuting
+        if problem.view is not None:
+            view = problem.view.expr
+        elif self.group and must_permute:
+            # The runtime applies a view to the least permutation of a state. Without a view it permutes nothing.
+            assert problem.next is not None
+            span = problem.next.span
+            view = ir.Tuple(span, tuple(ir.VariableRef(span, variable) for variable in problem.module.variables))
+        else:
+            return
+        emitter = CppEmitter(self, current_state=CURRENT_STATE)
+        name = self._view = global_name("view")
+        with emitter.writer.func(name, "V", [CURRENT_STATE]):
+            emitter.writer.return_(emitter.value(view, Context({})).boxed)
+        self.add_function(emitter.writer)
+        variables = variables_of(self.program, view)
+        if self.group and variables is not None and not (self.counts_all or must_permute):
+            self._viewed = self.table("u8", (int(index in variables) for index in range(self.program.variable_count)))
 
     def _assembled(self) -> Translation:
         module = self.program.problem.module
@@ -447,30 +241,37 @@ class Unit:
             HEADERS,
             "namespace specification {",
             "",
-            *(f"static const {kind} {name}[] = {{{text}}};" for (kind, text), name in self._tables.items()),
+            *(f"static const {type_} {printed(name)}[] = {{{text}}};" for (type_, text), name in self._tables.items()),
         ]
-        tail = self._tail(len(variables))  # which makes constants of the domains
+        tail = self._tail(len(variables))  # first, because it adds the domains to the constants
         tables = [
             f"static V C[{len(self._constants) + 1}];",
             f"static const Domain* D[{len(self._domains) + 1}];",
-            f"static __thread Memo memos[{self._memos + 1}];",
-            f"static __thread MemoSite sites[{self._sites + 1}];",
+            f"static __thread Memo memos[{self._memo_count + 1}];",
+            f"static __thread MemoSite sites[{self._site_count + 1}];",
             f"static Layout L[{len(self.layouts.all) + 1}];",
         ]
-        return Translation("\n".join(head), [*tables, *self._declarations], self._bodies, "\n".join(tail))
+        return Translation(
+            "\n".join(head),
+            [*tables, *self._declarations],
+            self._bodies,
+            "\n".join(tail),
+            self.optimisations.parallel_compilation,
+        )
 
     def _tail(self, variable_count: int) -> list[str]:
-        """What stands behind all functions: the tables, and what the runtime reads."""
+        """Return the lines that follow all functions: the start-up code and the tables that the runtime reads."""
         problem = self.program.problem
         domains = [encode(frozenset(names)) for names in self._domains]
         places = [self._constant(text) for text in domains]
-        layouts = [self._made(layout) for layout in self.layouts.all]
+        layouts = [self._layout_setup(layout) for layout in self.layouts.all]
         held = [f"&{held.name}" if (held := self.layout(index)) else "nullptr" for index in range(variable_count)]
         names = self.names = string_order()
         types = [core.model_value(name).type or "\0" for name in names]
         permutations = self._permutations()
         predicates = problem.invariants + problem.initial_properties + problem.action_properties + problem.constraints
         is_pure = not any(self.program.analysis.facts(predicate.expr).impure for predicate in predicates)
+        may_skip = is_pure and self.optimisations.skipping_repeated_steps
         dependence = Dependence.ORDER if self.is_ordered else self.dependence
         compared = ", ".join(map(str, [*problem.module.comparison_order, 0]))
         return [
@@ -500,15 +301,15 @@ class Unit:
             f"    constants, {len(self._constants)}, C, start, init, next,",
             "    invariants, initial, constraints, steps, step_constraints,",
             f"    {{{', '.join(str(len(predicates)) for _, predicates, _ in _predicates(problem))}}},",
-            f"    {'view' if problem.view is not None else 'nullptr'}, {self._viewed},",
+            f"    {printed(self._view)}, {printed(self._viewed)},",
             f"    group, {len(self.group) + 1}, {len(permutations) // (len(self.group) + 1)},",
             f"    {len(self.points)}, {str(self.counts_all).lower()},",
-            f"    state_tests, step_tests, {str(is_pure).lower()}, Dependence::{dependence.name}, comparison_order}};",
+            f"    state_tests, step_tests, {str(may_skip).lower()}, Dependence::{dependence.name}, comparison_order}};",
             "",
         ]
 
-    def _made(self, layout: Layout) -> str:
-        """The statement that makes a layout."""
+    def _layout_setup(self, layout: Layout) -> str:
+        """Return the statement that initialises a layout at start-up."""
         match layout:
             case Numbers():
                 return f"make_numbers({layout.name}, {layout.low}, {layout.count});"
@@ -527,16 +328,21 @@ class Unit:
             case _:
                 return f"make_booleans({layout.name});"
 
+    def _constant(self, text: str) -> str:
+        return f"C[{self._constant_number(text)}]"
+
     def _permutations(self) -> list[int]:
-        """Row by row the place of what each permutation makes of the places up to the last moved one; the first row is
-        the identity."""
+        """Return the symmetry group as a flat table with a row for each permutation, starting with the identity.
+
+        A row maps the rank of each model value to that of its image, up to the last rank that any permutation moves.
+        """
         moved = [{rank_of(a.name): rank_of(b.name) for a, b in mapping.items()} for mapping in self.group]
         width = max((place + 1 for row in moved for place in row), default=0)
         return [row.get(place, place) for row in ({}, *moved) for place in range(width)]
 
 
 def _predicates(problem: Problem) -> list[tuple[str, Sequence[NamedExpr], bool]]:
-    """By kind, in the order of `runtime/search.hpp`: the name, the predicates, whether they are of steps."""
+    """Return, in the runtime's order, each kind of predicate: its name, its formulas, and True if about steps."""
     return [
         ("invariants", problem.invariants, False),
         ("initial", problem.initial_properties, False),
@@ -547,7 +353,7 @@ def _predicates(problem: Problem) -> list[tuple[str, Sequence[NamedExpr], bool]]
 
 
 def kind_of_form(expr: ir.Expr) -> str | None:
-    """The kind of a value where the form of the expression tells: bool or seq."""
+    """Return "bool" or "seq" if the outermost node of an expression determines that kind of value."""
     if isinstance(expr, ir.Tuple):
         return "seq"
     if isinstance(expr, (ir.Junction, ir.Quantifier)):
@@ -561,24 +367,15 @@ def kind_of_form(expr: ir.Expr) -> str | None:
     return "seq" if row is not None and row.cpp and row.kind == "seq" else None
 
 
-def identifier(hint: str) -> str:
-    """A C++ identifier that resembles a name."""
-    text = re.sub(r"[^A-Za-z0-9]+", "_", hint).strip("_")
-    return text if text and text[0].isalpha() else f"x{text}"
-
-
-def _comment(text: str) -> str:
-    return text.encode("unicode_escape").decode().replace("*/", "* /")
-
-
 def _name(text: str) -> str:
+    """Return the initialiser of the runtime's `Name` for a string or model value."""
     return f'{{"{_escaped(text)}", {len(text.encode())}}}'
 
 
 _SPECIAL = re.compile(r'[^ -~]|["\\?]')
-"""Bytes that a string literal of C++ does not hold as they are; `?` may begin a trigraph."""
+"""The bytes that need an escape in a C++ string literal. `?` may begin a trigraph."""
 
 
 def _escaped(text: str) -> str:
-    """The inside of a C++ string literal."""
+    """Escape a string for use inside a C++ string literal."""
     return _SPECIAL.sub(lambda found: f"\\{ord(found[0]):03o}", text.encode().decode("latin-1"))

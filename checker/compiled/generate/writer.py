@@ -81,6 +81,11 @@ class Writer:
     def do(self, effect: Expr) -> None:
         self.add(Do(_raw(effect)))
 
+    def mark_used(self, *names: Name) -> None:
+        """Suppress the compiler's warnings about unused parameters."""
+        for name in names:
+            self.do(prim("(void){}", name))
+
     def return_(self, value: Expr | None = None) -> None:
         self.add(Return(_raw(value)))
 
@@ -110,7 +115,7 @@ class Writer:
         self, name: Name, result: str, parameters: Sequence[Name] = (), *, maybe_unused: Collection[Name] = ()
     ) -> AbstractContextManager[None]:
         """Open a top-level function. `result` is its return type, with any attributes."""
-        header = prim(f"static {result} {{}}({{}})", name, _parameter_list(parameters, maybe_unused))
+        header = prim(f"static {result} {{}}({{}})", name, parameter_list(parameters, maybe_unused))
         return self._open(Func(name, header, parameters), 0)
 
     def closure(
@@ -126,7 +131,7 @@ class Writer:
     ) -> AbstractContextManager[None]:
         """Open a lambda that becomes the value of `name`, or the last argument of `maker(arguments..., lambda)`."""
         capture = "&" if by_reference else "="
-        value = prim(f"[{capture}]({{}}) -> {result}", _parameter_list(parameters, maybe_unused))
+        value = prim(f"[{capture}]({{}}) -> {result}", parameter_list(parameters, maybe_unused))
         if maker:
             value = prim(maker + "({}", join(", ", [*arguments, value]), op=maker)
         closure = Closure(name, prim(name.type + " {} = {}", name, value), parameters, is_argument=bool(maker))
@@ -182,17 +187,21 @@ class Writer:
     def finished(self) -> Func:
         """Return the one top-level function that has been written."""
         (function,) = self.statements
+        assert isinstance(function, Func)
         return function
 
 
-def _parameter_list(parameters: Sequence[Name], maybe_unused: Collection[Name]) -> Expr:
+def unnamed(type_: str) -> Name:
+    """Return a parameter that has only a type."""
+    return Name("", type_)
+
+
+def parameter_list(parameters: Sequence[Name], maybe_unused: Collection[Name] = ()) -> Expr:
+    """Return the declarations of parameters, separated by commas."""
+
     def declaration(name: Name) -> Expr:
-        if name == UNNAMED:
+        if name == unnamed(name.type):
             return prim(name.type)
         return prim(("[[maybe_unused]] " if name in maybe_unused else "") + name.type + " {}", name)
 
     return join(", ", map(declaration, parameters))
-
-
-UNNAMED = Name("")
-"""Equal to every parameter that has only a type."""

@@ -186,7 +186,7 @@ def _is_safe(emitter: Emitter, node: ir.Expr, context: Context) -> bool:
             binding = context.env.get(node.local)
             return isinstance(binding, Evaluated) and binding.value.simple
         case ir.VariableRef():
-            return emitter.reader == "code_of" and layout_of(emitter, node, context) is not None
+            return not emitter.has_partial_states and layout_of(emitter, node, context) is not None
         case ir.FunctionApplication() if isinstance(layout := layout_of(emitter, node.function, context), Array):
             key = known_value(emitter, node.arg, context)
             own = layout_of(emitter, node.arg, context)

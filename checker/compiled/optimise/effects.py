@@ -35,7 +35,7 @@ class Dependence(IntEnum):
     ORDER = 2
 
 
-class Beyond(Struct, eq=True):
+class CallbackUse(Struct, eq=True):
     """A place that looks beyond the state, or has no C++."""
 
     dependence: Dependence
@@ -49,7 +49,7 @@ def is_foreign(operator: Operator) -> bool:
     return row is not None and row.cpp is None
 
 
-def figure_of(key: Key, args: Args) -> str | None:
+def register_name(key: Key, args: Args) -> str | None:
     """The figure that a TLCGet is about, where its argument tells."""
     is_literal = key == GET and len(args) == 1 and isinstance(args[0], ir.Literal)
     figure = args[0].value if is_literal else None  # type: ignore[union-attr]
@@ -58,7 +58,7 @@ def figure_of(key: Key, args: Args) -> str | None:
 
 def dependence_of(operator: Operator, args: Args) -> Dependence:
     key = (operator.module, operator.name)
-    figure = figure_of(key, args)
+    figure = register_name(key, args)
     if figure == LEVEL:
         return Dependence.LEVEL
     if figure in STEADY or effect_of(operator) is Effect.NONE:
@@ -69,7 +69,7 @@ def dependence_of(operator: Operator, args: Args) -> Dependence:
 # --- what a specification has ----------------------------------------------------------------------------------------
 
 
-def foreign_places(program: Program, roots: Iterable[ir.Node], *, in_constants: bool = False) -> Iterator[Beyond]:
+def callback_uses(program: Program, roots: Iterable[ir.Node], *, in_constants: bool = False) -> Iterator[CallbackUse]:
     """The places within expressions, and the definitions they refer to, that have no C++.
 
     Constants are evaluated before the search, so they count only with `in_constants`.
@@ -86,7 +86,7 @@ def foreign_places(program: Program, roots: Iterable[ir.Node], *, in_constants: 
             target = node.target
         args = node.args if isinstance(node, (ir.Builtin, ir.Call)) else ()
         if isinstance(target, Operator) and is_foreign(target):
-            yield Beyond(dependence_of(target, args), target.name, node.span)
+            yield CallbackUse(dependence_of(target, args), target.name, node.span)
         if isinstance(target, (ir.Definition, ir.Constant)):
             target = program.resolve(target)
         if isinstance(target, ir.Definition) and target not in seen:
@@ -94,8 +94,8 @@ def foreign_places(program: Program, roots: Iterable[ir.Node], *, in_constants: 
             stack.append(target.body)
 
 
-def furthest(program: Program) -> Beyond:
+def furthest(program: Program) -> CallbackUse:
     """The place that looks furthest beyond the state, of all that a search evaluates."""
-    nothing = Beyond(Dependence.STATE, "", None)
-    found = foreign_places(program, searched(program.problem))
+    nothing = CallbackUse(Dependence.STATE, "", None)
+    found = callback_uses(program, searched(program.problem))
     return max(found, key=lambda place: place.dependence, default=nothing)

@@ -14,7 +14,6 @@ from __future__ import annotations
 import math
 from collections.abc import Iterable, Iterator, Mapping, Sequence
 from itertools import product
-from typing import TYPE_CHECKING
 
 from ....model.diagnostics import EvaluationError
 from ....model.semantics import ir
@@ -23,17 +22,15 @@ from ....model.values import core, sets
 from ....model.values.core import Value
 from ....model.values.order import ordered
 from ...analysis.conjuncts import is_next, variables_of
-from ...codegen import bindings
+from ...codegen import bindings, tree
 from ...codegen.bindings import Context, Deferred
 from ...codegen.paths import Continuation
 from ...interpreted.program import Values
 from ...liveness.formula import Atom, Kind
 from ..generate.actions import CppWalk, finish_state
 from ..generate.emitter import Emitter
+from ..generate.unit_base import NO_CONDITIONS, Conditions, UnitBase
 from ..notation import NotEncodable, encode
-
-if TYPE_CHECKING:
-    from ..generate.unit import Unit
 
 MOST_CONDITIONS = 128
 """Each may need labels of its own, and the search counts by label."""
@@ -42,9 +39,6 @@ MOST_INSTANCES = 2_000
 
 Instance = tuple[ir.Definition, tuple[Value, ...]]
 """A definition with the values of its arguments."""
-Conditions = frozenset[Atom]
-"""Fairness conditions, each by its atom `ENABLED <<A>>_v`."""
-NO_CONDITIONS: Conditions = frozenset()
 
 
 class Labelled(Struct):
@@ -98,7 +92,7 @@ UNKNOWN = _Disjunct(None, None)
 class FairActions:
     """The actions of the fairness conditions among some atoms, and how much of them Next enumerates."""
 
-    def __init__(self, unit: Unit, atoms: Iterable[Atom]) -> None:
+    def __init__(self, unit: UnitBase, atoms: Iterable[Atom]) -> None:
         self.unit = unit
         self.conditions: dict[ir.Definition, dict[tuple[Value, ...], Conditions]] = {}
         """By definition and arguments: the conditions whose actions have that call as a disjunct."""
@@ -324,11 +318,11 @@ class NextWalk(CppWalk):
         if isinstance(labels, int):
             finish_state(self, labels)
             return
-        finish_state(self, unit.label_index(self))
-        text = unit.embed(labels).text
+        finish_state(self, self.label_number())
+        label = unit.embed(labels).expr
         for witness in witnesses:
-            text = f"apply({text}, {witness.binding.value.boxed})"
-        self.statement(f"relabel({text})")
+            label = tree.call("apply", label, witness.binding.value.boxed)
+        self.statement(tree.call("relabel", label))
 
     def _conditions(self, chosen: Chosen) -> Conditions:
         known = self.fair.conditions
@@ -342,6 +336,6 @@ class NextWalk(CppWalk):
     def _labels(self, witnesses: Sequence[_Witness], chosen: Chosen) -> Value:
         """The label of a step, as a function of each witness in turn."""
         if not witnesses:
-            return self.emitter.unit.label_index(self, self._conditions(chosen))
+            return self.label_number(self._conditions(chosen))
         first, *rest = witnesses
         return core.function({value: self._labels(rest, {**chosen, first: value}) for value in first.domain})

@@ -61,7 +61,7 @@ def _is_at_hand(emitter: Emitter, node: ir.Expr, element: ir.Local, context: Con
 def sifted_set(emitter: Emitter, node: FieldSifted, values: str, context: Context) -> str:
     """The text of what is left of a set."""
     name, coverage = emitter.fresh("sieve"), emitter.unit.coverage
-    key, wanted = (emitter.value(one, context).boxed for one in (node.key, node.wanted))
+    key, wanted = (emitter.value(one, context).btext for one in (node.key, node.wanted))
     point = None if coverage is None else coverage.conjunct(node.predicate, node.action)
     failed = "NO_HIT" if point is None else 2 * emitter.unit.place_of(point) + 1
     emitter.writer.write(f"FieldPrefilter {name};")

@@ -8,7 +8,7 @@ from ....model.values.enumeration import LargeEnumeration, enumerating_at_most
 from ...analysis.reachable import nodes_of, searched
 from ...interpreted.program import Program
 from ...operators import Trait, effect_of, has_trait
-from .effects import foreign_places
+from .effects import callback_uses
 
 MOST_ENUMERATED = 50_000
 """Elements that Python goes through in one loop of a constant set. More take it longer than compiling does."""
@@ -61,7 +61,7 @@ class Folding:
             return False
         if any(isinstance(part, ir.Definition) and effect_of(part) for part in nodes_of(self.program, node)):
             return False
-        return not any(foreign_places(self.program, [node], in_constants=True))
+        return not any(callback_uses(self.program, [node], in_constants=True))
 
     def _is_abandoned(self, node: ir.Node) -> bool:
         try:

@@ -30,6 +30,7 @@ class Translation(Struct, eq=True):
     declarations: Sequence[str]
     functions: Sequence[str]
     tail: str
+    may_split: bool = True
 
     @property
     def text(self) -> str:
@@ -39,7 +40,7 @@ class Translation(Struct, eq=True):
     def parts(self, most: int) -> list[str]:
         """At most so many translation units that make the same program, of much the same length."""
         count = max(1, min(most, sum(map(len, self.functions)) // PART_CHARACTERS))
-        if count == 1:
+        if count == 1 or not self.may_split:
             return [self.text]
         shares: list[list[str]] = [[] for _ in range(count)]
         costs = [TAIL_COST] + [0] * (count - 1)

@@ -1,0 +1,375 @@
+"""The complete C++ emitter: dispatch on IR nodes, lazy values, calls and loops.
+
+Parameters and LET definitions are lazy, as in TLC: each is evaluated where it is first needed, once on each path. If a
+loop needs one, a slot is declared before the loop and filled by the first iteration that uses it. A closure gets a
+thunk instead.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Callable, Iterator, Sequence
+from contextlib import ExitStack, contextmanager
+
+from ....model.semantics import ir
+from ....model.semantics.operators import Operator
+from ...codegen.bindings import (
+    INLINE_SIZE,
+    Binding,
+    Context,
+    Deferred,
+    LocalFunction,
+    Named,
+    OperatorParameter,
+    State,
+    ThunkParameter,
+)
+from ...codegen.tree import Expr, Name, Role, Statement, StateWord, call, has_role, prim, with_role
+from ...operators import native_of
+from ..optimise.layouts import Layout, Mask, Numbers, Truths
+from . import functions, logic  # noqa: F401  # importing them registers their nodes
+from .bit_sets import code_loop
+from .bits import words_of
+from .cpp import TRUE_VALUE, UNSET, Codes, Cpp, Domain, Integer, Kind, atom, type_of
+from .emitter import TESTS, VALUES, Emitter
+from .memo import is_worth_memoising, memoised
+from .operators import native_call, operator_value
+from .packed import component, decoded, fitted, layout_of
+from .sets import CONSTANT_NUMBER, loop_domain
+from .unit_base import UnitBase
+from .writer import unnamed
+
+SHARED_SIZE = 12
+"""From this number of IR nodes on, a thunk compiles faster than a second copy of the expression."""
+
+
+class CppEmitter(Emitter):
+    """The emitter that `Unit` instantiates."""
+
+    def __init__(self, unit: UnitBase, *, current_state: State = None, next_state: State = None) -> None:
+        super().__init__(unit, current_state=current_state, next_state=next_state)
+        self._kinds: dict[Expr, Kind] = {}
+        """The kinds of the values that the writer remembers."""
+        self._layouts: dict[Name, Layout] = {}
+        """The layouts of the slots and thunks that hold packed values."""
+        self._wide_values: dict[Name, Name] = {}
+        """For a slot whose value has several words, the name that holds it. The slot only marks it as evaluated."""
+
+    # --- dispatch -----------------------------------------------------------------------------------------------------
+
+    def value(self, node: ir.Argument, context: Context) -> Cpp:
+        assert not isinstance(node, (ir.Lambda, ir.OperatorRef))
+        constant = self.unit.constant(node)
+        if constant is not None:
+            return constant
+        if is_worth_memoising(self.unit, node) and layout_of(self, node, context) is None:
+            found = memoised(self, node, context, lambda: VALUES[type(node)](self, node, context).boxed)
+            if found is not None:
+                return self.operand(found)
+        with self.at(node, context):
+            return VALUES[type(node)](self, node, context)
+
+    def test(self, node: ir.Argument, context: Context) -> Expr:
+        assert not isinstance(node, (ir.Lambda, ir.OperatorRef))
+        constant = self.unit.constant(node)
+        if constant is not None and constant.kind == "bool":
+            return constant.expr
+        emit = TESTS.get(type(node))
+        if isinstance(node, ir.Quantifier) and emit is not None:
+            found = memoised(self, node, context, lambda: call("boolean", emit(self, node, context)))
+            if found is not None:
+                return call("bool_of", found)
+        with self.at(node, context):
+            return emit(self, node, context) if emit is not None else self.truth(self.value(node, context))
+
+    def variable(self, index: int, *, primed: bool) -> Cpp:
+        layout, is_checked = self.layout(index, primed=primed), self.has_partial_states
+        word, words = self.component(index, primed=primed), words_of(layout)
+        if layout is None:
+            return self.operand(call("given", word) if is_checked else word)
+        if words == 1:
+            return decoded(layout, call("code_of_given" if is_checked else "code_of", word), simple=True)
+        if isinstance(word, StateWord):
+            reader = "bits_given" if is_checked else "bits_at"
+            word = prim(f"{reader}<{words}>(&{{}})", word, op=reader)
+        return Cpp(word, layout, True)
+
+    # --- lazy values --------------------------------------------------------------------------------------------------
+
+    def shared(self, key: object, emit: Callable[[], Cpp]) -> Cpp:
+        found = self.writer.find(key)
+        if found is None:
+            evaluated = emit()
+            cpp = self.keep(evaluated, "v")
+            if not evaluated.simple:
+                self.shared_names.add(cpp.expr)
+        elif has_role(found, Role.THUNK):
+            cpp = self._from_thunk(with_role(found, Role.VALUE))
+        elif has_role(found, Role.SLOT):
+            cpp = self._from_slot(with_role(found, Role.VALUE), emit)
+        else:
+            return Cpp(found, self._kinds.get(found), True)
+        self._kinds[cpp.expr] = cpp.kind
+        self.writer.remember(key, cpp.expr)
+        return cpp
+
+    def _layout_of_shared(self, key: object) -> Layout | None:
+        """Return the layout in which a slot or thunk holds the value remembered under `key`."""
+        if not isinstance(key, tuple):
+            return None
+        shared, primed = key
+        if isinstance(shared, Deferred):
+            layout = layout_of(self, shared.expr, shared.context.primed_if(primed))
+        else:
+            layout = self.unit.layout_of_definition(shared) or layout_of(self, shared.body, Context({}, primed))
+        return None if isinstance(layout, (Truths, Numbers)) else layout
+
+    def declare_slot(self, name: Name, key: object) -> None:
+        self.writer.let(name, UNSET)
+        layout = self._layout_of_shared(key)
+        if layout is not None:
+            self._layouts[name] = layout
+        if isinstance(layout, Mask) and words_of(layout) > 1:
+            self._wide_values[name] = self.writer.let(self.name("v", type_of(layout)))
+
+    def _from_slot(self, slot: Name, emit: Callable[[], Cpp]) -> Cpp:
+        """Fill a slot if it is empty, and return its value."""
+        layout, wide = self._layouts.get(slot), self._wide_values.get(slot)
+        with self.writer.if_(call("is_unset", slot)):
+            cpp = emit()
+            if layout is None or wide is None:
+                self.writer.set(slot, _as_word(cpp, layout))
+            else:
+                self.writer.set(wide, fitted(layout, cpp))
+                self.writer.set(slot, TRUE_VALUE)
+        if layout is not None:
+            return Cpp(wide or call("code_of", slot), layout, True)
+        if cpp.kind in ("int", "bool"):
+            return Cpp(call(f"{cpp.kind}_of", slot), cpp.kind, True)
+        return Cpp(slot, None if isinstance(cpp.kind, Layout) else cpp.kind, True)
+
+    def is_held_as_word(self, key: object) -> bool:
+        return words_of(self._layout_of_shared(key)) == 1
+
+    def declare_thunk(self, deferred: Deferred, primed: bool, slot: Name | None) -> Name:
+        layout = self._layout_of_shared((deferred, primed))
+        name = self.thunk(deferred.expr, deferred.context.primed_if(primed), layout)
+        if slot is not None:
+            self.writer.set(prim("{}->value", name), slot)
+        if layout is not None:
+            self._layouts[name] = layout
+        return name
+
+    def forced(self, name: Name) -> Cpp:
+        return Cpp(prim("{}->get()", name, op="get"))
+
+    def _from_thunk(self, thunk: Name) -> Cpp:
+        value, layout = self.keep(self.forced(thunk), "v"), self._layouts.get(thunk)
+        return value if layout is None else Cpp(call("code_of", value.expr), layout, True)
+
+    def thunk(self, arg: ir.Expr, context: Context, layout: Layout | None = None) -> Name:
+        binding = context.env.get(arg.local if isinstance(arg, ir.LocalRef) else getattr(arg, "target", None))
+        if isinstance(binding, ThunkParameter):
+            return binding.name
+        self.prepare_closure([arg], context, is_thunk=True)
+        if isinstance(binding, Deferred) and layout is None:
+            found = self.writer.find((binding, context.primed))
+            if has_role(found, Role.THUNK) and found not in self._layouts:
+                return found
+        name = self.name("thunk", "Thunk*")
+        with self.writer.closure(name, "V", maker="thunk"):
+            self.writer.return_(_as_word(self.value(arg, context), layout))
+        return name
+
+    def share_long_values(self, node: ir.Expr, context: Context) -> None:
+        for needed in reversed(list(self._needed([node], context))):
+            is_long = self.analysis.facts(needed.expr).size >= SHARED_SIZE
+            # Keep a slot that is outside a loop: a thunk inside the loop would be evaluated in each iteration.
+            if is_long and self.analysis.uses(needed.name) >= 2 and self.writer.find(needed.key) is None:
+                self._prepare_thunk(needed)
+
+    # --- calls --------------------------------------------------------------------------------------------------------
+
+    def call(self, node: ir.Call, context: Context) -> Cpp:
+        if not isinstance(node.target, ir.Local):
+            resolved = node.target if node.target in context.env else self.program.resolve(node.target)
+            if not isinstance(resolved, ir.Definition):
+                return self.unit.embed(resolved)
+            if not node.args and resolved not in context.env:
+                return self._parameterless(resolved, context)
+        binding = context.env.get(node.target)
+        if isinstance(binding, Deferred):
+            return self.deferred(binding, primed=context.primed)
+        inlined = self.inlined(node, context)
+        if inlined is not None:
+            return self.value(*inlined)
+        if isinstance(binding, OperatorParameter):
+            arguments = [self.value(arg, context).boxed for arg in node.args]
+            return self.in_order(Cpp(call("call", binding.name, *arguments)))
+        if isinstance(binding, LocalFunction):
+            return self._call_local_function(binding, node.args, context)
+        return self._call_named(binding.target if isinstance(binding, Named) else node.target, node.args, context)
+
+    def _parameterless(self, definition: ir.Definition, context: Context) -> Cpp:
+        facts = self.analysis.body(definition)
+        body = definition.body
+        if isinstance(body, (ir.VariableRef, ir.Literal)):
+            return self.value(body, Context({}, context.primed))
+        is_evaluated_at_each_use = self.unit.is_ordered and facts.impure
+        if definition.is_recursive or native_of(definition) is not None or is_evaluated_at_each_use:
+            return self._call_function(definition, (), context)
+        if facts.primed or (facts.size <= INLINE_SIZE and not self.unit.is_memoised(definition)):
+            return self.shared((definition, context.primed), lambda: self.value(body, Context({}, context.primed)))
+        return self.shared((definition, context.primed), lambda: self._call_function(definition, (), context))
+
+    def _call_named(self, target: object, args: Sequence[ir.Argument], context: Context) -> Cpp:
+        if isinstance(target, Operator):
+            return operator_value(self, target, args, context)
+        assert isinstance(target, (ir.Definition, ir.Constant))
+        resolved = self.program.resolve(target)
+        if not isinstance(resolved, ir.Definition):
+            return self.unit.embed(resolved)  # the configuration gives it one value for all arguments
+        return self._call_function(resolved, args, context)
+
+    def _call_function(self, definition: ir.Definition, args: Sequence[ir.Argument], context: Context) -> Cpp:
+        """Call the C++ function of a definition."""
+        native = self.unit.native_of(definition)
+        if native is not None:
+            return native_call(self, native, args, [param.arity for param in definition.params], context)
+        function = self.unit.function(definition)
+        facts = self.analysis.body(definition)
+        if self.is_init and function.kind == "bool" and facts.state and not (args or facts.primed or facts.impure):
+            return Cpp(call("holds_on_stack", function.name, self.state_array(primed=False, on_stack=True)), "bool")
+        arguments: list[Expr] = []
+        if facts.state or facts.primed:
+            arguments.append(self.state_array(primed=context.primed))
+        if facts.primed:
+            arguments.append(self.state_array(primed=True))
+        arguments += [self.passed_argument(definition, index, arg, context) for index, arg in enumerate(args)]
+        return self.in_order(Cpp(call(function.name, *arguments), function.kind))
+
+    def parameters(self, definition: ir.Definition) -> tuple[list[Name], dict[object, Binding]]:
+        """Return the parameters of the C++ function of a definition, and the bindings of the definition's own."""
+        names: list[Name] = []
+        env: dict[object, Binding] = {}
+        for index, param in enumerate(definition.params):
+            names.append(self.name(param.name, self.parameter_type(definition, index)))
+            env[param] = self.parameter(definition, index, names[-1])
+        return names, env
+
+    def parameter_type(self, definition: ir.Definition, index: int) -> str:
+        """Return the C++ type of a parameter. It is a thunk unless the definition is certain to evaluate it."""
+        if definition.params[index].arity:
+            return self.OPERATOR_TYPE
+        return self.VALUE_TYPE if self.analysis.is_strict_in_parameter(definition, index) else "Thunk*"
+
+    def parameter(self, definition: ir.Definition, index: int, name: Name) -> Binding:
+        """Return the binding of a parameter inside the C++ function of a definition."""
+        if definition.params[index].arity:
+            return OperatorParameter(name)
+        if self.analysis.is_strict_in_parameter(definition, index):
+            return atom(self.operand(name))
+        return ThunkParameter(name)
+
+    def passed_argument(self, definition: ir.Definition, index: int, arg: ir.Argument, context: Context) -> Expr:
+        """Return an argument of the type that `parameter_type` gives."""
+        self.require_value(definition, index, arg, context)
+        if definition.params[index].arity:
+            return self.passed_operator(definition.params[index], arg, context)
+        assert not isinstance(arg, (ir.Lambda, ir.OperatorRef))
+        if self.analysis.is_strict_in_parameter(definition, index):
+            return self.value(arg, context).boxed
+        if self.is_safe(arg, context):
+            return call("known", self.value(arg, context).boxed)
+        return self.thunk(arg, context)
+
+    def _call_local_function(self, binding: LocalFunction, args: Sequence[ir.Argument], context: Context) -> Cpp:
+        """Call a recursive LET operator. Every argument is passed as a V, so pointers are cast."""
+        definition = binding.definition
+        name = self.local_function(binding, context)
+        arguments: list[Expr] = []
+        for index, arg in enumerate(args):
+            argument = self.passed_argument(definition, index, arg, context)
+            is_value = self.analysis.is_strict_in_parameter(definition, index)
+            arguments.append(argument if is_value else prim("V{{u64({})}}", argument))
+        return self.in_order(Cpp(call("call", name, *arguments)))
+
+    def write_local_function(self, name: Name, definition: ir.Definition, context: Context, key: object) -> None:
+        writer = self.writer
+        this, arguments = self.name("self", "Op*"), self.name("a", "const V*")
+        parameters, env = self.parameters(definition)
+        with writer.closure(name, "V", [this, arguments], maker="op"):
+            writer.remember(key, this)
+            writer.let(self.name("deeper", "DepthGuard"))
+            for index, parameter in enumerate(parameters):
+                word = prim("{}[{}]", arguments, index)
+                if parameter.type != "V":
+                    word = call(f"reinterpret_cast<{parameter.type}>", call("u64", word))
+                writer.let(parameter, word)
+            writer.return_(self.value(definition.body, context.bind(env)).boxed)
+
+    def callable(self, binding: Binding, arity: int, *, primed: bool = False) -> Name:
+        if isinstance(binding, OperatorParameter):
+            return binding.name
+        name, arguments = self.name("op", "Op*"), self.name("a", "const V*")
+        params = [ir.Local(f"a{i}") for i in range(arity)]
+        env: dict[object, Binding] = {
+            param: atom(self.operand(prim("{}[{}]", arguments, index))) for index, param in enumerate(params)
+        }
+        assert self.span is not None
+        operator = ir.Local("operator", arity)
+        application = ir.Call(self.span, operator, tuple(ir.LocalRef(self.span, param) for param in params))
+        context = Context({**env, operator: binding}, primed)
+        self.prepare_closure([application], context)
+        with self.writer.closure(name, "V", [unnamed("Op*"), arguments], maker="op"):
+            self.writer.return_(self.value(application, context).boxed)
+        return name
+
+    # --- loops --------------------------------------------------------------------------------------------------------
+
+    @contextmanager
+    def loops(
+        self, bounds: Sequence[ir.Bound], context: Context, needed: Sequence[ir.Node], after: Statement | None = None
+    ) -> Iterator[Context]:
+        self.prepare_loop(needed, context)
+        plan: list[tuple[ir.Bound, ir.Local | None, Domain]] = []
+        for bound in bounds:
+            domain = loop_domain(self, bound.set, context)
+            plan.extend((bound, local, domain) for local in ([None] if bound.is_tuple else bound.locals))
+        env = dict(context.env)
+        with ExitStack() as blocks:
+            # TLC varies the first variable fastest (ContextEnumerator.java).
+            for depth, (bound, local, domain) in enumerate(reversed(plan)):
+                if depth and after is not None:
+                    blocks.callback(self.writer.add, after)
+                element = blocks.enter_context(self.each(domain, local.name if local else "e"))
+                if local is not None:
+                    env[local] = atom(element)
+                else:
+                    self.unpack(bound.locals, element, env)
+            yield context.with_env(env)
+
+    @contextmanager
+    def each(self, domain: Domain, hint: str) -> Iterator[Cpp]:
+        self.innermost = None
+        if isinstance(domain, Codes):
+            with code_loop(self, domain, hint) as element:
+                yield element
+        elif len(domain) == 2:
+            name, (low, high) = (
+                self.name(hint, "i64"),
+                (Integer(int(m[1])) if (m := CONSTANT_NUMBER.fullmatch(str(e))) else e for e in domain),
+            )
+            if isinstance(low, Integer) and isinstance(high, Integer):
+                self.unit.ranges[name] = range(low.value, high.value + 1)
+            with self.writer.loop(prim("i64 {0} = {1}; {0} <= {2}; {0}++", name, low, high), name):
+                yield Cpp(name, "int", True)
+        else:
+            name = self.name(hint)
+            iterator = self.innermost = self.name("each", "Each")
+            with self.writer.loop(prim("Each {0}({1}); {0}.next();", iterator, domain[0], op="next"), iterator):
+                yield self.operand(self.writer.let(name, prim("{}.value", iterator)))
+
+
+def _as_word(cpp: Cpp, layout: Layout | None) -> Expr:
+    """Return a value as the V that a slot or thunk holds: packed if there is a layout, and boxed otherwise."""
+    return cpp.boxed if layout is None else component(layout, fitted(layout, cpp))

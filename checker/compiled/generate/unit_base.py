@@ -1,0 +1,325 @@
+"""The part of a translation unit that emitters use: names, constants, tables, layouts and finished functions.
+
+`unit.Unit` sits above the emitters. It implements the abstract methods and assembles the whole unit.
+"""
+
+from __future__ import annotations
+
+import os
+import re
+from abc import ABC, abstractmethod
+from collections.abc import Iterable, Iterator, Mapping, Sequence
+from contextlib import contextmanager
+from typing import Never
+
+from ....model.semantics import ir
+from ....model.source import Span
+from ....model.structs import Struct
+from ....model.values import core, sets
+from ....model.values.core import ModelValue, Value, boolean, domain_of
+from ....model.values.order import rank_of
+from ...codegen.bindings import Context
+from ...codegen.coverage import Coverage, Point
+from ...codegen.optimisations import Optimisations
+from ...codegen.scopes import verify
+from ...codegen.tree import Const, Expr, Name, StateWord, join, prim, printed
+from ...interpreted.program import Label, Program
+from ...liveness.formula import Atom
+from ...operators import Key, Row, native_of
+from ..notation import NotEncodable, encode
+from ..optimise.effects import Dependence
+from ..optimise.folding import Folding
+from ..optimise.layouts import Layout, Layouts, Values
+from .bits import words_of
+from .cpp import CURRENT_STATE, FALSE, TRUE, Cpp, Integer, Kind, atom, global_name
+from .printer import prototype_of, source_of
+from .writer import Writer
+
+Conditions = frozenset[Atom]
+"""A set of fairness conditions, each identified by its atom `ENABLED <<A>>_v`."""
+NO_CONDITIONS: Conditions = frozenset()
+
+
+class NotCompilable(Exception):
+    """The compiled engine does not support this problem. The message gives the reason, and `span` the place."""
+
+    def __init__(self, message: str, span: Span | None = None) -> None:
+        super().__init__(message)
+        self.span = span
+
+
+class Function(Struct, eq=True):
+    """The C++ function of a definition: its name, and the kind of its result."""
+
+    name: Name
+    kind: Kind
+
+
+class CallbackSite(Struct, eq=True):
+    """A place where generated code asks the interpreter for the value of the operator `key`."""
+
+    key: Key
+    primed: bool
+    span: Span | None
+
+
+class UnitBase(ABC):
+    """Collects the declarations and functions of a translation unit while they are generated."""
+
+    def __init__(
+        self,
+        program: Program,
+        coverage: Coverage | None,
+        layouts: Layouts,
+        optimisations: Optimisations,
+        dependence: Dependence,
+        *,
+        creates_strings: bool,
+    ) -> None:
+        self.program = program
+        self.coverage = coverage
+        self.layouts = layouts
+        self.dependence = dependence
+        self.is_ordered = creates_strings or dependence is Dependence.ORDER
+        """True if one worker evaluates in the order of the interpreter. Only such a search may create strings."""
+        self.counts_all = self.is_ordered or (coverage is not None and coverage.everything)
+        """True if every evaluation is observable, so that none may be skipped or repeated."""
+        self.optimisations = optimisations.keeping_all_evaluations() if self.counts_all else optimisations
+        self.folds = self.optimisations.constant_folding
+        self.folding = Folding(program, leaves_large=not self.counts_all)
+        self.points: dict[int, int] = {}
+        """The number of each coverage point in the generated code, by its index. Numbers follow the code's order."""
+        self.sites: list[CallbackSite] = []
+        """The host callbacks, by their number in the generated code."""
+        self.labels: list[Label] = []
+        """The step labels, by their number in the search. An action has several if fairness tells its steps apart."""
+        self.label_conditions: list[Conditions] = []
+        """For each of `labels`, the fairness conditions that its steps belong to."""
+        self.ranges: dict[Expr, range] = {}
+        """The range of each loop counter whose bounds are constant."""
+        self.with_complete_facts: set[object] = set()
+        """The nodes that `memo.is_known` has accepted."""
+        self._label_numbers: dict[tuple[Label, Conditions], int] = {}
+        self._counter = 0
+        self._starts = [0]
+        self._functions: dict[ir.Definition, Function] = {}
+        self._once: dict[int, tuple[ir.Expr, Name | None]] = {}
+        self._declarations: list[str] = []
+        self._bodies: list[str] = []
+        self._definitions: list[str] = []
+        self._constants: dict[str, int] = {}
+        self._domains: dict[frozenset[str], Name] = {}
+        self._tables: dict[tuple[str, str], Name] = {}
+        self._memo_count = 0
+        self._site_count = 0
+        self._by_element: dict[tuple[object, ...], tuple[ir.Expr, Sequence[Value | None]]] = {}
+
+    @abstractmethod
+    def constant(self, node: ir.Expr) -> Cpp | None:
+        """Return the operand for a closed expression, or None if it has to be translated like any other."""
+
+    @abstractmethod
+    def function(self, definition: ir.Definition) -> Function:
+        """Return the C++ function of a definition. Generate it on first use."""
+
+    @abstractmethod
+    def layout_of_definition(self, definition: ir.Definition) -> Layout | None:
+        """Return the layout of a definition's result, if it has its own function and depends only on the state."""
+
+    @abstractmethod
+    def is_memoised(self, definition: ir.Definition) -> bool:
+        """Test whether the function of a definition looks its result up in a memo table first."""
+
+    # --- names and functions ------------------------------------------------------------------------------------------
+
+    def serial(self) -> int:
+        """Return a number that no generated name uses yet."""
+        self._counter += 1
+        return self._counter
+
+    def fresh(self, hint: str) -> str:
+        """Return an unused identifier that resembles `hint`."""
+        return f"{_identifier(hint)}_{self.serial()}"
+
+    def function_name(self, hint: str) -> Name:
+        """Return an unused name for a top-level function."""
+        return global_name(self.fresh(hint))
+
+    def declare(self, text: str) -> None:
+        """Add a declaration that precedes all functions."""
+        self._declarations.append(text)
+
+    def define(self, text: str) -> None:
+        """Add a definition that follows all functions."""
+        self._definitions.append(text)
+
+    def add_function(self, writer: Writer) -> None:
+        """Add the top-level function that a writer has finished."""
+        function = writer.finished()
+        if os.environ.get("COMITIA_VERIFY_IR"):
+            verify([function])
+        self._bodies.append(source_of(function))
+        self.declare(prototype_of(function))
+
+    @contextmanager
+    def attempt(self, *failures: type[Exception]) -> Iterator[None]:
+        """Suppress NotCompilable and `failures`, and discard the functions that the failed block has added."""
+        functions, once = set(self._functions), set(self._once)
+        sizes = len(self._declarations), len(self._bodies)
+        try:
+            yield
+        except (NotCompilable, *failures):
+            self._functions = {key: name for key, name in self._functions.items() if key in functions}
+            self._once = {key: name for key, name in self._once.items() if key in once}
+            del self._declarations[sizes[0] :], self._bodies[sizes[1] :]
+
+    def decline(self, what: str, span: Span | None) -> Never:
+        """Raise NotCompilable for a construct that the compiled engine does not evaluate."""
+        raise NotCompilable(f"the compiled engine does not evaluate {what}", span)
+
+    def native_of(self, definition: ir.Definition) -> Row | None:
+        """Return the row of the operator table if a runtime function replaces the definition."""
+        row = native_of(definition)
+        return row if row is not None and row.cpp else None
+
+    # --- states -------------------------------------------------------------------------------------------------------
+
+    def layout(self, index: int) -> Layout | None:
+        """Return the layout of a variable, or None if states store its values unpacked."""
+        return self.layouts.variables.get(index)
+
+    def start_of(self, index: int) -> int:
+        """Return the position of a variable's first word in a state. Past the last variable, this is the size."""
+        starts = self._starts
+        while len(starts) <= index:
+            starts.append(starts[-1] + words_of(self.layout(len(starts) - 1)))
+        return starts[index]
+
+    def words(self, indices: Iterable[int]) -> list[int]:
+        """Return the positions of the words of these variables, in ascending order."""
+        return [word for index in sorted(indices) for word in range(self.start_of(index), self.start_of(index + 1))]
+
+    def current_words(self, indices: Iterable[int]) -> list[Expr]:
+        """Return the words of these variables in the current state."""
+        return [StateWord(CURRENT_STATE, word) for word in self.words(indices)]
+
+    # --- constants ----------------------------------------------------------------------------------------------------
+
+    def embed(self, value: Value) -> Cpp:
+        """Return the operand for a value that is known at translation time. Raises NotEncodable."""
+        if value is core.TRUE or value is core.FALSE:
+            return Cpp(TRUE if value is core.TRUE else FALSE, "bool", True)
+        text = encode(value)
+        if type(value) is int:
+            return Cpp(Integer(value), "int", True)
+        if type(value) is str:
+            return Cpp(Const(value, f"string_value({rank_of(value)} /* {_comment(value)} */)"), "str", True)
+        if type(value) is ModelValue:
+            return Cpp(Const(value, f"model_value({rank_of(value.name)} /* {_comment(value.name)} */)"), None, True)
+        return Cpp(Const(value, f"C[{self._constant_number(text)}]"), "set" if sets.is_set(value) else None, True)
+
+    def embed_literal(self, value: int | str | bool, span: Span) -> Cpp:
+        """Return the operand for a literal. Raises NotCompilable."""
+        try:
+            return self.embed(boolean(value) if isinstance(value, bool) else value)
+        except NotEncodable as error:
+            raise NotCompilable(f"the compiled engine cannot hold {error}", span) from error
+
+    def context(self, values: Mapping[ir.Local, Value]) -> Context:
+        """Return the context in which bound variables have these values."""
+        return Context({local: atom(self.embed(value)) for local, value in values.items()})
+
+    def _constant_number(self, text: str) -> int:
+        """Return the index of an encoded value in the generated array `C`."""
+        return self._constants.setdefault(text, len(self._constants))
+
+    def one_of(self, values: Sequence[Value], index: Expr) -> Expr:
+        """Return `values[index]` for an index that is known only at run time. Raises NotEncodable."""
+        return prim("C[{}[{}]]", self.table("u32", (self._constant_number(encode(value)) for value in values)), index)
+
+    def is_infinite(self, node: ir.Expr) -> bool:
+        """Test whether an expression is a constant infinite set."""
+        value = self.folding.value(node)
+        return value is not None and self.program.is_infinite(value)
+
+    def field_names(self, fields: Iterable[str]) -> tuple[Expr, list[str]]:
+        """Return the set of these field names as a constant, and the names in the order in which records store them."""
+        domain = domain_of(frozenset(fields))
+        return self.embed(domain.as_set).expr, list(domain.keys_in_order)
+
+    def record_domain(self, fields: Iterable[str]) -> tuple[Name, list[str]]:
+        """Return the run-time `Domain` of records with these fields, and the fields in their order."""
+        _, names = self.field_names(fields)
+        return self._domains.setdefault(frozenset(names), global_name(f"D[{len(self._domains)}]")), names
+
+    def table(self, type_: str, items: Iterable[Expr | int]) -> Name:
+        """Return the name of a constant array. Equal arrays share one."""
+        key = type_, printed(join(", ", items))
+        if key not in self._tables:
+            self._tables[key] = global_name(f"T{len(self._tables)}")
+        return self._tables[key]
+
+    def by_element(
+        self, element: Values, local: ir.Local, node: ir.Expr, others: Mapping[ir.Local, Value]
+    ) -> Sequence[Value | None]:
+        """Evaluate `node` with `local` bound to each value of an enumeration. Caches `Program.tabulated`."""
+        key = (id(node), element.number, *others.values())
+        found = self._by_element.get(key)
+        if found is None:
+            found = self._by_element[key] = (node, self.program.tabulated(node, local, element.values, others))
+        return found[1]
+
+    # --- numbered things ----------------------------------------------------------------------------------------------
+
+    def memo(self) -> Name:
+        """Return a new memo table for a definition or predicate that reads the state."""
+        self._memo_count += 1
+        return global_name(f"memos[{self._memo_count - 1}]")
+
+    def site(self) -> Name:
+        """Return a new `MemoSite`: the memo table of one expression."""
+        self._site_count += 1
+        return global_name(f"sites[{self._site_count - 1}]")
+
+    def callback_number(self, site: CallbackSite) -> int:
+        """Return the number by which generated code refers to a host callback."""
+        if site not in self.sites:
+            self.sites.append(site)
+        return self.sites.index(site)
+
+    def place_of(self, point: Point) -> int:
+        """Return the number of a coverage point in the generated code."""
+        return self.points.setdefault(point.index, len(self.points))
+
+    def hit(self, point: Point | None) -> Expr:
+        """Return the index of the counter that records that a coverage point was TRUE."""
+        return Const(None, "NO_HIT") if point is None else Const(2 * self.place_of(point))
+
+    def label_number(
+        self, action: ir.Definition | None, conditions: Conditions = NO_CONDITIONS, *, is_step: bool
+    ) -> int:
+        """Return the number of the label for the steps of an action that belong to these fairness conditions.
+
+        The label is also added to those of `program`, so that both engines know the same labels.
+        """
+        label = Label.of(action)
+        number = self._label_numbers.setdefault((label, conditions), len(self.labels))
+        if number == len(self.labels):
+            self.labels.append(label)
+            self.label_conditions.append(conditions)
+        if label not in self.program.labels:
+            self.program.labels.append(label)
+        if is_step:
+            self.program.action_labels[self.program.labels.index(label)] = None
+        return number
+
+
+def _identifier(hint: str) -> str:
+    """Return a C++ identifier that resembles a TLA+ name."""
+    text = re.sub(r"[^A-Za-z0-9]+", "_", hint).strip("_")
+    return text if text and text[0].isalpha() else f"x{text}"
+
+
+def _comment(text: str) -> str:
+    """Escape a string for use in a C++ comment."""
+    return text.encode("unicode_escape").decode().replace("*/", "* /")
