@@ -168,6 +168,8 @@ class CompiledRun(Run):
 
     def _may_compile_assumptions(self) -> bool:
         """They must be pure, and all there is to check: strings that they make affect the order of later ones."""
+        if not self.program.optimisations.compiled_assumptions:
+            return False
         if self.problem.next is not None or self.problem.postconditions:
             return False
         assumed = [one.expr for one in self.problem.module.assumptions]
@@ -239,7 +241,8 @@ class CompiledRun(Run):
         """
         coverage = self.program.coverage
         counts_all = dependence is Dependence.ORDER or (coverage is not None and coverage.everything)
-        if not self.packs or is_symmetric or counts_all or self.creates_strings:
+        packs = self.packs and self.program.optimisations.packed_states
+        if not packs or is_symmetric or counts_all or self.creates_strings:
             return None
         from .optimise.layouts import model_layouts
 

@@ -1,8 +1,8 @@
-"""Which operators have no C++, and how far evaluations look beyond the state.
+"""Finds the operators that need a host callback, and what their results depend on besides the state.
 
-Most of these operators are functions of their arguments. Where the specification has another one, evaluations depend on
-the level of the state, which the search knows, or on what was evaluated before: then one worker takes states in the
-order of the interpreter, evaluates what the interpreter does, and nothing twice.
+Most of these operators are pure functions of their arguments. Some depend on the depth of the state, which the search
+knows. The rest depend on earlier evaluations. Then a single worker visits the states in the interpreter's order, and
+evaluates exactly what the interpreter would, each time once.
 """
 
 from __future__ import annotations
@@ -23,12 +23,12 @@ Args = Sequence[ir.Argument]
 
 GET: Final = ("TLC", "TLCGet")
 LEVEL: Final = "level"
-STEADY: Final = frozenset({"config", "revision", "spec"})
-"""Figures that are the same throughout a run."""
+CONSTANT_REGISTERS: Final = frozenset({"config", "revision", "spec"})
+"""The arguments of TLCGet whose answers do not change during a run."""
 
 
 class Dependence(IntEnum):
-    """What evaluations depend on, as in `runtime/search.hpp`."""
+    """What evaluations depend on, from least to most. The runtime has an enum with the same names."""
 
     STATE = 0
     LEVEL = 1
@@ -36,7 +36,7 @@ class Dependence(IntEnum):
 
 
 class CallbackUse(Struct, eq=True):
-    """A place that looks beyond the state, or has no C++."""
+    """A use of an operator that has no C++ implementation."""
 
     dependence: Dependence
     name: str
@@ -44,35 +44,33 @@ class CallbackUse(Struct, eq=True):
 
 
 def is_foreign(operator: Operator) -> bool:
-    """Whether an operator of the table has a meaning in Python alone."""
+    """Test whether a built-in operator is implemented only in Python."""
     row = row_of(operator)
     return row is not None and row.cpp is None
 
 
 def register_name(key: Key, args: Args) -> str | None:
-    """The figure that a TLCGet is about, where its argument tells."""
+    """Return the argument of a TLCGet if it is a string literal, such as "level"."""
     is_literal = key == GET and len(args) == 1 and isinstance(args[0], ir.Literal)
-    figure = args[0].value if is_literal else None  # type: ignore[union-attr]
-    return figure if isinstance(figure, str) else None
+    register = args[0].value if is_literal else None  # type: ignore[union-attr]
+    return register if isinstance(register, str) else None
 
 
 def dependence_of(operator: Operator, args: Args) -> Dependence:
+    """Return what the result of a built-in operator depends on, besides its arguments."""
     key = (operator.module, operator.name)
-    figure = register_name(key, args)
-    if figure == LEVEL:
+    register = register_name(key, args)
+    if register == LEVEL:
         return Dependence.LEVEL
-    if figure in STEADY or effect_of(operator) is Effect.NONE:
+    if register in CONSTANT_REGISTERS or effect_of(operator) is Effect.NONE:
         return Dependence.STATE
     return Dependence.ORDER
 
 
-# --- what a specification has ----------------------------------------------------------------------------------------
-
-
 def callback_uses(program: Program, roots: Iterable[ir.Node], *, in_constants: bool = False) -> Iterator[CallbackUse]:
-    """The places within expressions, and the definitions they refer to, that have no C++.
+    """Yield the uses of operators without a C++ implementation in `roots` and in the definitions that they call.
 
-    Constants are evaluated before the search, so they count only with `in_constants`.
+    Constants are evaluated before the search, so uses inside them count only with `in_constants`.
     """
     seen: set[ir.Definition] = set()
     stack = list(roots)
@@ -95,7 +93,7 @@ def callback_uses(program: Program, roots: Iterable[ir.Node], *, in_constants: b
 
 
 def furthest(program: Program) -> CallbackUse:
-    """The place that looks furthest beyond the state, of all that a search evaluates."""
+    """Return the use with the strongest dependence among the expressions that the search evaluates."""
     nothing = CallbackUse(Dependence.STATE, "", None)
     found = callback_uses(program, searched(program.problem))
     return max(found, key=lambda place: place.dependence, default=nothing)

@@ -1,10 +1,10 @@
-"""Fairness conditions that the labels of the recorded steps decide, so that their actions are compiled only in Next.
+"""Decides fairness conditions from the labels of recorded steps, so that their actions are compiled only in Next.
 
-Most actions under WF and SF are disjuncts of Next, such as `Send(p)`. The search finds all their steps anyway. It gives
-these steps labels of their own. Then a step is an A step if it has one of A's labels, and `<<A>>_v` is enabled where
+Most actions under WF and SF are disjuncts of Next, such as `Send(p)`. The search finds all their steps anyway, and
+gives these steps their own labels. A step is then an A step if it has one of A's labels, and `<<A>>_v` is enabled where
 such a step changes v.
 
-That is exact only if Next enumerates all of A in every state. So the walk of Next records the calls that it reaches
+This is exact only if Next enumerates all of A in every state. So the walk of Next records the calls that it reaches
 through nothing but disjunctions and quantifiers over constant sets. An action that these calls do not cover is compiled
 as a predicate, like any other.
 """
@@ -33,18 +33,18 @@ from ..generate.unit_base import NO_CONDITIONS, Conditions, UnitBase
 from ..notation import NotEncodable, encode
 
 MOST_CONDITIONS = 128
-"""Each may need labels of its own, and the search counts by label."""
+"""The most fairness conditions that get labels. Each may add labels, and the search keeps a counter per label."""
 MOST_INSTANCES = 2_000
-"""Of the calls in one action, and of the quantifiers around one call in Next."""
+"""The most calls that one action may expand to, and the most values of the quantifiers around one call in Next."""
 
 Instance = tuple[ir.Definition, tuple[Value, ...]]
 """A definition with the values of its arguments."""
 
 
 class Labelled(Struct):
-    """An atom that labels decide: a step has one of them.
+    """An atom that labels decide. Without `variables`, it holds for a step that has one of `labels`.
 
-    With `variables` it is about a state: `guard` holds there, and such a step changes one of these variables.
+    With `variables`, it holds in a state where `guard` holds and such a step changes one of these variables.
     """
 
     labels: Sequence[int]
@@ -53,7 +53,7 @@ class Labelled(Struct):
 
 
 def to_compile(atoms: Iterable[Atom], labelled: Mapping[Atom, Labelled]) -> Iterator[Atom]:
-    """The atoms that still need functions of their own."""
+    """Yield the atoms, and the guards of labelled atoms, that still need compiled functions."""
     for atom in atoms:
         needed = labelled[atom].guard if atom in labelled else atom
         if needed is not None:
@@ -69,7 +69,7 @@ class _Condition(Struct):
 
 
 class _Disjunct(Struct):
-    """An action as the disjunction of `parts`, which is None if it is no disjunction. It may be a call besides."""
+    """An action, split into its disjuncts `parts` (None if it cannot be split). If it is a call, `instance` names it."""
 
     instance: Instance | None
     parts: Sequence[_Disjunct] | None
@@ -90,14 +90,14 @@ UNKNOWN = _Disjunct(None, None)
 
 
 class FairActions:
-    """The actions of the fairness conditions among some atoms, and how much of them Next enumerates."""
+    """Matches the actions of fairness conditions against the calls that Next enumerates."""
 
     def __init__(self, unit: UnitBase, atoms: Iterable[Atom]) -> None:
         self.unit = unit
         self.conditions: dict[ir.Definition, dict[tuple[Value, ...], Conditions]] = {}
-        """By definition and arguments: the conditions whose actions have that call as a disjunct."""
+        """For each definition and its arguments, the conditions whose actions have that call as a disjunct."""
         self.enumerated: set[Instance] = set()
-        """The calls whose steps Next finds in every state, and labels."""
+        """The calls whose steps Next finds and labels in every state."""
         self._atoms = list(atoms)
         self._actions: dict[Atom, _Disjunct] = {}
         self._budget = 0
@@ -152,7 +152,7 @@ class FairActions:
         return _Disjunct((definition, arguments), [body])
 
     def definition(self, call: ir.Call) -> ir.Definition | None:
-        """What is called, if its meaning depends on nothing but its arguments and the step."""
+        """Return the called definition, if its meaning depends only on its arguments and the step."""
         program = self.unit.program
         target = program.resolve(call.target)
         if not isinstance(target, ir.Definition) or target.is_recursive or program.analysis.is_let_bound(target):
@@ -160,7 +160,7 @@ class FairActions:
         return None if self.unit.native_of(target) is not None else target
 
     def constant(self, node: ir.Argument) -> Value | None:
-        """The value of a closed expression that the search can hold, and whose evaluation has no effect."""
+        """Return the value of a closed, pure expression, if it is small and the search can represent it."""
         folding = self.unit.folding
         if isinstance(node, (ir.Lambda, ir.OperatorRef)) or not self.unit.program.analysis.is_closed(node):
             return None
@@ -175,7 +175,7 @@ class FairActions:
         return value
 
     def domains(self, quantifier: ir.Quantifier) -> dict[ir.Local, Sequence[Value]] | None:
-        """The values of each bound variable, if these are a few constants and at least one."""
+        """Return the values of each bound variable, if all range over small, non-empty constant sets."""
         found: dict[ir.Local, Sequence[Value]] = {}
         for bound in quantifier.bounds:
             domain = None if bound.is_tuple else self.constant(bound.set)
@@ -188,7 +188,7 @@ class FairActions:
         return found if math.prod(map(len, found.values())) <= MOST_INSTANCES else None
 
     def labelled(self) -> dict[Atom, Labelled]:
-        """The atoms that labels decide, once Next has been walked."""
+        """Return the atoms that labels decide. Call this after Next has been walked."""
         found: dict[Atom, Labelled] = {}
         for atom in self._atoms:
             # The step of a fairness condition is evaluated only where it is enabled, so its guard holds.
@@ -201,7 +201,7 @@ class FairActions:
         return found
 
     def _labels(self, enabled: Atom) -> list[int] | None:
-        """The labels of the steps of a condition's action; None if it may have other steps."""
+        """Return the labels of the steps of a condition's action, or None if it may have unlabelled steps."""
         known = self.unit.label_conditions
         if enabled in self._enabled and is_next(self.unit.program, self._enabled[enabled].action):
             return list(range(len(known)))
@@ -210,10 +210,10 @@ class FairActions:
         return [number for number, conditions in enumerate(known) if enabled in conditions]
 
     def _subscript(self, enabled: Atom) -> list[int] | None:
-        """The variables v of `ENABLED <<A>>_v`, if A's steps decide it.
+        """Return the variables v of `ENABLED <<A>>_v`, or None if the recorded steps of A do not decide it.
 
-        The search expands some states again for this, and cannot ask for values meanwhile. The ENABLED of an instanced
-        module is about other variables.
+        The search expands some states again for this, and cannot make host callbacks meanwhile. The ENABLED of an
+        instanced module refers to other variables.
         """
         assert isinstance(enabled.expr, ir.Enabled)
         if self.unit.sites or enabled.expr.own:
@@ -229,7 +229,7 @@ def _is_small(value: Value) -> bool:
 
 
 class _Witness(Struct):
-    """A variable of a quantifier in Next that takes each of some constants."""
+    """A quantified variable in Next that ranges over constants."""
 
     binding: bindings.Evaluated
     domain: Sequence[Value]
@@ -239,7 +239,7 @@ Chosen = Mapping[_Witness, Value]
 
 
 class _Call(Struct):
-    """A call in Next that some fairness condition may be about."""
+    """A call in Next that may be a disjunct of the action of a fairness condition."""
 
     definition: ir.Definition
     arguments: Sequence[_Witness | Value]
@@ -260,7 +260,7 @@ class NextWalk(CppWalk):
         self.fair = fair
         self._whole = Continuation(self._finish, 1)
         self._is_certain = True
-        """Whether all quantifiers around this point are over constants."""
+        """True if all enclosing quantifiers range over constants."""
         self._witnesses: dict[bindings.Evaluated, _Witness] = {}
         self._calls: list[_Call] = []
 
@@ -268,7 +268,7 @@ class NextWalk(CppWalk):
         self.walk(node, context, self._whole)
 
     def _is_disjunct(self, then: Continuation) -> bool:
-        """Whether Next comes here in every state, with no condition before or after it."""
+        """Test whether Next reaches this point in every state, with no other conjunct before or after it."""
         return bool(self.fair.conditions) and self._is_certain and self.splitting and then is self._whole
 
     def witnessed(self, node: ir.Quantifier, body: ir.Expr, context: Context, then: Continuation) -> None:
@@ -329,12 +329,12 @@ class NextWalk(CppWalk):
         return NO_CONDITIONS.union(*(known[call.definition].get(call.values(chosen), ()) for call in self._calls))
 
     def _matters(self, witness: _Witness, used: Sequence[_Witness]) -> bool:
-        """Whether the conditions of a step depend on the value of a witness."""
+        """Test whether the fairness conditions of a step depend on the value of a witness."""
         choices = (dict(zip(used, values, strict=True)) for values in product(*(one.domain for one in used)))
         return any(self._conditions(one) != self._conditions({**one, witness: witness.domain[0]}) for one in choices)
 
     def _labels(self, witnesses: Sequence[_Witness], chosen: Chosen) -> Value:
-        """The label of a step, as a function of each witness in turn."""
+        """Return the label of a step as a nested TLA+ function of the witnesses, or as a number if there are none."""
         if not witnesses:
             return self.label_number(self._conditions(chosen))
         first, *rest = witnesses

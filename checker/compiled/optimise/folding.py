@@ -1,4 +1,4 @@
-"""Which constants Python evaluates for the compiled engine, and which large sets it leaves to the search."""
+"""Decides which constants Python evaluates during translation, and which large sets the compiled search builds."""
 
 from __future__ import annotations
 
@@ -11,12 +11,12 @@ from ...operators import Trait, effect_of, has_trait
 from .effects import callback_uses
 
 MOST_ENUMERATED = 50_000
-"""Elements that Python goes through in one loop of a constant set. More take it longer than compiling does."""
+"""The most elements that Python enumerates in one loop of a constant set. More would take longer than compiling."""
 SET_FORMS = (ir.SetMap, ir.SetFilter, ir.SetEnumeration, ir.RecordSet, ir.Times)
 
 
 class Folding:
-    """The constants of one program. Numbers and other small results of large sets are always evaluated."""
+    """Evaluates the constants of a program. Small results of large sets, such as their sizes, are always evaluated."""
 
     def __init__(self, program: Program, *, leaves_large: bool = True) -> None:
         self.program = program
@@ -24,21 +24,21 @@ class Folding:
         self._large: dict[ir.Node, bool] = {}
 
     def value(self, node: ir.Node) -> Value | None:
-        """The value of a closed expression; None if it is not closed, has no value or is large."""
+        """Return the value of a closed expression, or None if it is not closed, cannot be evaluated or is large."""
         return None if self.is_large(node) else self.program.constant_value(node)
 
     def is_large(self, node: ir.Node) -> bool:
-        """Whether an expression is a constant set that the search builds."""
+        """Test whether an expression is a constant set so large that it is left to the search."""
         if not self.leaves_large or not self.program.analysis.is_closed(node):
             return False
         if isinstance(node, ir.Call) and not node.args and (body := self._body(node)) is not None:
             return self.is_large(body) and self.is_pure(node)
         if node not in self._large:
-            self._large[node] = self._is_set(node) and self.is_pure(node) and self._is_abandoned(node)
+            self._large[node] = self._is_set(node) and self.is_pure(node) and self._exceeds_limit(node)
         return self._large[node]
 
     def has_large_constant(self) -> bool:
-        """Whether the search needs a set that is large."""
+        """Test whether the search needs any large constant set."""
         program = self.program
         return any(
             isinstance(node, ir.Node) and self.is_large(node) for node in nodes_of(program, *searched(program.problem))
@@ -56,14 +56,14 @@ class Folding:
         return isinstance(node, SET_FORMS) or has_trait(node, Trait.BUILDS_SET)
 
     def is_pure(self, node: ir.Node) -> bool:
-        """Whether it does not matter when, how often and by which engine an expression is evaluated."""
+        """Test whether an expression may be evaluated at any time, any number of times and by either engine."""
         if self.program.strings.traits(node, in_constants=True).suggests_creation:
             return False
         if any(isinstance(part, ir.Definition) and effect_of(part) for part in nodes_of(self.program, node)):
             return False
         return not any(callback_uses(self.program, [node], in_constants=True))
 
-    def _is_abandoned(self, node: ir.Node) -> bool:
+    def _exceeds_limit(self, node: ir.Node) -> bool:
         try:
             with enumerating_at_most(MOST_ENUMERATED):
                 self.program.constant_value(node)
