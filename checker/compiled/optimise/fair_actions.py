@@ -69,7 +69,7 @@ class _Condition(Struct):
 
 
 class _Disjunct(Struct):
-    """An action, split into its disjuncts `parts` (None if it cannot be split). If it is a call, `instance` names it."""
+    """An action, split into the disjuncts `parts`, or None if it cannot be split. `instance` is set for a call."""
 
     instance: Instance | None
     parts: Sequence[_Disjunct] | None

@@ -5,8 +5,10 @@ from __future__ import annotations
 from pathlib import Path
 
 import pytest
+from comitia.checker.codegen.tree import Const, Name, StateWord, call
 from comitia.checker.compiled.engine import CompiledEngine, translation
-from comitia.checker.compiled.generate.outlining import SHORTEST_LINES, Outlined, outlined
+from comitia.checker.compiled.generate.cpp import CURRENT_STATE, global_name
+from comitia.checker.compiled.generate.outlining import SHORTEST_LINES, parameters_of
 from comitia.checker.compiled.generate.writer import Writer
 from comitia.checker.compiled.toolchain import build
 from comitia.checker.compiled.toolchain import translation as translations
@@ -73,37 +75,42 @@ def test_parts_declare_everything_and_define_it_once(monkeypatch: pytest.MonkeyP
     assert "static" not in first + second
 
 
-def _lines(*texts: str) -> Writer:
+X, Y, NEXT = Name("x_1", "V"), Name("y_9", "V"), Name("N1", "V")
+LAMBDA = Name("k_3", "auto")
+
+
+def _long_path() -> Writer:
     writer = Writer()
-    for text in (*texts, *["f();"] * SHORTEST_LINES):
-        writer.write(text)
+    for _ in range(SHORTEST_LINES):
+        writer.do(call("f"))
     return writer
 
 
-KNOWN = {"s": "const V*", "x_1": "V", "n_2": "i64", "k_3": "auto", "each_4": "Each"}
+def test_the_parameters_of_a_path_are_its_free_names() -> None:
+    writer = _long_path()
+    writer.let(Y, call("add", X, StateWord(CURRENT_STATE, 0)))
+    writer.do(call(global_name("g_8"), Y, Const("x_7", '"x_7"')))
+    assert parameters_of(writer.statements) == [X, CURRENT_STATE]
 
 
-def test_a_path_is_given_what_it_reads() -> None:
-    lines = _lines("V y_9 = add(x_1, s[0]) /* n_2 */;", 'g_8(y_9, "x_7", y_9.n_2);', "V N0 = y_9;").lines
-    assert outlined(lines, KNOWN) == Outlined("V x_1, const V* s", "x_1, s")
+def test_a_parameter_of_a_lambda_hides_an_outer_name_only_inside_it() -> None:
+    writer = _long_path()
+    with writer.closure(LAMBDA, "void", [NEXT], by_reference=True):
+        writer.do(call("g", NEXT))
+    assert parameters_of(writer.statements) == []
+    writer.do(call(LAMBDA, NEXT))
+    assert parameters_of(writer.statements) == [NEXT]
 
 
-def test_a_parameter_within_a_path_hides_a_name_around_it_only_there() -> None:
-    writer = _lines("V y_9 = s[0];")
-    with writer.function("auto k_5 = [&](V N1) -> void"):
-        writer.write("g_8(N1);")
-    assert outlined(writer.lines, KNOWN | {"N1": "V"}) == Outlined("const V* s", "s")
-    writer.write("k_5(N1);")
-    assert outlined(writer.lines, KNOWN | {"N1": "V"}) == Outlined("const V* s, V N1", "s, N1")
+@pytest.mark.parametrize("type_", ["auto", "Each", "const V[]"])
+def test_a_path_that_uses_a_name_that_cannot_be_copied_is_not_outlined(type_: str) -> None:
+    writer = _long_path()
+    writer.do(call("f", Name("z_4", type_)))
+    assert parameters_of(writer.statements) is None
 
 
-@pytest.mark.parametrize("text", ["k_3(N0);", "f(each_4.value);", "V y_9 = q_9;"])
-def test_a_path_that_reads_what_cannot_be_given_stays(text: str) -> None:
-    assert outlined(_lines(text).lines, KNOWN) is None
-
-
-def test_a_short_path_stays() -> None:
-    assert outlined(_lines("f(x_1);").lines[:3], KNOWN) is None
+def test_a_short_path_is_not_outlined() -> None:
+    assert parameters_of(_long_path().statements[1:]) is None
 
 
 @pytest.mark.usefixtures("compiler")
