@@ -34,6 +34,7 @@ def outline(unit: UnitBase, hint: str, path: Statement, known, *, is_init: bool)
     if parameters is None:
         return None
     name, writer = unit.function_name(hint), Writer()
+    writer.has_raw = True
     with writer.func(name, "NOINLINE void", parameters):
         writer.add(path)
     unit.add_function(writer)

@@ -5,7 +5,6 @@
 
 from __future__ import annotations
 
-import os
 import re
 from abc import ABC, abstractmethod
 from collections.abc import Iterable, Iterator, Mapping, Sequence
@@ -18,7 +17,7 @@ from ....model.structs import Struct
 from ....model.values import core, sets
 from ....model.values.core import ModelValue, Value, boolean, domain_of
 from ....model.values.order import rank_of
-from ....model.verifier import VERIFY_VARIABLE
+from ....model.verifier import is_verifying
 from ...codegen.bindings import Context
 from ...codegen.coverage import Coverage, Point
 from ...codegen.optimisations import Optimisations
@@ -157,7 +156,7 @@ class UnitBase(ABC):
     def add_function(self, writer: Writer) -> None:
         """Add the top-level function that a writer has finished."""
         function = writer.finished()
-        if os.environ.get(VERIFY_VARIABLE):
+        if is_verifying() and not writer.has_raw:
             verify([function])
         self._bodies.append(source_of(function))
         self.declare(prototype_of(function))

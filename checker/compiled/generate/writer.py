@@ -42,6 +42,7 @@ class Writer:
     """Appends statements to the innermost open block."""
 
     indent = 0
+    has_raw = False
 
     def __init__(self) -> None:
         self.statements: list[Statement] = []
@@ -52,6 +53,7 @@ class Writer:
         self.declared: dict[str, str] = {}
 
     def add(self, statement: Statement) -> None:
+        self.has_raw |= isinstance(statement, (str, RawBlock))
         if isinstance(statement, str):
             statement = Raw(statement)
         for type_, name, array in DECLARED.findall(lines_of([statement])[0]):
