@@ -12,6 +12,7 @@ statements of its language.
 
 from __future__ import annotations
 
+from abc import abstractmethod
 from collections.abc import Callable, Sequence
 from contextlib import AbstractContextManager
 from typing import Any
@@ -24,6 +25,9 @@ from .coverage import Point
 from .paths import Continuation, Instances, PathWriter
 from .reentry import call_operator
 from .tree import Const, Expr, NextValue, call, prim
+
+LoopBody = tuple[Context, ir.Expr]
+"""The context inside a loop, and the part of the loop's body that is still to be evaluated."""
 
 
 class Walk(PathWriter):
@@ -157,17 +161,13 @@ class Walk(PathWriter):
             self.call(call(name))
             return
         self.is_once = False
-        bounds, body = node.bounds, node.body
-        if len(bounds) == 1:
-            bound, body = self.narrowed(bounds[0], body, context)
-            bounds = (bound,)
-        with self.path(), self.emitter.loops(bounds, context, [node.body]) as inner:
+        with self.path(), self.search_loops(node.bounds, node.body, context) as (inner, body):
             self.begin_iteration()
             self.passed(node)
             self.witnessed(node, body, inner, then)
 
     def witnessed(self, node: ir.Quantifier, body: ir.Expr, context: Context, then: Continuation) -> None:
-        """Walk the body of an `\\E` inside its loops. `body` lacks the conjuncts that `narrowed` removed."""
+        """Walk the body of an `\\E` inside its loops. `body` lacks the conjuncts that a prefilter has tested."""
         self.walk(body, context, then)
 
     def every(self, node: ir.Quantifier, context: Context, then: Continuation) -> None:
@@ -356,8 +356,7 @@ class Walk(PathWriter):
     def chosen(self, node: ir.Builtin, index: int, right: ir.SetFilter, context: Context, then: Continuation) -> None:
         """Walk `x \\in {y \\in S : p}`, testing each element as it comes, like TLC (SetPredValue.elements)."""
         self.is_once = False
-        bound, predicate = self.narrowed(right.bound, right.predicate, context)
-        with self.path(), self.tested_elements(index, bound, right.predicate, context) as inner:
+        with self.path(), self.tested_elements(index, right.bound, right.predicate, context) as (inner, predicate):
             self.begin_iteration()
             self.emitter.guard(predicate, inner, self.fail())
             self.passed(node)
@@ -366,13 +365,15 @@ class Walk(PathWriter):
 
     def tested_elements(
         self, index: int, bound: ir.Bound, predicate: ir.Expr, context: Context
-    ) -> AbstractContextManager[Context]:
+    ) -> AbstractContextManager[LoopBody]:
         """Open a loop over candidate values of a variable, which `predicate` will test."""
-        return self.emitter.loops([bound], context, [predicate])
+        return self.search_loops([bound], predicate, context)
 
-    def narrowed(self, bound: ir.Bound, body: ir.Expr, context: Context) -> tuple[ir.Bound, ir.Expr]:
-        """Return the bound and body of a loop. A generator may move leading conjuncts of the body into the bound."""
-        return bound, body
+    @abstractmethod
+    def search_loops(
+        self, bounds: Sequence[ir.Bound], body: ir.Expr, context: Context
+    ) -> AbstractContextManager[LoopBody]:
+        """Open loops that look for elements with a TRUE body. They may skip elements that fail its first conjuncts."""
 
     def next_value(self, index: int, node: ir.Expr, context: Context) -> Expr:
         """Evaluate the next value of a variable, in the form in which states store it."""

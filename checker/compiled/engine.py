@@ -246,7 +246,7 @@ class CompiledRun(Run):
             return None
         from .optimise.layouts import model_layouts
 
-        layouts = model_layouts(self.problem, self.program.constant_value)
+        layouts = model_layouts(self.problem, self.program.constant_value, self.program.optimisations.bit_sets)
         if self.saved is not None:
             self.saved.adopt_layouts(layouts)
         return layouts

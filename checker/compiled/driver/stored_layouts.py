@@ -11,7 +11,7 @@ from typing import Any
 from ....model.problem import Problem
 from ....model.values.core import domain_of
 from ..notation import Reader, encode
-from ..optimise.layouts import Array, Layout, Layouts, Mask, Numbers, Truths, Values
+from ..optimise.layouts import Array, BitSet, Booleans, Enumeration, Integers, Layout, Layouts
 
 Description = list[Any]
 
@@ -34,11 +34,11 @@ def adopt_layouts(layouts: Layouts, problem: Problem, stored: Mapping[str, Descr
 
 def _describe(layout: Layout) -> Description:
     match layout:
-        case Numbers():
+        case Integers():
             return ["numbers", layout.low, layout.high]
-        case Values():
+        case Enumeration():
             return ["values", *map(encode, layout.values)]
-        case Mask():
+        case BitSet():
             return ["mask", _describe(layout.element)]
         case Array():
             return ["array", [*map(encode, layout.domain.keys_in_order)], *map(_describe, layout.parts)]
@@ -53,18 +53,18 @@ def _build(layouts: Layouts, description: Description, names: list[str]) -> Layo
         return known
     match description:
         case ["numbers", low, high]:
-            made = Numbers(len(layouts.all), low, high)
+            made = Integers(len(layouts.all), low, high)
         case ["values", *texts]:
             listed = layouts.of_values(Reader(text, names).value() for text in texts)
             assert listed is not None
             return listed
         case ["mask", element]:
             inner = _build(layouts, element, names)
-            made = Mask(len(layouts.all), inner)
+            made = BitSet(len(layouts.all), inner)
         case ["array", keys, *items]:
             domain = domain_of(frozenset(Reader(key, names).value() for key in keys))
             return layouts.array_of(domain, tuple(_build(layouts, item, names) for item in items))
         case _:
-            made = Truths(len(layouts.all))
+            made = Booleans(len(layouts.all))
     layouts.all.append(made)
     return made

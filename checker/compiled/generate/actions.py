@@ -13,19 +13,18 @@ from ...codegen.bindings import Binding, Context
 from ...codegen.coverage import Coverage
 from ...codegen.paths import Entry, Instances
 from ...codegen.tree import Do, Expr, Let, Name, NextValue, Return, Statement, StateWord, call, join, prim, printed
-from ...codegen.walk import Walk
-from ..optimise.layouts import Array, Layout, Values
-from ..optimise.subset_pruning import narrowed
-from .bit_sets import field_domains, field_loops
-from .bits import words_of
+from ...codegen.walk import LoopBody, Walk
+from ..optimise.layouts import Array, Enumeration, Layout
+from ..optimise.prefilters import choose_prefilter
+from .bits import word_count
 from .cpp import CURRENT_STATE, FALSE, NULLPTR, TRUE, UNSET, Cpp, Domain, atom, equality, type_of
+from .domains import field_domains, field_loops, loop_domain
 from .emitter import Emitter
-from .encoding import coded, is_direct
+from .encoding import is_packed_directly, packed_value
 from .memo import allocates, memoised
 from .outlining import outline
-from .packed import component, fitted
+from .packed import component, encoded
 from .printer import CONTINUE, Path
-from .sets import loop_domain
 from .unit_base import NO_CONDITIONS, Conditions
 
 
@@ -117,7 +116,7 @@ class CppWalk(Walk):
     # --- next values --------------------------------------------------------------------------------------------------
 
     def _word_count(self, index: int) -> int:
-        return words_of(self.emitter.unit.layout(index))
+        return word_count(self.emitter.unit.layout(index))
 
     def next_type(self, index: int) -> str:
         return type_of(self.emitter.unit.layout(index)) if self._word_count(index) > 1 else "V"
@@ -137,16 +136,16 @@ class CppWalk(Walk):
         def emit() -> Expr:
             if layout is None:
                 return self.emitter.value(node, context).boxed
-            return component(layout, coded(self.emitter, node, layout, context))
+            return component(layout, packed_value(self.emitter, node, layout, context))
 
-        if layout is not None and (words_of(layout) > 1 or is_direct(self.emitter, node, layout, context)):
+        if layout is not None and (word_count(layout) > 1 or is_packed_directly(self.emitter, node, layout, context)):
             return emit()
         found = memoised(self.emitter, node, context, emit) if allocates(self.emitter.unit, node) else None
         return emit() if found is None else found
 
     def stored(self, index: int, value: Cpp) -> Expr:
         layout = self.emitter.unit.layout(index)
-        return value.boxed if layout is None else component(layout, fitted(layout, value))
+        return value.boxed if layout is None else component(layout, encoded(layout, value))
 
     def require_member(self, argument: Expr, domain: Cpp) -> None:
         self.emitter.writer.when(prim("!{}", call("member", argument, domain.boxed)), Do(call("outside_domain")))
@@ -156,8 +155,13 @@ class CppWalk(Walk):
 
     # --- loops --------------------------------------------------------------------------------------------------------
 
-    def narrowed(self, bound: ir.Bound, body: ir.Expr, context: Context) -> tuple[ir.Bound, ir.Expr]:
-        return narrowed(self.emitter, bound, body, context, self.action_name)
+    @contextmanager
+    def search_loops(self, bounds: Sequence[ir.Bound], body: ir.Expr, context: Context) -> Iterator[LoopBody]:
+        prefilter, rest = None, body
+        if len(bounds) == 1:
+            prefilter, rest = choose_prefilter(self.emitter, bounds[0], body, context, self.action_name)
+        with self.emitter.loops(bounds, context, [body], prefilter=prefilter) as inner:
+            yield inner, rest
 
     def elements(
         self, index: int, node: ir.Expr, context: Context, *, of_powerset: bool
@@ -174,17 +178,18 @@ class CppWalk(Walk):
         return self.emitter.each(domain, "e")
 
     @contextmanager
-    def tested_elements(self, index: int, bound: ir.Bound, predicate: ir.Expr, context: Context) -> Iterator[Context]:
-        layout = self.emitter.unit.layout(index)
-        fields = None if layout is None else field_domains(self.emitter, bound.set, layout, context)
+    def tested_elements(self, index: int, bound: ir.Bound, predicate: ir.Expr, context: Context) -> Iterator[LoopBody]:
+        emitter, layout = self.emitter, self.emitter.unit.layout(index)
+        prefilter, rest = choose_prefilter(emitter, bound, predicate, context, self.action_name)
+        fields = field_domains(emitter, bound.set, layout, context) if prefilter is None and layout else None
         if fields is None:
-            with super().tested_elements(index, bound, predicate, context) as inner:
-                yield inner
+            with emitter.loops([bound], context, [predicate], prefilter=prefilter) as inner:
+                yield inner, rest
             return
         assert isinstance(layout, Array)
-        self.emitter.prepare_loop([predicate], context)
-        with field_loops(self.emitter, layout, fields) as element:
-            yield context.bind({bound.locals[0]: atom(element)})
+        emitter.prepare_loop([predicate], context)
+        with field_loops(emitter, layout, fields) as element:
+            yield context.bind({bound.locals[0]: atom(element)}), rest
 
     def begin_iteration(self) -> None:
         emitter = self.emitter
@@ -201,7 +206,7 @@ class CppWalk(Walk):
         with emitter.loops(node.bounds, context, [node.body]) as inner:
             for local in names:
                 element = emitter.local(local, inner)
-                layouts.append(element.kind if isinstance(element.kind, Values) else None)
+                layouts.append(element.kind if isinstance(element.kind, Enumeration) else None)
                 word = element.boxed if layouts[-1] is None else call("packed", element.expr)
                 writer.do(prim("{}.add({})", rows, word, op="add"))
         count = prim("{}.size / {}", rows, len(names))

@@ -1,43 +1,48 @@
-"""The text of masks, which are words, or some words side by side (`Bits` in `runtime/bits.hpp`)."""
+"""C++ primitives for bit sets. A bit set is a `u64`, or the runtime's `Bits<n>` if it needs several words."""
 
 from __future__ import annotations
 
-from ..optimise.layouts import WORD_BITS, Layout, Mask
+from ...codegen.tree import Const, Expr, call, prim
+from ..optimise.layouts import WORD_BITS, BitSet, Layout
 
 
-def words_of_mask(element: Layout) -> int:
-    """How many words a mask of elements is."""
+def bit_set_words(element: Layout) -> int:
+    """Return the number of words in a bit set over the values of `element`."""
     return max(1, -(-element.count // WORD_BITS))
 
 
-def words_of(layout: Layout | None) -> int:
-    """How many words a component of a state is."""
-    return words_of_mask(layout.element) if isinstance(layout, Mask) else 1
+def word_count(layout: Layout | None) -> int:
+    """Return the number of state words that a variable with this layout takes."""
+    return bit_set_words(layout.element) if isinstance(layout, BitSet) else 1
 
 
-def mask_type(element: Layout) -> str:
-    words = words_of_mask(element)
+def bit_set_type(element: Layout) -> str:
+    words = bit_set_words(element)
     return "u64" if words == 1 else f"Bits<{words}>"
 
 
-def mask_constant(element: Layout, mask: int) -> str:
-    words = words_of_mask(element)
+def bit_set_constant(element: Layout, bits: int) -> Expr:
+    words = bit_set_words(element)
     if words == 1:
-        return f"u64({mask:#x})"
+        return call("u64", Const(bits, f"{bits:#x}"))
     ones = (1 << WORD_BITS) - 1
-    return f"bits({', '.join(f'{mask >> WORD_BITS * word & ones:#x}ull' for word in range(words))})"
+    return call("bits", *(word_literal(bits >> WORD_BITS * word & ones) for word in range(words)))
 
 
-def bit(element: Layout, code: str) -> str:
-    """The mask of one element."""
-    words = words_of_mask(element)
-    return f"u64(1) << {code}" if words == 1 else f"bit_in<{words}>({code})"
+def word_literal(bits: int) -> Const:
+    return Const(bits, f"{bits:#x}ull")
 
 
-def is_in(element: Layout, mask: str, code: str) -> str:
-    """Whether an element is one of a mask."""
-    return f"({mask} >> {code} & 1)" if words_of_mask(element) == 1 else f"has_bit({mask}, {code})"
+def bit(element: Layout, index: Expr) -> Expr:
+    """Return the bit set that contains only the element at `index`."""
+    words = bit_set_words(element)
+    return prim("{} << {}", call("u64", 1), index) if words == 1 else call(f"bit_in<{words}>", index)
 
 
-def is_empty(element: Layout, mask: str) -> str:
-    return f"!({mask})" if words_of_mask(element) == 1 else f"is_empty({mask})"
+def has_bit(element: Layout, bit_set: Expr, index: Expr | int) -> Expr:
+    """Return the test that a bit set contains the element at `index`, which must be in range."""
+    return prim("({} >> {} & 1)", bit_set, index) if bit_set_words(element) == 1 else call("has_bit", bit_set, index)
+
+
+def is_empty(element: Layout, bit_set: Expr) -> Expr:
+    return prim("!({})", bit_set) if bit_set_words(element) == 1 else call("is_empty", bit_set)

@@ -9,9 +9,9 @@ from __future__ import annotations
 from typing import Final, NamedTuple
 
 from ...codegen.bindings import Evaluated
-from ...codegen.tree import Const, Expr, Name, Role, call, prim
-from ..optimise.layouts import Layout, Mask, Values
-from .bits import mask_type
+from ...codegen.tree import Const, Expr, Name, Role, call, join, prim
+from ..optimise.layouts import BitSet, Enumeration, Layout
+from .bits import bit_set_type
 
 Kind = str | Layout | None
 """How a value is represented. "int" is an i64 and "bool" a bool. A layout means a packed value: a u64 or Bits.
@@ -45,6 +45,11 @@ def failure(function: str, placeholder: Expr = UNSET) -> Expr:
     return prim("({}, {})", call(function), placeholder)
 
 
+def method(receiver: Expr, name: str, *arguments: Expr) -> Expr:
+    """Return a call of a method of a runtime object."""
+    return prim("{}." + name + "({})", receiver, join(", ", arguments), op=name)
+
+
 def layout_name(layout: Layout) -> Name:
     """Return the name of the run-time description of a layout."""
     return global_name(layout.name, "Layout")
@@ -53,7 +58,7 @@ def layout_name(layout: Layout) -> Name:
 def type_of(kind: Kind) -> str:
     """Return the C++ type that holds values of a kind."""
     if isinstance(kind, Layout):
-        return mask_type(kind.element) if isinstance(kind, Mask) else "u64"
+        return bit_set_type(kind.element) if isinstance(kind, BitSet) else "u64"
     return "i64" if kind == "int" else "bool" if kind == "bool" else "V"
 
 
@@ -83,27 +88,27 @@ class Cpp(NamedTuple):
             return call("integer", self.expr)
         if self.kind == "bool":
             return call("boolean", self.expr)
-        if isinstance(self.kind, Values):
+        if isinstance(self.kind, Enumeration):
             return prim("{}.values[{}]", layout_name(self.kind), self.expr, op="enumerated")
         if isinstance(self.kind, Layout):
             return call("unpacked", layout_name(self.kind), self.expr)
         return Const(self.expr) if isinstance(self.expr, str) else self.expr
 
 
-class Codes(NamedTuple):
+class Bits(NamedTuple):
     """A set of packed values of one layout, as a bit set."""
 
     element: Layout
-    mask: Expr
+    bit_set: Expr
 
 
-Domain = tuple[Expr, ...] | Codes
+Domain = tuple[Expr, ...] | Bits
 """The domain of a loop: one expression for a set, two for the bounds of an interval, or a bit set."""
 
 
 def equality(left: Cpp, right: Cpp) -> Expr:
     """Return the test `left = right`. It fails at run time on values that TLC refuses to compare."""
-    if isinstance(left.kind, Layout) and left.kind is right.kind and left.kind.compares:
+    if isinstance(left.kind, Layout) and left.kind is right.kind and left.kind.is_comparable:
         return prim("({} == {})", left.expr, right.expr)
     if {left.kind, right.kind} == {"int", "bool"} or isinstance(left.kind, Layout) or isinstance(right.kind, Layout):
         return call("equal", left.boxed, right.boxed)

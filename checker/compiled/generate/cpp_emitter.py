@@ -25,16 +25,17 @@ from ...codegen.bindings import (
 )
 from ...codegen.tree import Expr, Name, Role, Statement, StateWord, call, has_role, prim, with_role
 from ...operators import native_of
-from ..optimise.layouts import Layout, Mask, Numbers, Truths
-from . import functions, logic  # noqa: F401  # importing them registers their nodes
-from .bit_sets import code_loop
-from .bits import words_of
-from .cpp import TRUE_VALUE, UNSET, Codes, Cpp, Domain, Integer, Kind, atom, type_of
+from ..optimise.expression_layouts import layout_of
+from ..optimise.layouts import BitSet, Booleans, Integers, Layout
+from ..optimise.prefilter_plans import Prefilter
+from . import functions, logic, sets, updates  # noqa: F401  # importing them registers their nodes
+from .bits import word_count
+from .cpp import TRUE_VALUE, UNSET, Bits, Cpp, Domain, Integer, Kind, atom, type_of
+from .domains import bit_loop, loop_domain
 from .emitter import TESTS, VALUES, Emitter
 from .memo import is_worth_memoising, memoised
 from .operators import native_call, operator_value
-from .packed import component, decoded, fitted, layout_of
-from .sets import CONSTANT_NUMBER, loop_domain
+from .packed import component, decoded, encoded
 from .unit_base import UnitBase
 from .writer import unnamed
 
@@ -83,7 +84,7 @@ class CppEmitter(Emitter):
 
     def variable(self, index: int, *, primed: bool) -> Cpp:
         layout, is_checked = self.layout(index, primed=primed), self.has_partial_states
-        word, words = self.component(index, primed=primed), words_of(layout)
+        word, words = self.component(index, primed=primed), word_count(layout)
         if layout is None:
             return self.operand(call("given", word) if is_checked else word)
         if words == 1:
@@ -121,14 +122,14 @@ class CppEmitter(Emitter):
             layout = layout_of(self, shared.expr, shared.context.primed_if(primed))
         else:
             layout = self.unit.layout_of_definition(shared) or layout_of(self, shared.body, Context({}, primed))
-        return None if isinstance(layout, (Truths, Numbers)) else layout
+        return None if isinstance(layout, (Booleans, Integers)) else layout
 
     def declare_slot(self, name: Name, key: object) -> None:
         self.writer.let(name, UNSET)
         layout = self._layout_of_shared(key)
         if layout is not None:
             self._layouts[name] = layout
-        if isinstance(layout, Mask) and words_of(layout) > 1:
+        if isinstance(layout, BitSet) and word_count(layout) > 1:
             self._wide_values[name] = self.writer.let(self.name("v", type_of(layout)))
 
     def _from_slot(self, slot: Name, emit: Callable[[], Cpp]) -> Cpp:
@@ -139,7 +140,7 @@ class CppEmitter(Emitter):
             if layout is None or wide is None:
                 self.writer.set(slot, _as_word(cpp, layout))
             else:
-                self.writer.set(wide, fitted(layout, cpp))
+                self.writer.set(wide, encoded(layout, cpp))
                 self.writer.set(slot, TRUE_VALUE)
         if layout is not None:
             return Cpp(wide or call("code_of", slot), layout, True)
@@ -148,7 +149,7 @@ class CppEmitter(Emitter):
         return Cpp(slot, None if isinstance(cpp.kind, Layout) else cpp.kind, True)
 
     def is_held_as_word(self, key: object) -> bool:
-        return words_of(self._layout_of_shared(key)) == 1
+        return word_count(self._layout_of_shared(key)) == 1
 
     def declare_thunk(self, deferred: Deferred, primed: bool, slot: Name | None) -> Name:
         layout = self._layout_of_shared((deferred, primed))
@@ -328,12 +329,17 @@ class CppEmitter(Emitter):
 
     @contextmanager
     def loops(
-        self, bounds: Sequence[ir.Bound], context: Context, needed: Sequence[ir.Node], after: Statement | None = None
+        self,
+        bounds: Sequence[ir.Bound],
+        context: Context,
+        needed: Sequence[ir.Node],
+        after: Statement | None = None,
+        prefilter: Prefilter | None = None,
     ) -> Iterator[Context]:
         self.prepare_loop(needed, context)
         plan: list[tuple[ir.Bound, ir.Local | None, Domain]] = []
         for bound in bounds:
-            domain = loop_domain(self, bound.set, context)
+            domain = loop_domain(self, bound.set, context, prefilter)
             plan.extend((bound, local, domain) for local in ([None] if bound.is_tuple else bound.locals))
         env = dict(context.env)
         with ExitStack() as blocks:
@@ -351,14 +357,11 @@ class CppEmitter(Emitter):
     @contextmanager
     def each(self, domain: Domain, hint: str) -> Iterator[Cpp]:
         self.innermost = None
-        if isinstance(domain, Codes):
-            with code_loop(self, domain, hint) as element:
+        if isinstance(domain, Bits):
+            with bit_loop(self, domain, hint) as element:
                 yield element
         elif len(domain) == 2:
-            name, (low, high) = (
-                self.name(hint, "i64"),
-                (Integer(int(m[1])) if (m := CONSTANT_NUMBER.fullmatch(str(e))) else e for e in domain),
-            )
+            name, (low, high) = self.name(hint, "i64"), domain
             if isinstance(low, Integer) and isinstance(high, Integer):
                 self.unit.ranges[name] = range(low.value, high.value + 1)
             with self.writer.loop(prim("i64 {0} = {1}; {0} <= {2}; {0}++", name, low, high), name):
@@ -372,4 +375,4 @@ class CppEmitter(Emitter):
 
 def _as_word(cpp: Cpp, layout: Layout | None) -> Expr:
     """Return a value as the V that a slot or thunk holds: packed if there is a layout, and boxed otherwise."""
-    return cpp.boxed if layout is None else component(layout, fitted(layout, cpp))
+    return cpp.boxed if layout is None else component(layout, encoded(layout, cpp))

@@ -23,7 +23,8 @@ from ...codegen.bindings import Binder, Binding, Context, Evaluated, State
 from ...codegen.coverage import Point
 from ...codegen.tree import Expr, Name, Role, Statement, StateWord, call, join, prim
 from ..optimise.layouts import Layout
-from .bits import words_of
+from ..optimise.prefilter_plans import Prefilter
+from .bits import word_count
 from .cpp import CURRENT_STATE, FALSE, NULLPTR, TRUE, UNSET, Cpp, Domain, atom, failure, global_name
 from .unit_base import NotCompilable, UnitBase
 from .writer import Writer
@@ -91,11 +92,17 @@ class Emitter(Binder[Cpp]):
 
     @abstractmethod
     def loops(
-        self, bounds: Sequence[ir.Bound], context: Context, needed: Sequence[ir.Node], after: Statement | None = None
+        self,
+        bounds: Sequence[ir.Bound],
+        context: Context,
+        needed: Sequence[ir.Node],
+        after: Statement | None = None,
+        prefilter: Prefilter | None = None,
     ) -> AbstractContextManager[Context]:
         """Open nested loops over bounds, and yield the context of the body.
 
-        `needed` are the expressions that the body evaluates. `after` is written behind each inner loop.
+        `needed` are the expressions that the body evaluates. `after` is written behind each inner loop. A `prefilter`
+        needs a single bound.
         """
 
     @abstractmethod
@@ -306,7 +313,7 @@ class Emitter(Binder[Cpp]):
 
     def words_of_state(self, index: int, component: Expr) -> list[Expr]:
         """Split the component of a variable into the words that a state stores."""
-        count = words_of(self.unit.layout(index))
+        count = word_count(self.unit.layout(index))
         if count == 1 or component == UNSET:
             return [component] * count
         if isinstance(component, StateWord):

@@ -1,39 +1,38 @@
-"""What a variable or a field gets, as a code (`layouts`): put together from codes where its form allows it."""
+"""Emits an expression in the layout of the variable or field that receives it, if possible without boxing it first."""
 
 from __future__ import annotations
 
-from typing import TYPE_CHECKING
-
 from ....model.semantics import ir
+from ...analysis.reachable import nodes_of
 from ...codegen.bindings import Context
-from ..optimise.layouts import Array, Layout, Mask
-from .bit_sets import is_element, is_mask, is_set_operation, mask_text, operation
-from .bits import mask_constant
-from .cpp import Cpp, atom
-from .enumerations import has_all, recoded
-from .memo import nodes_of
-from .packed import fitted, known_value, layout_of
+from ...codegen.tree import Const, Expr, call, join, prim
+from ..optimise.expression_layouts import is_bit, is_bit_set, is_set_operation, known_value, layout_of
+from ..optimise.layout_facts import is_covered
+from ..optimise.layouts import Array, BitSet, Layout
+from .bit_sets import as_bit_set, set_operation
+from .bits import bit_set_constant
+from .cpp import Cpp, atom, failure
+from .emitter import Emitter
+from .enumerations import converted
+from .packed import encoded, shift_of
 
-if TYPE_CHECKING:
-    from .emitter import Emitter
-
-SLOW = (ir.Quantifier, ir.SetFilter, ir.SetMap, ir.Choose)
-"""Loops for which it may pay to look a value up instead."""
+LOOPS = (ir.Quantifier, ir.SetFilter, ir.SetMap, ir.Choose)
+"""The nodes that are slow enough to make memoisation worthwhile."""
 
 
-def is_direct(emitter: Emitter, node: ir.Expr, layout: Layout, context: Context) -> bool:
-    """Whether the code of an expression is put together without the value, so that looking it up gains nothing."""
+def is_packed_directly(emitter: Emitter, node: ir.Expr, layout: Layout, context: Context) -> bool:
+    """Return True if the packed value is cheap to build without a boxed value, so that memoising it gains nothing."""
     if known_value(emitter, node, context) is not None or layout_of(emitter, node, context) is layout:
         return True
     match node:
         case ir.FunctionConstructor():
-            return _is_over_keys(emitter, node, layout, context) and not _has_loops(emitter, node.body)
+            return _has_domain_of(emitter, node, layout, context) and not _has_loops(emitter, node.body)
         case ir.If():
-            return all(is_direct(emitter, arm, layout, context) for arm in (node.then, node.otherwise))
-        case ir.Builtin() if isinstance(layout, Mask):
+            return all(is_packed_directly(emitter, arm, layout, context) for arm in (node.then, node.otherwise))
+        case ir.Builtin() if isinstance(layout, BitSet):
             return is_set_operation(emitter, node, layout, context)
-        case ir.SetEnumeration() if isinstance(layout, Mask) and layout.compares:
-            return all(is_element(emitter, element, layout, context, is_whole=True) for element in node.elements)
+        case ir.SetEnumeration() if isinstance(layout, BitSet) and layout.is_comparable:
+            return all(is_bit(emitter, element, layout, context, is_whole=True) for element in node.elements)
         case ir.Record():
             return isinstance(layout, Array) and {name for name, _ in node.fields} == layout.domain.as_set
         case _:
@@ -41,10 +40,11 @@ def is_direct(emitter: Emitter, node: ir.Expr, layout: Layout, context: Context)
 
 
 def _has_loops(emitter: Emitter, body: ir.Expr) -> bool:
-    return any(isinstance(part, SLOW) for part in nodes_of(emitter.program, body))
+    return any(isinstance(part, LOOPS) for part in nodes_of(emitter.program, body))
 
 
-def _is_over_keys(emitter: Emitter, node: ir.FunctionConstructor, layout: Layout, context: Context) -> bool:
+def _has_domain_of(emitter: Emitter, node: ir.FunctionConstructor, layout: Layout, context: Context) -> bool:
+    """Return True if `[x \\in S |-> e]` has the layout's domain, and all fields of the layout are alike."""
     if not isinstance(layout, Array) or layout.common is None or node.this is not None or len(node.bounds) != 1:
         return False
     bound = node.bounds[0]
@@ -52,62 +52,65 @@ def _is_over_keys(emitter: Emitter, node: ir.FunctionConstructor, layout: Layout
     return not bound.is_tuple and len(bound.locals) == 1 and value is not None and layout.is_over(value)
 
 
-def coded(emitter: Emitter, node: ir.Expr, layout: Layout, context: Context) -> str:
-    """The text of the code of an expression whose value is to have this layout."""
+def packed_value(emitter: Emitter, node: ir.Expr, layout: Layout, context: Context) -> Expr:
+    """Emit the value of an expression, packed in the given layout."""
     value = known_value(emitter, node, context)
     if value is not None:
-        code = layout.encode(value)
-        text = mask_constant(layout.element, code or 0) if isinstance(layout, Mask) else f"u64({code or 0:#x})"
-        return text if code is not None else f"(encoding_overflow(), {text})"
+        packed = layout.encode(value)
+        return failure("encoding_overflow", _constant(layout, 0)) if packed is None else _constant(layout, packed)
     match node:
-        case ir.FunctionConstructor() if _is_over_keys(emitter, node, layout, context):
-            return _coded_function(emitter, node, layout, context)
-        case ir.Builtin() if isinstance(layout, Mask) and is_direct(emitter, node, layout, context):
-            return operation(emitter, node, layout, context).text
-        case ir.SetEnumeration() if isinstance(layout, Mask) and is_direct(emitter, node, layout, context):
-            return f"({mask_text(emitter, node, layout, context, None)})"
-        case ir.SetMap() if isinstance(layout, Mask) and is_mask(emitter, node, layout, context, is_whole=True):
-            return mask_text(emitter, node, layout, context, None)
-        case ir.Record() if is_direct(emitter, node, layout, context):
-            return _coded_record(emitter, node, layout, context)
-        case ir.If() if is_direct(emitter, node, layout, context):
-            condition = emitter.branch_text(node.condition, context)
+        case ir.FunctionConstructor() if _has_domain_of(emitter, node, layout, context):
+            return _packed_function(emitter, node, layout, context)
+        case ir.Builtin() if isinstance(layout, BitSet) and is_packed_directly(emitter, node, layout, context):
+            return set_operation(emitter, node, layout, context).expr
+        case ir.SetEnumeration() if isinstance(layout, BitSet) and is_packed_directly(emitter, node, layout, context):
+            return prim("({})", as_bit_set(emitter, node, layout, context, None))
+        case ir.SetMap() if isinstance(layout, BitSet) and is_bit_set(emitter, node, layout, context, is_whole=True):
+            return as_bit_set(emitter, node, layout, context, None)
+        case ir.Record() if is_packed_directly(emitter, node, layout, context):
+            return _packed_record(emitter, node, layout, context)
+        case ir.If() if is_packed_directly(emitter, node, layout, context):
             return emitter.select(
-                condition,
-                lambda: Cpp(coded(emitter, node.then, layout, context), layout),
-                lambda: Cpp(coded(emitter, node.otherwise, layout, context), layout),
-            ).text
+                emitter.branch(node.condition, context),
+                lambda: Cpp(packed_value(emitter, node.then, layout, context), layout),
+                lambda: Cpp(packed_value(emitter, node.otherwise, layout, context), layout),
+            ).expr
         case _:
-            return _fitted(emitter, layout, emitter.value(node, context))
+            item = emitter.value(node, context)
+            has_table = item.kind is not layout and is_covered(item.kind, layout)
+            return (converted(emitter, item, layout) if has_table else None) or encoded(layout, item)
 
 
-def _fitted(emitter: Emitter, layout: Layout, item: Cpp) -> str:
-    """The code of a value that exists."""
-    code = recoded(emitter, item, layout) if item.kind is not layout and has_all(item.kind, layout) else None
-    return fitted(layout, item) if code is None else code
+def _constant(layout: Layout, packed: int) -> Expr:
+    if isinstance(layout, BitSet):
+        return bit_set_constant(layout.element, packed)
+    return call("u64", Const(packed, f"{packed:#x}"))
 
 
-def _coded_function(emitter: Emitter, node: ir.FunctionConstructor, layout: Layout, context: Context) -> str:
+def _packed_function(emitter: Emitter, node: ir.FunctionConstructor, layout: Layout, context: Context) -> Expr:
     assert isinstance(layout, Array)
-    writer, made, at = emitter.writer, emitter.fresh("w"), emitter.fresh("i")
-    part = layout.parts[0]
+    writer = emitter.writer
+    result, position = emitter.name("w", "u64", is_mutable=True), emitter.name("i", "u64")
     emitter.prepare_loop([node.body], context)
-    writer.write(f"u64 {made} = 0;")
-    with writer.block(f"for (u64 {at} = 0; {at} < {len(layout.parts)}; {at}++)"):
-        key = Cpp(at, layout.keys, True) if layout.keys is not None else Cpp(f"(i64({at}) + {layout.low})", "int", True)
+    writer.let(result, Const(0))
+    with writer.count(position, len(layout.parts)):
+        if layout.low is None:
+            key = Cpp(position, layout.keys, True)
+        else:
+            key = Cpp(prim("({} + {})", call("i64", position), layout.low), "int", True)
         inner = context.bind({node.bounds[0].locals[0]: atom(key)})
-        code = coded(emitter, node.body, part, inner)
-        writer.write(f"{made} |= {code} << {at} * {part.bits};")
-    return made
+        field = packed_value(emitter, node.body, layout.parts[0], inner)
+        writer.do(prim("{} |= {} << {}", result, field, shift_of(layout, position)))
+    return result
 
 
-def _coded_record(emitter: Emitter, node: ir.Record, layout: Layout, context: Context) -> str:
+def _packed_record(emitter: Emitter, node: ir.Record, layout: Layout, context: Context) -> Expr:
     assert isinstance(layout, Array)
-    fields = []
+    fields: list[Expr] = []
     for name, item in node.fields:
-        place = layout.place(name)
-        assert place is not None
-        part = layout.parts[place]
-        code = emitter.keep(Cpp(coded(emitter, item, part, context), part)).text
-        fields.append(f"{code} << {layout.shifts[place]}")
-    return f"({' | '.join(fields)})"
+        position = layout.position(name)
+        assert position is not None
+        part = layout.parts[position]
+        field = emitter.keep(Cpp(packed_value(emitter, item, part, context), part))
+        fields.append(prim("{} << {}", field.expr, layout.shifts[position]))
+    return prim("({})", join(" | ", fields))

@@ -1,104 +1,100 @@
-"""Values that are listed (`layouts.Values`), and what is looked up by their codes in constant tables: the values that
-functions have for them, their codes in another list, the places they have as keys."""
+"""Constant lookup tables that are indexed by a packed value of an enumeration.
+
+A table can apply a function to the value, convert it to another enumeration, or find its position among some keys.
+"""
 
 from __future__ import annotations
 
-from collections.abc import Sequence
-from typing import TYPE_CHECKING
+from collections.abc import Iterable, Sequence
 
-from ....model.values.core import TRUE, Bool, ModelValue, Value
-from ...codegen.tree import Const
+from ....model.values.core import TRUE, Bool, Value
+from ...codegen.tree import Const, Do, Expr, call, prim
 from ..notation import INTEGER_LIMIT
-from ..optimise.layouts import Array, Layout, Values
+from ..optimise.expression_layouts import layout_of_entries
+from ..optimise.layout_facts import NO_INDEX, entries_for
+from ..optimise.layouts import Array, Enumeration, Layout
 from .cpp import Cpp
+from .emitter import Emitter
+from .printer import Group
 
-if TYPE_CHECKING:
-    from .emitter import Emitter
-
-NO_CODE = 255
-"""In a table, where there is nothing."""
-
-
-def items_for(function: Value, keys: Layout | str | None) -> list[Value] | None:
-    """What a function that is known has for each of the values that are listed; None where it lacks one."""
-    if type(function) is not tuple or not isinstance(keys, Values):
-        return None
-    domain = function[0]
-    return [function[domain[key]] for key in keys.values] if all(key in domain for key in keys.values) else None
+NO_NUMBER = Const(None, "NO_NUMBER")
+"""Marks a missing entry in a table of integers."""
 
 
-def layout_of_items(emitter: Emitter, items: Sequence[Value | None]) -> Values | None:
-    """The layout of strings and model values; None where some are others, or all are missing."""
-    listed = [item for item in items if item is not None]
-    if not listed or not {type(item) for item in listed} <= {str, ModelValue}:
-        return None
-    layout = emitter.unit.layouts.of_values(listed)
-    return layout if layout is not None and layout.count <= NO_CODE else None
+def table_entry(emitter: Emitter, type_: str, entries: Iterable[Expr | int], index: Expr) -> Expr:
+    """Return `entries[index]`, where the entries become a constant array of a C++ type."""
+    return prim("{}[{}]", emitter.unit.table(type_, entries), index)
 
 
-def looked_up(emitter: Emitter, items: Sequence[Value | None], code: str, slow: str) -> Cpp | None:
-    """The item of a code: from a table; None where they are no truths, numbers, strings or model values.
+def _look_up(emitter: Emitter, entries: Sequence[Value | None], index: Expr, fallback: Expr | None) -> Cpp | None:
+    """Return `entries[index]`, or None unless the entries are all Booleans, all integers, or strings and model values.
 
-    `slow`: text for the value where an item is missing, which is a fault as a rule.
+    If the entry is missing, the generated code evaluates `fallback`, which normally raises TLC's error.
     """
-    kinds, none = {type(item) for item in items if item is not None}, str(NO_CODE)
+    kinds, missing = {type(entry) for entry in entries if entry is not None}, Const(NO_INDEX)
+    is_partial = None in entries
     if kinds == {Bool}:
-        kind, truths = "bool", [none if item is None else str(item is TRUE).lower() for item in items]
-        table = emitter.unit.table("u8" if None in items else "bool", truths)
-    elif kinds == {int} and all(item is None or abs(item) < INTEGER_LIMIT for item in items):
-        kind, none = "int", "NO_NUMBER"
-        table = emitter.unit.table("i64", (none if item is None else str(item) for item in items))
+        kind = "bool"
+        booleans = [missing if entry is None else Const(entry, str(entry is TRUE).lower()) for entry in entries]
+        found = call("u64", table_entry(emitter, "u8" if is_partial else "bool", booleans, index))
+    elif kinds == {int} and all(entry is None or abs(entry) < INTEGER_LIMIT for entry in entries):
+        kind, missing = "int", NO_NUMBER
+        found = table_entry(emitter, "i64", [missing if entry is None else Const(entry) for entry in entries], index)
     else:
-        kind = layout_of_items(emitter, items)
+        kind = layout_of_entries(emitter, entries)
         if kind is None:
             return None
-        table = _table_of_codes(emitter, items, kind)
-    found = f"{table}[{code}]" if kind == "int" else f"u64({table}[{code}])"
-    is_missing = None in items
-    if is_missing:
-        name = emitter.fresh()
-        emitter.writer.write(f"{'i64' if kind == 'int' else 'u64'} {name} = {found};")
-        emitter.writer.write(f"if (UNLIKELY({name} == {none})) {{ {slow}; outside_domain(); }}")
-        found = name
-    return Cpp(f"bool({found})" if kind == "bool" else found, kind, is_missing)
+        found = _index_in(emitter, kind, entries, index)
+    if is_partial:
+        assert fallback is not None
+        found = emitter.writer.let(emitter.name("w", "i64" if kind == "int" else "u64"), found)
+        is_missing = call("UNLIKELY", prim("{} == {}", found, missing))
+        emitter.writer.when(is_missing, Group(Do(fallback), Do(call("outside_domain"))))
+    return Cpp(call("bool", found) if kind == "bool" else found, kind, is_partial)
 
 
-def _table_of_codes(emitter: Emitter, items: Sequence[Value | None], layout: Layout) -> str:
-    """The name of a table of the codes of some values."""
-    codes = [None if item is None else layout.encode(item) for item in items]
-    return emitter.unit.table("u8", (str(NO_CODE if code is None else code) for code in codes))
+def _index_in(emitter: Emitter, layout: Layout, entries: Sequence[Value | None], index: Expr) -> Expr:
+    """Return `entries[index]` packed in `layout`. The result is NO_INDEX if the layout cannot hold the entry."""
+    packed = [None if entry is None else layout.encode(entry) for entry in entries]
+    return call("u64", table_entry(emitter, "u8", [NO_INDEX if one is None else one for one in packed], index))
 
 
-def recoded(emitter: Emitter, item: Cpp, layout: Layout) -> str | None:
-    """The code in `layout` of a value that is listed elsewhere, or NO_CODE; None where there is no such table."""
+def converted(emitter: Emitter, item: Cpp, layout: Layout) -> Expr | None:
+    """Convert a value from one enumeration to another, with NO_INDEX if it is missing. Return None if no table fits."""
     own = item.kind
-    if not isinstance(own, Values) or not isinstance(layout, Values) or layout.count > NO_CODE:
+    if not isinstance(own, Enumeration) or not isinstance(layout, Enumeration) or layout.count > NO_INDEX:
         return None
-    return f"u64({_table_of_codes(emitter, own.values, layout)}[{item.text}])"
+    return _index_in(emitter, layout, own.values, item.expr)
 
 
-def has_all(own: Layout | str | None, layout: Layout) -> bool:
-    """Whether each of some listed values has a code in another list."""
-    return isinstance(own, Values) and all(layout.encode(value) is not None for value in own.values)
-
-
-def place_of_listed(emitter: Emitter, layout: Array, key: Cpp) -> str | None:
-    """The place of a key that has one for certain; None where that is not known."""
+def unchecked_position(emitter: Emitter, layout: Array, key: Cpp) -> Expr | None:
+    """Return the position of a key that is provably in the domain of a packed function, or None if it may not be."""
     own = key.kind
+    if not emitter.optimisations.dropped_bounds_checks:
+        return None
     if layout.keys is not None and own is layout.keys:
-        return key.text
-    if layout.low is not None and own == "int" and (values := emitter.unit.ranges.get(Const(key.text))) is not None:
+        return key.expr
+    if layout.low is not None and own == "int" and (values := emitter.unit.ranges.get(key.expr)) is not None:
         is_inside = layout.low <= values.start and values.stop <= layout.low + len(layout.parts)
-        return f"u64({key.text} - {layout.low})" if is_inside else None
-    if not isinstance(own, Values):
+        return call("u64", prim("{} - {}", key.expr, layout.low)) if is_inside else None
+    if not isinstance(own, Enumeration):
         return None
-    places = [layout.place(value) for value in own.values]
-    if None in places:
-        return None
-    return f"u64({emitter.unit.table('u8', map(str, places))}[{key.text}])"
+    positions = [position for value in own.values if (position := layout.position(value)) is not None]
+    return call("u64", table_entry(emitter, "u8", positions, key.expr)) if len(positions) == own.count else None
 
 
-def value_at_listed(emitter: Emitter, function: Value, key: Cpp) -> Cpp | None:
-    """What a function that is known has for a listed value; None where there is no table of it."""
-    items = items_for(function, key.kind)
-    return None if items is None else looked_up(emitter, items, key.text, "")
+def apply_constant_function(emitter: Emitter, function: Value, key: Cpp) -> Cpp | None:
+    """Apply a constant function to a value of an enumeration. Return None if the results cannot be tabulated."""
+    entries = entries_for(function, key.kind)
+    return None if entries is None else _look_up(emitter, entries, key.expr, None)
+
+
+def apply_enumerated_function(emitter: Emitter, function: Cpp, key: Value) -> Cpp | None:
+    """Apply a function from an enumeration to a constant key. Return None if the results cannot be tabulated."""
+    layout = function.kind
+    assert isinstance(layout, Enumeration)
+    entries = layout.entries_at(key)
+    if entries is None:
+        return None
+    function = emitter.keep(function)
+    return _look_up(emitter, entries, function.expr, call("apply", function.boxed, emitter.unit.embed(key).boxed))

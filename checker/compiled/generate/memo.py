@@ -279,7 +279,7 @@ def memoised(emitter: Emitter, node: ir.Expr, context: Context, emit: Callable[[
     return _look_up(emitter, words, emit)
 
 
-def recalled_item(
+def memoised_entry(
     emitter: Emitter, item: Expr, updates: Sequence[ir.Update], step: int, context: Context, emit: Callable[[], Expr]
 ) -> Name | None:
     """Like `memoised`, for the result of EXCEPT on `item`, which the paths of the updates reach before `step`.
@@ -298,7 +298,7 @@ def recalled_item(
     return _look_up(emitter, words, emit) if len(words) <= MAX_SITE_WORDS else None
 
 
-def recalled_elements(emitter: Emitter, node: ir.Expr, context: Context) -> Expr | None:
+def memoised_elements(emitter: Emitter, node: ir.Expr, context: Context) -> Expr | None:
     """Return the memoised elements of a lazy set such as `[1..n -> Values]`, if it depends only on bound names.
 
     A loop would otherwise build each element again. Memoised elements are interned, so they can also be keys.

@@ -9,7 +9,7 @@ from collections.abc import Sequence
 
 from ...codegen.scopes import free_names
 from ...codegen.tree import Expr, Name, Prim, Statement, call, statements_in, subexpressions
-from ..optimise.layouts import MOST_WORDS
+from ..optimise.layouts import MAX_BIT_SET_WORDS
 from .outlining_text import outlined
 from .printer import line_count
 from .unit_base import UnitBase
@@ -18,7 +18,7 @@ from .writer import Writer
 SHORTEST_LINES = 25
 """A path with fewer lines is not outlined."""
 COPYABLE = frozenset({"V", "i64", "u64", "u32", "bool", "const V*", "V*", "Op*", "Thunk*"}) | {
-    f"Bits<{words}>" for words in range(2, MOST_WORDS + 1)
+    f"Bits<{words}>" for words in range(2, MAX_BIT_SET_WORDS + 1)
 }
 """The types that can be passed by value. A path may fill its copy of a slot: the caller then evaluates it again."""
 INITIAL_STATE_CALLS = frozenset({"skips", "holds_on_stack"})

@@ -11,7 +11,7 @@ from functools import lru_cache
 
 from ....model.structs import Struct
 from ...codegen.tree import Statement
-from ..optimise.layouts import MOST_WORDS
+from ..optimise.layouts import MAX_BIT_SET_WORDS
 from .printer import lines_of
 from .writer import DECLARED
 
@@ -23,7 +23,7 @@ NAME = re.compile(r"([A-Za-z_]\w*)(\(?)")
 LOCAL = re.compile(r"\w+_\d+")
 """What `Unit.fresh` makes: names of values and functions."""
 PASSED = frozenset({"V", "i64", "u64", "u32", "bool", "const V*", "V*", "Op*", "Thunk*"}) | {
-    f"Bits<{words}>" for words in range(2, MOST_WORDS + 1)
+    f"Bits<{words}>" for words in range(2, MAX_BIT_SET_WORDS + 1)
 }
 """Types of which a copy is as good: what is assigned to later is a slot of a value that may be evaluated again."""
 

@@ -15,7 +15,7 @@ from ...codegen.bindings import Context
 from ...codegen.tree import Name, StateWord, call
 from ...interpreted.program import Program
 from ..optimise.layouts import Layout
-from .bits import words_of
+from .bits import word_count
 from .cpp import CURRENT_STATE, NEXT_STATE
 from .cpp_emitter import CppEmitter
 from .memo import has_loop, is_known
@@ -91,7 +91,7 @@ def emit_mapped_test(unit: UnitBase, mapping: RefinementMapping, test: Name) -> 
         for function in mapping.functions:
             cpp = emitter.keep(emitter.value(function, Context({})))
             kind = cpp.kind
-            words.append(component(kind, cpp.expr) if isinstance(kind, Layout) and words_of(kind) == 1 else cpp.boxed)
+            words.append(component(kind, cpp.expr) if isinstance(kind, Layout) and word_count(kind) == 1 else cpp.boxed)
         for index, word in enumerate(words):
             emitter.writer.set(StateWord(key, index), word)
     unit.add_function(emitter.writer)

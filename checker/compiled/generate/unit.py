@@ -26,13 +26,13 @@ from ...operators import native_of, row_of
 from ..notation import NotEncodable, encode
 from ..optimise.effects import Dependence, callback_uses
 from ..optimise.fair_actions import FairActions, Labelled, NextWalk, to_compile
-from ..optimise.layouts import Array, Layout, Layouts, Mask, Numbers, Values
+from ..optimise.layouts import Array, BitSet, Enumeration, Integers, Layout, Layouts
 from ..toolchain.translation import HEADERS, Translation
 from . import operators
 from .actions import CppWalk, finish_state
 from .cpp import CURRENT_STATE, NEXT_STATE, NULLPTR, Cpp, global_name, type_of
 from .cpp_emitter import CppEmitter
-from .encoding import coded
+from .encoding import packed_value
 from .memo import is_memoisable, write_memoised
 from .predicates import emit_predicates
 from .temporal import Key, emit_questions
@@ -147,7 +147,7 @@ class Unit(UnitBase):
             if definition.is_recursive:
                 writer.let(Name("deeper", "DepthGuard"))
             if isinstance(function.kind, Layout):
-                writer.return_(coded(emitter, body, function.kind, context))
+                writer.return_(packed_value(emitter, body, function.kind, context))
             elif function.kind == "bool":
                 writer.return_(emitter.test(body, context))
             else:
@@ -311,11 +311,11 @@ class Unit(UnitBase):
     def _layout_setup(self, layout: Layout) -> str:
         """Return the statement that initialises a layout at start-up."""
         match layout:
-            case Numbers():
+            case Integers():
                 return f"make_numbers({layout.name}, {layout.low}, {layout.count});"
-            case Values():
+            case Enumeration():
                 return f"make_enumeration({layout.name}, {self._constant(encode(core.sequence(layout.values)))});"
-            case Mask():
+            case BitSet():
                 return f"make_bit_set({layout.name}, {layout.element.name});"
             case Array():
                 parts = f"parts_{layout.number}"

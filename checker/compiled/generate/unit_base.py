@@ -29,8 +29,8 @@ from ...operators import Key, Row, native_of
 from ..notation import NotEncodable, encode
 from ..optimise.effects import Dependence
 from ..optimise.folding import Folding
-from ..optimise.layouts import Layout, Layouts, Values
-from .bits import words_of
+from ..optimise.layouts import Enumeration, Layout, Layouts
+from .bits import word_count
 from .cpp import CURRENT_STATE, FALSE, TRUE, Cpp, Integer, Kind, atom, global_name
 from .printer import prototype_of, source_of
 from .writer import Writer
@@ -192,7 +192,7 @@ class UnitBase(ABC):
         """Return the position of a variable's first word in a state. Past the last variable, this is the size."""
         starts = self._starts
         while len(starts) <= index:
-            starts.append(starts[-1] + words_of(self.layout(len(starts) - 1)))
+            starts.append(starts[-1] + word_count(self.layout(len(starts) - 1)))
         return starts[index]
 
     def words(self, indices: Iterable[int]) -> list[int]:
@@ -260,7 +260,7 @@ class UnitBase(ABC):
         return self._tables[key]
 
     def by_element(
-        self, element: Values, local: ir.Local, node: ir.Expr, others: Mapping[ir.Local, Value]
+        self, element: Enumeration, local: ir.Local, node: ir.Expr, others: Mapping[ir.Local, Value]
     ) -> Sequence[Value | None]:
         """Evaluate `node` with `local` bound to each value of an enumeration. Caches `Program.tabulated`."""
         key = (id(node), element.number, *others.values())

@@ -1,7 +1,7 @@
-"""Loops over sets of records whose bodies begin by comparing a field: `\\E m \\in msgs : m.type = "1b" /\\ …`.
+"""Finds loops over sets of records whose bodies begin by comparing a field: `\\E m \\in msgs : m.type = "1b" /\\ ...`.
 
-The runtime remembers for which elements of an interned set the comparison is plainly FALSE, and the loop skips these
-(`FieldPrefilter` in `runtime/sets.hpp`). The body stays whole, so it meets every error that it would meet otherwise.
+For each interned set, the runtime caches the elements for which the comparison is FALSE without an error, and the loop
+skips them. The body stays whole, so the loop still meets every error that it would meet without the prefilter.
 """
 
 from __future__ import annotations
@@ -9,60 +9,48 @@ from __future__ import annotations
 from ....model.semantics import ir
 from ...codegen.bindings import Context, Evaluated
 from ..generate.emitter import Emitter
-from ..generate.packed import deferred_of
-from .bit_set_prefilter import conjuncts
+from .expression_layouts import deferred_of
+from .leading_conjuncts import binary_operands, match_leading
+from .prefilter_plans import FieldPrefilter
 
 
-class FieldSifted(ir.SetFilter):
-    """The set of a bound, without the elements for which `predicate`, `element[key] = wanted`, is plainly FALSE.
+def field_prefilter(
+    emitter: Emitter, bound: ir.Bound, condition: ir.Expr, context: Context, action: str | None
+) -> FieldPrefilter | None:
+    """Return the field prefilter of a loop whose iterations do nothing unless `condition` holds, if it has one."""
+    if not emitter.optimisations.field_prefilter or emitter.is_init:
+        return None
 
-    `action` is the action of Next that the predicate is a conjunct of, if it is one.
-    """
+    def match(conjunct: ir.Expr) -> tuple[FieldPrefilter, bool] | None:
+        operands = binary_operands(conjunct)
+        if operands is None or operands[0] != "=" or emitter.analysis.is_closed(bound.set):
+            return None
+        _, left, right = operands
+        for field, wanted in ((left, right), (right, left)):
+            key = _key_of_field(field, bound.locals[0])
+            if key is not None and _exists_before_loop(emitter, wanted, bound.locals[0], context):
+                return FieldPrefilter(conjunct, key, wanted, action), False
+        return None
 
-    key: ir.Literal
-    wanted: ir.Expr
-    action: str | None
-
-
-def field_sifted(
-    emitter: Emitter, bound: ir.Bound, condition: ir.Expr, context: Context, action: str | None = None
-) -> ir.Bound:
-    """The bound of a loop whose rounds do nothing unless the condition holds."""
-    first = next(conjuncts(condition), None)
-    if bound.is_tuple or len(bound.locals) != 1 or emitter.unit.counts_all or emitter.is_init:
-        return bound
-    if not isinstance(first, ir.Builtin) or first.operator.name != "=" or emitter.analysis.is_closed(bound.set):
-        return bound
-    for field, wanted in (first.args, first.args[::-1]):
-        match field:
-            case ir.FunctionApplication(function=ir.LocalRef(local=local), arg=ir.Literal() as key) if (
-                local is bound.locals[0]
-                and isinstance(wanted, ir.Expr)
-                and _is_at_hand(emitter, wanted, local, context)
-            ):
-                narrower = FieldSifted(bound.set.span, bound, first, key, wanted, action)
-                return ir.Bound(bound.span, bound.locals, narrower)
-            case _:
-                continue
-    return bound
+    found, _ = match_leading(condition, match)
+    return found[0] if found else None
 
 
-def _is_at_hand(emitter: Emitter, node: ir.Expr, element: ir.Local, context: Context) -> bool:
-    """Whether a value exists before the loop, so that reading it cannot fail."""
+def _key_of_field(node: ir.Expr, element: ir.Local) -> ir.Literal | None:
+    """Return the key if `node` applies the loop variable to a literal, as `m.type` does."""
+    match node:
+        case ir.FunctionApplication(function=ir.LocalRef(local=local), arg=ir.Literal() as key) if local is element:
+            return key
+        case _:
+            return None
+
+
+def _exists_before_loop(emitter: Emitter, node: ir.Expr, element: ir.Local, context: Context) -> bool:
+    """Return True if the value of `node` is already computed before the loop, so that reading it cannot fail."""
     if isinstance(node, ir.LocalRef) and node.local is element:
         return False
     if (deferred := deferred_of(node, context)) is not None:
-        return _is_at_hand(emitter, deferred.expr, element, deferred.context)
+        return _exists_before_loop(emitter, deferred.expr, element, deferred.context)
     if isinstance(node, ir.LocalRef):
         return isinstance(context.env.get(node.local), Evaluated)
     return isinstance(node, ir.Literal) or ((constant := emitter.constant(node)) is not None and constant.simple)
-
-
-def sifted_set(emitter: Emitter, node: FieldSifted, values: str, context: Context) -> str:
-    """The text of what is left of a set."""
-    name, coverage = emitter.fresh("sieve"), emitter.unit.coverage
-    key, wanted = (emitter.value(one, context).btext for one in (node.key, node.wanted))
-    point = None if coverage is None else coverage.conjunct(node.predicate, node.action)
-    failed = "NO_HIT" if point is None else 2 * emitter.unit.place_of(point) + 1
-    emitter.writer.write(f"FieldPrefilter {name};")
-    return f"{name}.filter({values}, {key}, {wanted}, {failed})"

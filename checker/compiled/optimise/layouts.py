@@ -1,16 +1,16 @@
-"""How a variable of finite type is held: as one word, in fields of a few bits, or a few words if it is a set.
+"""Chooses how to pack each variable of finite type into one word of a state, or into a few words if it is a set.
 
-A layout numbers the values of a type from 0, so that what is held is a number, the *code* of a value:
+A layout encodes the values of a type as numbers from 0. Such a number is a *packed value*:
 
-    Truths       FALSE, TRUE                    0, 1
-    Numbers      integers of a range            what is above the lowest
-    Values       values that are listed         their place in the list
-    Mask         sets of elements with codes    a bit for each element
-    Array        functions over one domain,     the codes of their values, side by side
-                 tuples and records
+    Booleans      FALSE, TRUE                    0, 1
+    Integers      the integers of a range        the distance from the lowest
+    Enumeration   a fixed list of values         the index in the list
+    BitSet        sets of packed elements        one bit for each possible element
+    Array         functions over one domain,     the packed entries, side by side
+                  tuples and records
 
-What the types of a model are is inferred (`model.types`); whether a value fits is looked at wherever one is encoded,
-and where one does not (`runtime/layouts.hpp`, `encoding_overflow`) the model is compiled again without layouts.
+The types are inferred (`model.types`) and may be wrong, so the generated code checks every value that it encodes.
+After an encoding overflow, the model is compiled again without layouts.
 """
 
 from __future__ import annotations
@@ -33,22 +33,23 @@ from ...interpreted.runtime import EVALUATION_FAILURES
 from ..notation import INTEGER_LIMIT
 
 WORD_BITS = 60
-"""Of a word of a component of a state."""
-MOST_WORDS = 4
-"""Of a mask that is a component of a state; all other codes are one."""
-OPEN_BITS = (16, 12, 8, 6)
-"""Of integers that no bound is known for, as many as there is room for."""
-MOST_VALUES = 256
-"""Values that are listed."""
+"""The number of bits that one word of a state can hold."""
+MAX_BIT_SET_WORDS = 4
+"""The maximum size of a variable that is a bit set, in words. Every other packed value has one word."""
+MAX_BITS = MAX_BIT_SET_WORDS * WORD_BITS
+UNBOUNDED_WIDTHS = (16, 12, 8, 6)
+"""The field widths to try for integers without a known bound. The widest one that fits is used."""
+MAX_ENUMERATED = 256
+"""The maximum number of values in an enumeration."""
 
 
 def is_untyped(value: Value) -> bool:
-    """Whether a value is one that TLC compares with every other."""
+    """Return True for an untyped model value, which TLC can compare with any other value."""
     return type(value) is ModelValue and value.type is None
 
 
 def is_enumerable(value: Value) -> bool:
-    """Whether a value is a set whose elements can be listed: those of a filter may have no value, or be too many."""
+    """Return True if the value is a set whose elements can be listed. Listing a lazy set may fail or take too long."""
     if not isinstance(value, LazySet):
         return type(value) is frozenset
     try:
@@ -61,18 +62,18 @@ def is_enumerable(value: Value) -> bool:
 
 
 class Layout(Struct, frozen=False):
-    """Codes of values: `number` is the layout's own, by which it is known in the text."""
+    """An encoding of the values of a type as numbers. `number` is its index in the generated table of layouts."""
 
     number: int
 
     @property
     def count(self) -> int:
-        """How many codes there are."""
+        """The number of distinct packed values."""
         raise NotImplementedError
 
     @property
-    def compares(self) -> bool:
-        """Whether TLC compares any two of its values, so that they are equal where their codes are."""
+    def is_comparable(self) -> bool:
+        """True if TLC can compare any two of the values, so that equality can be tested on the packed values."""
         return True
 
     @cached_property
@@ -81,25 +82,25 @@ class Layout(Struct, frozen=False):
 
     @cached_property
     def words(self) -> int:
-        """How many words a code is as a component of a state."""
+        """The number of state words that a packed value takes."""
         return max(1, -(-self.bits // WORD_BITS))
 
     def encode(self, value: Value) -> int | None:
-        """The code of a value; None where it has none."""
+        """Return the packed form of a value, or None if the layout cannot hold it."""
         raise NotImplementedError
 
-    def mask(self, values: Iterable[Value]) -> int:
-        """A bit for each of some values that has a code."""
-        codes = (self.encode(value) for value in values)
-        return sum(1 << code for code in codes if code is not None)
+    def bit_set(self, values: Iterable[Value]) -> int:
+        """Return the bit set of the given values. Values that the layout cannot hold are left out."""
+        packed = (self.encode(value) for value in values)
+        return sum(1 << one for one in packed if one is not None)
 
     @property
     def name(self) -> str:
         return f"L[{self.number}]"
 
 
-class Truths(Layout, frozen=False):
-    """FALSE, TRUE."""
+class Booleans(Layout, frozen=False):
+    """FALSE and TRUE, packed as 0 and 1."""
 
     @property
     def count(self) -> int:
@@ -109,8 +110,8 @@ class Truths(Layout, frozen=False):
         return int(value.truth) if type(value) is Bool else None
 
 
-class Numbers(Layout, frozen=False):
-    """Integers from `low` to `high`."""
+class Integers(Layout, frozen=False):
+    """The integers from `low` to `high`, packed as their distance from `low`."""
 
     low: int
     high: int
@@ -123,8 +124,8 @@ class Numbers(Layout, frozen=False):
         return value - self.low if type(value) is int and self.low <= value <= self.high else None
 
 
-class Values(Layout, frozen=False):
-    """Values one by one."""
+class Enumeration(Layout, frozen=False):
+    """A fixed list of values, each packed as its index."""
 
     values: tuple[Value, ...]
 
@@ -132,18 +133,18 @@ class Values(Layout, frozen=False):
     def count(self) -> int:
         return len(self.values)
 
-    def items(self, key: Value) -> list[Value | None] | None:
-        """What each of the values, which are functions, has for a key, or None; None where one is no function."""
+    def entries_at(self, key: Value) -> list[Value | None] | None:
+        """Apply each value to `key`, with None where the key is missing. Return None unless all are functions."""
         if any(type(value) is not tuple for value in self.values):
             return None
         return [value[value[0][key]] if key in value[0] else None for value in self.values]  # type: ignore[index]
 
     @property
-    def compares(self) -> bool:
-        return self._compares
+    def is_comparable(self) -> bool:
+        return self._is_comparable
 
     @cached_property
-    def _compares(self) -> bool:
+    def _is_comparable(self) -> bool:
         kinds = {type(value) for value in self.values if not is_untyped(value)}
         if len(kinds) <= 1 and kinds <= {str, int}:
             return True
@@ -155,19 +156,19 @@ class Values(Layout, frozen=False):
         return True
 
     @cached_property
-    def _codes(self) -> dict[Value, int]:
-        return {value: code for code, value in enumerate(self.values)}
+    def _indices(self) -> dict[Value, int]:
+        return {value: index for index, value in enumerate(self.values)}
 
     def encode(self, value: Value) -> int | None:
         if isinstance(value, LazySet):
             if not is_enumerable(value):
                 return None
             value = as_frozenset(value)
-        return self._codes.get(expanded(value))
+        return self._indices.get(expanded(value))
 
 
-class Mask(Layout, frozen=False):
-    """Sets of elements that have codes."""
+class BitSet(Layout, frozen=False):
+    """Sets, packed as one bit for each value of the `element` layout."""
 
     element: Layout
 
@@ -176,23 +177,23 @@ class Mask(Layout, frozen=False):
         return 1 << self.element.count
 
     @property
-    def compares(self) -> bool:
-        return self.element.compares
+    def is_comparable(self) -> bool:
+        return self.element.is_comparable
 
     def encode(self, value: Value) -> int | None:
         if not is_enumerable(value):
             return None
-        codes = [self.element.encode(element) for element in as_frozenset(value)]
-        return None if None in codes else sum(1 << code for code in codes if code is not None)
+        packed = [self.element.encode(element) for element in as_frozenset(value)]
+        return None if None in packed else sum(1 << one for one in packed if one is not None)
 
 
 class Array(Layout, frozen=False):
-    """Functions over `domain`: `parts` for each of its keys in order."""
+    """Functions over `domain`, packed as adjacent fields. `parts` has the layout of each field, in key order."""
 
     domain: Domain
     parts: tuple[Layout, ...]
     keys: Layout | None
-    """The layout of the keys whose codes are their places, where the keys are no integers."""
+    """The enumeration that maps each key to its position. None if the keys are consecutive integers."""
 
     @cached_property
     def shifts(self) -> tuple[int, ...]:
@@ -204,27 +205,27 @@ class Array(Layout, frozen=False):
         return 1 << sum(part.bits for part in self.parts)
 
     @property
-    def compares(self) -> bool:
-        return all(part.compares for part in self.parts)
+    def is_comparable(self) -> bool:
+        return all(part.is_comparable for part in self.parts)
 
     @property
     def low(self) -> int | None:
-        """The least key, where the keys are integers that follow on each other."""
+        """The smallest key if the keys are consecutive integers, else None."""
         keys = self.domain.keys_in_order
         are_integers = all(type(key) is int for key in keys)
         return keys[0] if are_integers and keys[-1] - keys[0] + 1 == len(keys) else None
 
     @property
     def common(self) -> Layout | None:
-        """The layout of all values of a function, if it is one."""
+        """The layout that all fields share, or None if they differ."""
         return self.parts[0] if self.parts and len(set(self.parts)) == 1 else None
 
     def is_over(self, domain: Value) -> bool:
-        """Whether the functions are those over a domain."""
+        """Return True if `domain` is the domain of these functions."""
         return is_enumerable(domain) and as_frozenset(domain) == self.domain.as_set
 
-    def place(self, key: Value) -> int | None:
-        """The place of a key."""
+    def position(self, key: Value) -> int | None:
+        """Return the position of a key, counted from 0, or None if it is outside the domain."""
         position = self.domain.get(key)
         return None if position is None else position - 1
 
@@ -232,151 +233,155 @@ class Array(Layout, frozen=False):
         value = expanded(value)
         if type(value) is not tuple or value[0] is not self.domain:
             return None
-        code = 0
+        packed = 0
         for item, part, shift in zip(value[1:], self.parts, self.shifts, strict=True):
             one = part.encode(item)
             if one is None:
                 return None
-            code |= one << shift
-        return code
+            packed |= one << shift
+        return packed
 
 
 class Layouts(Struct, frozen=False):
-    """The layouts of one model, made on demand: the same for types that are the same."""
+    """The layouts of one model. They are created on demand, and equal types share one layout."""
 
     all: list[Layout] = field(default_factory=list)
     variables: dict[int, Layout] = field(default_factory=dict)
-    """By the index of a variable."""
+    """The layouts of the packed variables, by variable index."""
     types: Types | None = None
-    _open_bits: int = 0
-    """Of integers without a bound, which have no layout where it is 0."""
+    has_bit_sets: bool = True
+    """False if sets must not be packed as bit sets."""
+    _unbounded_width: int = 0
+    """The current field width for unbounded integers. If it is 0, they get no layout."""
     _of_types: dict[tuple[Type, int], Layout | None] = field(default_factory=dict)
-    _of_values: dict[tuple[Value, ...], Values] = field(default_factory=dict)
-    _masks: dict[int, Mask] = field(default_factory=dict)
+    _enumerations: dict[tuple[Value, ...], Enumeration] = field(default_factory=dict)
+    _bit_sets: dict[int, BitSet] = field(default_factory=dict)
 
     def add_variable(self, index: int, t: Type) -> None:
-        """Give a variable the layout of its type, where that is no longer than a word, or a few if it is a set."""
-        for bits in OPEN_BITS:
-            known, self._open_bits = len(self.all), bits
+        """Give a variable the layout of its type if it fits in one word, or in a few words for a bit set."""
+        for bits in UNBOUNDED_WIDTHS:
+            known, self._unbounded_width = len(self.all), bits
             layout = self._of(t)
-            if layout is not None and layout.words <= (MOST_WORDS if isinstance(layout, Mask) else 1):
+            if layout is not None and layout.words <= (MAX_BIT_SET_WORDS if isinstance(layout, BitSet) else 1):
                 self.variables[index] = layout
                 return
             self._forget(known)
 
     def of_state_function(self, expr: ir.Expr) -> Layout | None:
-        """The layout of what an expression without free names is in every state, if that is finite and one word."""
+        """Return the layout of a state function without free names, or None if its type does not fit in one word."""
         if self.types is None:
             return None
-        known, self._open_bits = len(self.all), 0
+        known, self._unbounded_width = len(self.all), 0
         layout = self._of(self.types.type_of_state_function(expr))
-        if layout is not None and layout.words == 1 and not isinstance(layout, (Truths, Numbers)):
+        if layout is not None and layout.words == 1 and not isinstance(layout, (Booleans, Integers)):
             return layout
         self._forget(known)
         return None
 
     def _forget(self, known: int) -> None:
-        """Keep only the layouts that were known."""
+        """Discard all layouts except the first `known`."""
         del self.all[known:]
         self._of_types = {key: found for key, found in self._of_types.items() if found is None or found.number < known}
-        self._of_values = {key: found for key, found in self._of_values.items() if found.number < known}
+        self._enumerations = {key: found for key, found in self._enumerations.items() if found.number < known}
 
-    def holding(self, values: Value) -> tuple[Values, int] | None:
-        """The layout with the fewest values that has codes for the elements of a set, in their order; and the mask."""
+    def covering(self, values: Value) -> tuple[Enumeration, int] | None:
+        """Return the smallest existing enumeration in TLC's order that covers a set, and the bit set of that set."""
         if type(values) is not frozenset or not values:
             return None
-        found = [layout for key, layout in self._of_values.items() if values <= {*key} and _is_ordered(key)]
+        found = [layout for key, layout in self._enumerations.items() if values <= {*key} and _is_ordered(key)]
         if not found:
             return None
         layout = min(found, key=lambda one: one.count)
-        return None if layout.count > WORD_BITS else (layout, layout.mask(values))
+        return None if layout.count > WORD_BITS else (layout, layout.bit_set(values))
 
-    def listing(self, values: Value) -> Values | None:
-        """The layout of just the elements of a set, in TLC's order, made where there is none; None for what is better
-        left as it is: numbers and truths, and what is not listed."""
+    def of_set(self, values: Value) -> Enumeration | None:
+        """Return the enumeration of exactly the elements of a set, in TLC's order, and create it if necessary.
+
+        Return None for large sets, and for sets with integers, Booleans or lazy sets, which gain nothing from it.
+        """
         if type(values) is not frozenset or not values or len(values) > WORD_BITS:
             return None
         if any(type(value) in (int, Bool) for value in values) or any(isinstance(value, LazySet) for value in values):
             return None
-        made = self.of_values(values)
-        return made if made is not None and _is_ordered(made.values) else None
+        layout = self.of_values(values)
+        return layout if layout is not None and _is_ordered(layout.values) else None
 
-    def mask_of(self, element: Values) -> Mask:
-        """The layout of sets of the values of a layout."""
-        if element.number not in self._masks:
-            self._masks[element.number] = Mask(len(self.all), element)
-            self.all.append(self._masks[element.number])
-        return self._masks[element.number]
+    def bit_set_of(self, element: Enumeration) -> BitSet:
+        """Return the layout of sets of the values of an enumeration."""
+        if element.number not in self._bit_sets:
+            self._bit_sets[element.number] = BitSet(len(self.all), element)
+            self.all.append(self._bit_sets[element.number])
+        return self._bit_sets[element.number]
 
-    def of_values(self, values: Iterable[Value]) -> Values | None:
-        """The layout of some values one by one."""
-        return self._values(tuple(dict.fromkeys(values)))
+    def of_values(self, values: Iterable[Value]) -> Enumeration | None:
+        """Return the enumeration of the given values, or None if there are too many."""
+        return self._enumeration(tuple(dict.fromkeys(values)))
 
     def _of(self, t: Type) -> Layout | None:
-        key = t, self._open_bits
+        key = t, self._unbounded_width
         if key not in self._of_types:
-            self._of_types[key] = self._made(t)
+            self._of_types[key] = self._create(t)
         return self._of_types[key]
 
     def _add(self, layout: Layout) -> Layout:
         self.all.append(layout)
         return layout
 
-    def _made(self, t: Type) -> Layout | None:
+    def _create(self, t: Type) -> Layout | None:
         match t:
             case BoolType():
-                return self._add(Truths(len(self.all)))
-            case IntType() if not self._open_bits and (t.low is None or t.high is None):
+                return self._add(Booleans(len(self.all)))
+            case IntType() if not self._unbounded_width and (t.low is None or t.high is None):
                 return None
             case IntType():
                 low, high = self._bounds(t)
                 fits = low > -INTEGER_LIMIT and high < INTEGER_LIMIT
-                return self._add(Numbers(len(self.all), low, high)) if fits else None
+                return self._add(Integers(len(self.all), low, high)) if fits else None
             case SetType() if t.exact is None:
-                return self._mask(t)
+                return self._bit_set(t) if self.has_bit_sets else None
             case StructType():
                 return self._array(t)
             case _:
                 return self._of_universe(t)
 
     def _bounds(self, t: IntType) -> tuple[int, int]:
-        """The bounds of a range; where one is not known, one is chosen, and numbers beyond it do not fit."""
-        room = (1 << self._open_bits) - 1
+        """Return the bounds of an integer type. A missing bound is guessed; integers beyond it overflow."""
+        room = (1 << self._unbounded_width) - 1
         if t.low is not None:
             return t.low, t.low + room if t.high is None else t.high
         if t.high is not None:
             return t.high - room, t.high
         return -(room // 2), room // 2
 
-    def _of_universe(self, t: Type) -> Values | None:
-        values = universe(t, MOST_VALUES)
-        return None if not values else self._values(values)
+    def _of_universe(self, t: Type) -> Enumeration | None:
+        values = universe(t, MAX_ENUMERATED)
+        return None if not values else self._enumeration(values)
 
-    def _values(self, values: Sequence[Value]) -> Values | None:
+    def _enumeration(self, values: Sequence[Value]) -> Enumeration | None:
         try:
             key = ordered(frozenset(values))
         except EvaluationError:
             key = tuple(values)
-        if len(key) > MOST_VALUES:
+        if len(key) > MAX_ENUMERATED:
             return None
-        if key not in self._of_values:
-            made = Values(len(self.all), key)
-            self.all.append(made)
-            self._of_values[key] = made
-        return self._of_values[key]
+        if key not in self._enumerations:
+            layout = Enumeration(len(self.all), key)
+            self.all.append(layout)
+            self._enumerations[key] = layout
+        return self._enumerations[key]
 
-    def _mask(self, t: SetType) -> Layout | None:
+    def _bit_set(self, t: SetType) -> Layout | None:
         element: Layout | None = None
         if isinstance(t.element, IntType):
-            element = self._of(t.element) if _width(t.element) <= MOST_WORDS * WORD_BITS else None
-        elif (values := universe(t.element, MOST_WORDS * WORD_BITS)) and FALSE not in values and TRUE not in values:
-            element = self._values(values)
-        if element is None or (isinstance(element, Values) and not _is_ordered(element.values)):
+            element = self._of(t.element) if _width(t.element) <= MAX_BITS else None
+        elif (values := universe(t.element, MAX_BITS)) and FALSE not in values and TRUE not in values:
+            element = self._enumeration(values)
+        if element is None or (isinstance(element, Enumeration) and not _is_ordered(element.values)):
             return None
-        return self._add(Mask(len(self.all), element))
+        return self._add(BitSet(len(self.all), element))
 
     def _parts(self, t: StructType) -> tuple[Layout | None, ...]:
-        """The layouts of the values of a function: one for all, where it may be applied to what is not known here."""
+        """Return the layouts of a function's fields. Prefer a common one, which allows keys computed at run time."""
         if not _is_record(t.domain) and len(set(t.pointwise)) > 1:
             common = self._of(functools.reduce(join, t.pointwise))
             if common is not None and common.bits * len(t.pointwise) <= WORD_BITS:
@@ -391,15 +396,15 @@ class Layouts(Struct, frozen=False):
 
     def array_of(self, domain: Domain, parts: tuple[Layout, ...]) -> Layout:
         """Add the layout of functions over a domain, with one part for each key."""
-        made = Array(len(self.all), domain, parts, None)
-        if made.low is None:
-            made.keys = self._values(domain.keys_in_order)
-            made.number = len(self.all)
-        return self._add(made)
+        layout = Array(len(self.all), domain, parts, None)
+        if layout.low is None:
+            layout.keys = self._enumeration(domain.keys_in_order)
+            layout.number = len(self.all)
+        return self._add(layout)
 
 
 def _is_record(domain: Domain) -> bool:
-    """Whether functions over a domain are records, whose fields are read by name."""
+    """Return True if all keys are strings. Such functions are records, whose fields are read by name."""
     return all(type(key) is str for key in domain.keys_in_order)
 
 
@@ -408,17 +413,19 @@ def _width(t: IntType) -> float:
 
 
 def _is_ordered(values: tuple[Value, ...]) -> bool:
-    """Whether the places of some values are their order in TLC."""
+    """Return True if the values are sorted in TLC's order."""
     try:
         return ordered(frozenset(values)) == values
     except EvaluationError:
         return False
 
 
-def model_layouts(problem: Problem, constant_value: Callable[[ir.Node], Value | None]) -> Layouts:
-    """The layouts of the variables whose types are found to be finite and short."""
+def model_layouts(
+    problem: Problem, constant_value: Callable[[ir.Node], Value | None], has_bit_sets: bool = True
+) -> Layouts:
+    """Infer the types of the variables, and give a layout to each variable whose type is small enough."""
     types = infer_types(problem, constant_value, of_nodes=False)
-    layouts = Layouts(types=types)
+    layouts = Layouts(types=types, has_bit_sets=has_bit_sets)
     for variable, t in types.variables.items():
         layouts.add_variable(variable.index, t)
     return layouts

@@ -14,7 +14,7 @@ from ...codegen.bindings import CURRENT, Binding, Context, Evaluated
 from ...codegen.coverage import Coverage
 from ...codegen.paths import Continuation, Entry, Instances
 from ...codegen.tree import Const, Expr, NextValue, StateWord
-from ...codegen.walk import Walk
+from ...codegen.walk import LoopBody, Walk
 from . import builtins, membership
 from .expressions import MAX_LOOPS, Emitter
 from .field_prefilter import chosen_from
@@ -117,9 +117,12 @@ class PythonWalk(Walk):
         with self.emitter.writer.block(f"for {element} in {domain}:"):
             yield Py(element)
 
-    def narrowed(self, bound: ir.Bound, body: ir.Expr, context: Context) -> tuple[ir.Bound, ir.Expr]:
-        is_along_trace = self.emitter.program.runs_in_any_order
-        return chosen_from(self.emitter, bound, body, context) if is_along_trace else bound, body
+    @contextmanager
+    def search_loops(self, bounds: Sequence[ir.Bound], body: ir.Expr, context: Context) -> Iterator[LoopBody]:
+        if len(bounds) == 1 and self.emitter.program.runs_in_any_order:
+            bounds = [chosen_from(self.emitter, bounds[0], body, context)]
+        with self.emitter.loops(bounds, context, [body]) as inner:
+            yield inner, body
 
     def begin_iteration(self) -> None:
         pass  # all rounds are gone through

@@ -8,7 +8,7 @@ from pathlib import Path
 import pytest
 from comitia.checker.compiled.driver.replay import BeyondEngine
 from comitia.checker.compiled.engine import CompiledEngine, translation
-from comitia.checker.compiled.optimise.layouts import WORD_BITS, Array, Layouts, Mask, Numbers, Values
+from comitia.checker.compiled.optimise.layouts import WORD_BITS, Array, BitSet, Enumeration, Integers, Layouts
 from comitia.checker.engine import Options
 from comitia.checker.interpreted.engine import InterpretedEngine
 from comitia.checker.result import CheckResult
@@ -246,8 +246,10 @@ def test_what_a_layout_has_no_code_for() -> None:
         ),
     )
     layout = layouts.variables[0]
-    assert isinstance(layout, Array) and isinstance(layout.common, Mask) and isinstance(layout.common.element, Numbers)
-    assert isinstance(layout.keys, Values)
+    assert (
+        isinstance(layout, Array) and isinstance(layout.common, BitSet) and isinstance(layout.common.element, Integers)
+    )
+    assert isinstance(layout.keys, Enumeration)
     for value in (
         function({p: frozenset({4}), q: frozenset()}),
         function({p: frozenset()}),

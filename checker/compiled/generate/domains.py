@@ -1,0 +1,197 @@
+"""Emits the domain of a loop as a range, a bit set or a boxed set, without building a set that is not needed."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator, Sequence
+from contextlib import ExitStack, contextmanager
+
+from ....model.semantics import ir
+from ....model.values.core import Value
+from ....model.values.sets import Interval
+from ...codegen.bindings import Binding, Context
+from ...codegen.tree import Const, call, join, prim
+from ..notation import INTEGER_LIMIT
+from ..optimise.expression_layouts import known_value, layout_of, layout_of_enumerated_sets
+from ..optimise.layouts import Array, BitSet, Layout
+from ..optimise.prefilter_plans import BitSetPrefilter, FieldPrefilter, Prefilter, SubsetPruning
+from ..optimise.prefilters import choose_prefilter
+from .bit_sets import enumerated_set_as_bit_set
+from .bits import bit_set_words
+from .cpp import Bits, Cpp, Domain, Integer, atom, method
+from .emitter import Emitter
+from .membership import is_interval
+from .memo import memoised_elements
+from .packed import decoded, encoded
+from .prefilters import filtered_bits, filtered_by_field, pruned_subsets
+from .printer import CONTINUE
+
+MAX_FIELD_LOOPS = 8
+"""The maximum number of fields for which a set of records or functions is enumerated by nested loops."""
+
+
+def loop_domain(emitter: Emitter, node: ir.Expr, context: Context, prefilter: Prefilter | None = None) -> Domain:
+    """Evaluate the set `node` here as the domain of a loop, without the elements that the prefilter rejects."""
+    match prefilter:
+        case SubsetPruning():
+            return (pruned_subsets(emitter, prefilter, context),)
+        case BitSetPrefilter():
+            return prefiltered_bits(emitter, node, context, prefilter)
+        case FieldPrefilter():
+            whole = _whole_domain(emitter, node, context, may_memoise=False)
+            if isinstance(whole, Bits) or len(whole) != 1:
+                return whole
+            return (filtered_by_field(emitter, prefilter, whole[0], context),)
+        case None:
+            return _whole_domain(emitter, node, context, may_memoise=True)
+
+
+def prefiltered_bits(emitter: Emitter, node: ir.Expr, context: Context, prefilter: BitSetPrefilter) -> Bits:
+    """Emit the bit set of those elements of `node` that pass a prefilter."""
+    bits = _bits_of(emitter, node, context)
+    assert bits is not None
+    return filtered_bits(emitter, prefilter, bits, context)
+
+
+def _whole_domain(emitter: Emitter, node: ir.Expr, context: Context, *, may_memoise: bool) -> Domain:
+    """Evaluate an unfiltered domain. With `may_memoise`, it may be a memoised list of elements instead of a set."""
+    if is_interval(node):
+        low, high = (emitter.number(arg, context) for arg in node.args)
+        return tuple(emitter.keep(Cpp(end, "int", isinstance(end, Integer))).expr for end in (low, high))
+    if isinstance(node, ir.SetFilter) and emitter.is_lazy_set(node.bound.set, context):
+        # TLC tests all elements before the loop starts.
+        return (emitter.keep(explicit_filter(emitter, node, context), "s").boxed,)
+    bits = _bits_of(emitter, node, context)
+    if bits is not None:
+        return bits
+    bounds = _interval_bounds(known_value(emitter, node, context))
+    if bounds is not None:
+        return tuple(map(Integer, bounds))
+    constant = emitter.unit.constant(node)
+    if constant is not None:
+        return (constant.boxed,)
+    memoised = memoised_elements(emitter, node, context) if may_memoise else None
+    return (memoised or emitter.keep(emitter.value(node, context), "s").boxed,)
+
+
+def _interval_bounds(value: Value | None) -> tuple[int, int] | None:
+    """Return the bounds of a set of consecutive integers that C++ can hold, or None for any other value."""
+    if isinstance(value, Interval):
+        bounds = value.low, value.high
+    elif type(value) is frozenset and value and all(type(element) is int for element in value):
+        bounds = min(value), max(value)
+        if bounds[1] - bounds[0] + 1 != len(value):
+            return None
+    else:
+        return None
+    return bounds if max(map(abs, bounds)) < INTEGER_LIMIT else None
+
+
+def _bits_of(emitter: Emitter, node: ir.Expr, context: Context) -> Bits | None:
+    """Emit a set as a bit set if its elements can be packed, else return None."""
+    layout = layout_of(emitter, node, context)
+    if isinstance(layout, BitSet):
+        return Bits(layout.element, emitter.keep(Cpp(encoded(layout, emitter.value(node, context)), layout), "s").expr)
+    value = known_value(emitter, node, context)
+    if value is not None:
+        return _bits_of_constant(emitter, value)
+    layout = layout_of_enumerated_sets(emitter, layout)
+    if layout is None:
+        return None
+    bit_set = enumerated_set_as_bit_set(emitter, emitter.value(node, context), layout)
+    return Bits(layout.element, emitter.keep(bit_set, "s").expr)
+
+
+def _bits_of_constant(emitter: Emitter, value: Value) -> Bits | None:
+    if not emitter.optimisations.bit_sets:
+        return None
+    covering = emitter.unit.layouts.covering(value)
+    if covering is not None:
+        return Bits(covering[0], Const(covering[1]))
+    element = None if emitter.is_init else emitter.unit.layouts.of_set(value)
+    return None if element is None else Bits(element, Const((1 << element.count) - 1))
+
+
+# --- loops -----------------------------------------------------------------------------------------------------------
+
+
+@contextmanager
+def bit_loop(emitter: Emitter, domain: Bits, hint: str) -> Iterator[Cpp]:
+    """Open a loop over the elements of a bit set, in ascending order, and yield the element."""
+    writer, index, (element, bit_set) = emitter.writer, emitter.name(hint, "u64"), domain
+    words = bit_set_words(element)
+    if isinstance(bit_set, Const) and bit_set.value == (1 << element.count) - 1:
+        with writer.count(index, element.count):
+            yield decoded(element, index, simple=True)
+        return
+    if words > 1:
+        rest = emitter.name("codes", f"CodesIn<{words}>", is_mutable=True)
+        header, first = prim(rest.type + " {}({}); {};", rest, bit_set, method(rest, "next")), prim("{}.code", rest)
+    else:
+        rest = emitter.name("rest", "u64", is_mutable=True)
+        header, first = prim("u64 {0} = {1}; {0} != 0; {0} &= {0} - 1", rest, bit_set), call("__builtin_ctzll", rest)
+    with writer.loop(header, rest):
+        yield decoded(element, writer.let(index, first), simple=True)
+
+
+@contextmanager
+def element_loop(
+    emitter: Emitter, bound: ir.Bound, prefilter: Prefilter | None, context: Context, body: ir.Node
+) -> Iterator[tuple[Cpp, Context]]:
+    """Open a loop over one bound. Yield the element, and the context in which the bound's names refer to it."""
+    emitter.prepare_loop([body], context)
+    domain = loop_domain(emitter, bound.set, context, prefilter)
+    env: dict[object, Binding] = dict(context.env)
+    with emitter.each(domain, "e" if bound.is_tuple else bound.locals[0].name) as element:
+        if bound.is_tuple:
+            emitter.unpack(bound.locals, element, env)
+        else:
+            env[bound.locals[0]] = atom(element)
+        yield element, context.with_env(env)
+
+
+def explicit_filter(emitter: Emitter, node: ir.SetFilter, context: Context) -> Cpp:
+    """Emit `{x \\in S : p}` as a boxed set, by testing every element here."""
+    result = emitter.writer.let(emitter.name("l", "Collector", is_mutable=True))
+    prefilter, predicate = choose_prefilter(emitter, node.bound, node.predicate, context)
+    with element_loop(emitter, node.bound, prefilter, context, node.predicate) as (element, inner):
+        emitter.guard(predicate, inner, CONTINUE)
+        emitter.writer.do(method(result, "add", element.boxed))
+    return Cpp(method(result, "filtered"), "set")
+
+
+def field_domains(emitter: Emitter, node: ir.Expr, layout: Layout, context: Context) -> list[Domain] | None:
+    """Return the domain of each field, if nested loops can enumerate a set of records or functions in packed form."""
+    if not isinstance(layout, Array) or not 0 < len(layout.parts) <= MAX_FIELD_LOOPS:
+        return None
+    inlined = emitter.inlined(node, context) if isinstance(node, ir.Call) else None
+    if inlined is not None:
+        return field_domains(emitter, inlined[0], layout, inlined[1])
+    if isinstance(node, ir.RecordSet) and {name for name, _ in node.fields} == layout.domain.as_set:
+        by_name = dict(node.fields)
+        sets = [by_name[name] for name in layout.domain.keys_in_order]
+    elif isinstance(node, ir.Builtin) and node.operator.name == "FunctionSet":
+        domain = known_value(emitter, node.args[0], context)
+        if domain is None or not layout.is_over(domain):
+            return None
+        sets = [node.args[1]] * len(layout.parts)
+    else:
+        return None
+    known = [known_value(emitter, one, context) for one in sets]
+    if not all(value is not None and _has_unboxed_elements(emitter, value) for value in known):
+        return None
+    return [loop_domain(emitter, one, context) for one in sets]  # type: ignore[arg-type]
+
+
+def _has_unboxed_elements(emitter: Emitter, value: Value) -> bool:
+    return emitter.unit.layouts.covering(value) is not None or _interval_bounds(value) is not None
+
+
+@contextmanager
+def field_loops(emitter: Emitter, layout: Array, domains: Sequence[Domain]) -> Iterator[Cpp]:
+    """Open one loop for each field, with the last field innermost, and yield the packed record or function."""
+    with ExitStack() as loops:
+        fields = [
+            prim("{} << {}", encoded(part, loops.enter_context(emitter.each(domain, "e"))), shift)
+            for domain, part, shift in zip(domains, layout.parts, layout.shifts, strict=True)
+        ]
+        yield emitter.keep(Cpp(prim("({})", join(" | ", fields)), layout))

@@ -1,0 +1,197 @@
+"""Emits `x \\in S`, without building the set S wherever its layout or its syntax allows a direct test."""
+
+from __future__ import annotations
+
+from typing import TypeGuard
+
+from ....model.semantics import ir
+from ....model.values.core import BOOLEANS, Value
+from ....model.values.sets import FunctionSet, Infinite, Interval, RecordSet, Subset, as_frozenset
+from ...codegen.bindings import Context
+from ...codegen.tree import Expr, call, join, prim
+from ..notation import INTEGER_LIMIT
+from ..optimise.expression_layouts import UNION, known_value, layout_of, layout_of_enumerated_sets
+from ..optimise.layout_facts import is_comparable_with, is_within, members_of
+from ..optimise.layouts import WORD_BITS, Array, BitSet, Enumeration, Layout
+from ..optimise.leading_conjuncts import binary_operands
+from .bit_sets import enumerated_set_as_bit_set
+from .bits import bit_set_constant, has_bit, is_empty, word_literal
+from .cpp import FALSE, TRUE, Cpp, atom, layout_name
+from .elements import try_index_of
+from .emitter import Emitter
+from .enumerations import converted
+from .packed import encoded, field_at, packed_constant, source_word
+
+
+def is_interval(node: ir.Node) -> TypeGuard[ir.Builtin]:
+    return isinstance(node, ir.Builtin) and (node.operator.module, node.operator.name) == ("Naturals", "..")
+
+
+def superset(emitter: Emitter, node: ir.Expr, context: Context) -> Expr:
+    """Emit a set that is only tested for membership. A UNION stays lazy: its members are checked when searched."""
+    if isinstance(node, ir.Builtin) and node.operator.name == "UNION":
+        return call("united", emitter.value(node.args[0], context).boxed)
+    return emitter.value(node, context).boxed
+
+
+def member_test(emitter: Emitter, item: Cpp, node: ir.Expr, context: Context, value: Value | None = None) -> Expr:
+    """Emit `item \\in node`. `value` is the value of the item, if it is known at translation time."""
+    layout = layout_of(emitter, node, context)
+    if isinstance(layout, BitSet):
+        item = emitter.keep(item)
+        return _in_bit_set(emitter, item, value, layout, encoded(layout, emitter.value(node, context)))
+    layout = layout_of_enumerated_sets(emitter, layout)
+    if layout is not None:
+        item = emitter.keep(item)
+        bit_set = enumerated_set_as_bit_set(emitter, emitter.value(node, context), layout)
+        return _in_bit_set(emitter, item, value, layout, bit_set.expr)
+    if isinstance(item.kind, Layout) or item.kind == "int":
+        test = _unboxed_member(emitter, item, node, context)
+        if test is not None:
+            return test
+    constant = emitter.unit.constant(node)
+    if constant is not None:
+        return call("member", item.boxed, constant.boxed)
+    test = _by_set_operator(emitter, item, node, context)
+    if test is not None:
+        return test
+    item = emitter.keep(item)
+    return call("member", item.boxed, emitter.value(node, context).boxed)
+
+
+# --- bit sets --------------------------------------------------------------------------------------------------------
+
+
+def _in_bit_set(emitter: Emitter, item: Cpp, value: Value | None, layout: BitSet, bit_set: Expr) -> Expr:
+    element, own = layout.element, item.kind
+    index = None if value is None else element.encode(value)
+    if layout.is_comparable:
+        if index is not None:
+            return has_bit(element, bit_set, index)
+        if own is element:
+            return has_bit(element, bit_set, item.expr)
+        if isinstance(own, Enumeration) and is_comparable_with(element, frozenset(own.values)):
+            looked_up = converted(emitter, item, element)
+            if looked_up is not None:
+                return call("has_bit", bit_set, looked_up)
+    return call("is_in_bit_set", layout_name(layout), bit_set, item.boxed)
+
+
+def try_constructor_member(emitter: Emitter, item: ir.Argument, node: ir.Expr, context: Context) -> Expr | None:
+    """Emit `item \\in node` for a record or tuple expression and a bit set. Return None for other operands."""
+    layout = layout_of(emitter, node, context)
+    if not isinstance(layout, BitSet) or known_value(emitter, item, context) is not None:
+        return None
+    index = try_index_of(emitter, item, layout.element, context)
+    if index is None:
+        return None
+    return call("has_bit", emitter.keep(Cpp(encoded(layout, emitter.value(node, context)), layout), "s").expr, index)
+
+
+# --- packed items and integers ---------------------------------------------------------------------------------------
+
+
+def _unboxed_member(emitter: Emitter, item: Cpp, node: ir.Expr, context: Context) -> Expr | None:
+    """Test an unboxed item against a constant set, or against `{a, b, ...}` in its layout. Return None otherwise."""
+    layout, values = item.kind, known_value(emitter, node, context)
+    if values is not None:
+        # A stored word was checked against its layout when it was encoded, and reading it cannot fail.
+        is_checked = emitter.optimisations.dropped_type_tests and source_word(item.expr) is not None
+        if is_checked and isinstance(layout, Layout) and is_within(layout, values):
+            return TRUE
+        return _in_constant(emitter.keep(item), values)
+    if not isinstance(layout, Enumeration) or not layout.is_comparable or not isinstance(node, ir.SetEnumeration):
+        return None
+    indices: list[Expr] = []
+    for element in node.elements:
+        known = known_value(emitter, element, context)
+        index = None if known is None else layout.encode(known)
+        if index is not None:
+            indices.append(packed_constant(layout, index))
+        elif known is None and layout_of(emitter, element, context) is layout:
+            indices.append(encoded(layout, emitter.value(element, context)))
+        else:
+            return None
+    item = emitter.keep(item)
+    return prim("({})", join(" || ", [prim("{} == {}", item.expr, index) for index in indices] or [FALSE]))
+
+
+def _in_constant(item: Cpp, values: Value) -> Expr | None:
+    """Test an unboxed item against a constant set, field by field. Return None if some field cannot be tested so."""
+    layout = item.kind
+    match layout, values:
+        case "int", _:
+            return _integer_in_constant(item.expr, values)
+        case "bool", _ if values == BOOLEANS:
+            return TRUE
+        case Enumeration(), _ if (members := members_of(layout, values)) is not None:
+            return has_bit(layout, bit_set_constant(layout, members), item.expr)
+        case BitSet(), Subset() if (members := members_of(layout.element, values.base)) is not None:
+            return is_empty(layout.element, prim("{} & ~{}", item.expr, bit_set_constant(layout.element, members)))
+        case Array(), RecordSet() if values.domain is layout.domain:
+            sets = values.sets
+        case Array(), FunctionSet() if layout.is_over(values.domain):
+            sets = (values.range,) * len(layout.parts)
+        case _:
+            return None
+    tests = [test for at, one in enumerate(sets) if (test := _in_constant(field_at(item, at), one)) is not None]
+    return prim("({})", join(" && ", tests or [TRUE])) if len(tests) == len(sets) else None
+
+
+def _integer_in_constant(number: Expr, values: Value) -> Expr | None:
+    if isinstance(values, Interval) and max(map(abs, (values.low, values.high))) < INTEGER_LIMIT:
+        return prim("({0} <= {1} && {1} <= {2})", values.low, number, values.high)
+    if isinstance(values, Infinite) and values.name in ("Nat", "Int"):
+        return prim("({} >= 0)", number) if values.name == "Nat" else TRUE
+    if type(values) is not frozenset or {type(value) for value in values} != {int}:
+        return None
+    numbers = [value for value in as_frozenset(values) if type(value) is int]
+    low, high = min(numbers), max(numbers)
+    if high - low >= WORD_BITS or max(-low, high) >= INTEGER_LIMIT:
+        return None
+    bits = word_literal(sum(1 << (value - low) for value in numbers))
+    return call("has_bit", bits, prim("{} - {}", call("u64", number), call("u64", low)))
+
+
+# --- set operators ---------------------------------------------------------------------------------------------------
+
+
+def _by_set_operator(emitter: Emitter, item: Cpp, node: ir.Expr, context: Context) -> Expr | None:
+    """Test membership in an interval, a union or a lazy filter through its operands. Return None for other sets."""
+    if isinstance(node, ir.Call):
+        inlined = emitter.inlined(node, context)
+        if inlined is not None and not emitter.analysis.facts(inlined[0]).primed:
+            return _by_set_operator(emitter, item, *inlined)
+        return None
+    if isinstance(node, ir.SetFilter):
+        is_lazy = emitter.is_lazy_set(node.bound.set, context)  # otherwise TLC tests all elements, and any may fail
+        return _in_filter(emitter, item, node, context) if is_lazy else None
+    if not isinstance(node, ir.Builtin):
+        return None
+    item = emitter.keep(item)
+    if is_interval(node):
+        low, high = (emitter.number(arg, context) for arg in node.args)
+        return call("member_of_interval", item.expr if item.kind == "int" else item.boxed, low, high)
+    operands = binary_operands(node)
+    if operands is None or operands[0] != UNION:
+        return None
+    _, left, right = operands
+    if not emitter.is_certain_set(left, context) or not emitter.is_certain_set(right, context):
+        return None  # TLC evaluates both operands, so a short circuit could hide an error
+    if emitter.is_lazy_set(left, context) and not emitter.is_lazy_set(right, context):
+        left, right = right, left  # TLC searches the explicit set before the lazy one
+    return emitter.chain(
+        [lambda: member_test(emitter, item, left, context), lambda: member_test(emitter, item, right, context)],
+        is_and=False,
+    )
+
+
+def _in_filter(emitter: Emitter, item: Cpp, node: ir.SetFilter, context: Context) -> Expr:
+    item = emitter.keep(item)
+    if node.bound.is_tuple or len(node.bound.locals) != 1:
+        return call("member", item.boxed, emitter.value(node, context).boxed)
+    inner = context.bind({node.bound.locals[0]: atom(item)})
+    return emitter.chain(
+        [lambda: member_test(emitter, item, node.bound.set, context), lambda: emitter.test(node.predicate, inner)],
+        is_and=True,
+    )

@@ -1,0 +1,127 @@
+"""Emits EXCEPT, for boxed and for packed functions. As in TLC, an update outside the domain changes nothing."""
+
+from __future__ import annotations
+
+from collections.abc import Sequence
+
+from ....model.semantics import ir
+from ...codegen.bindings import Context
+from ...codegen.tree import Const, Expr, call, prim
+from ..optimise.layouts import Array, Layout
+from .cpp import Cpp, atom, layout_name
+from .emitter import Emitter, emits_value
+from .encoding import packed_value
+from .enumerations import unchecked_position
+from .memo import memoised_entry
+from .packed import decoded, encoded, field_bits, field_mask, known_position, shift_of
+
+
+@emits_value(ir.Except)
+def except_(emitter: Emitter, node: ir.Except, context: Context) -> Cpp:
+    return _apply_updates(emitter, emitter.value(node.function, context), node.updates, 0, context)
+
+
+def _apply_updates(emitter: Emitter, value: Cpp, updates: Sequence[ir.Update], step: int, context: Context) -> Cpp:
+    """Apply the updates to `value` in turn. The first `step` keys of their paths have already been followed.
+
+    Adjacent updates with the same key, as in `![p].a = 1, ![p].b = 2`, copy the outer function only once.
+    """
+    merges = emitter.optimisations.merged_except
+    while updates:
+        first, count = updates[0], 1
+        if step == len(first.path):
+            value = emitter.value(first.value, context.bind({first.at: atom(value)}))
+        elif (packed := _update_packed(emitter, value, first, step, context)) is not None:
+            value = packed
+        else:
+            while merges and count < len(updates) and _share_key(first, updates[count], step):
+                count += 1
+            value = _update_boxed(emitter, value, updates[:count], step, context)
+        updates = updates[count:]
+    return value
+
+
+def _share_key(one: ir.Update, other: ir.Update, step: int) -> bool:
+    """Return True if both paths have the same key at `step` and continue after it."""
+    return step + 1 < min(len(one.path), len(other.path)) and _is_same_key(one.path[step], other.path[step])
+
+
+def _is_same_key(one: ir.Expr, other: ir.Expr) -> bool:
+    if isinstance(one, ir.LocalRef) and isinstance(other, ir.LocalRef):
+        return one.local is other.local
+    if isinstance(one, ir.Literal) and isinstance(other, ir.Literal):
+        return type(one.value) is type(other.value) and one.value == other.value
+    if isinstance(one, ir.FunctionApplication) and isinstance(other, ir.FunctionApplication):
+        return _is_same_key(one.function, other.function) and _is_same_key(one.arg, other.arg)
+    return False
+
+
+def _update_boxed(emitter: Emitter, function: Cpp, updates: Sequence[ir.Update], step: int, context: Context) -> Cpp:
+    """Apply updates that share their key at `step` to a boxed function."""
+    writer, coverage, first = emitter.writer, emitter.unit.coverage, updates[0]
+    old = emitter.keep(function if function.type == "V" else Cpp(function.boxed)).expr
+    key = emitter.keep(emitter.value(first.path[step], context)).boxed
+    is_last = step + 1 == len(first.path)
+    is_safe = is_last and not isinstance(first.value, ir.VariableRef) and emitter.is_safe(first.value, context)
+    if is_safe and function.kind != "seq":
+        hit = emitter.unit.hit(None if coverage is None else coverage.missing(first))
+        return emitter.keep(Cpp(call("updated", old, key, emitter.value(first.value, context).boxed, hit)))
+    result = writer.let(emitter.name("w", is_mutable=True), old)
+    with writer.if_(call("is_sequence_updated" if function.kind == "seq" else "is_updated", old, key)):
+        entry = emitter.keep(Cpp(call("apply", old, key), None, is_last))
+
+        def emit() -> Expr:
+            return _apply_updates(emitter, entry, updates, step + 1, context).boxed
+
+        memoised = None if is_last or step else memoised_entry(emitter, entry.expr, updates, step + 1, context, emit)
+        writer.set(result, call("updated", old, key, memoised or emit()))
+    if coverage is not None:
+        with writer.else_():
+            for update in updates:
+                emitter.record(coverage.missing(update), holds=True)
+    return Cpp(result, None, True)
+
+
+def _update_packed(emitter: Emitter, function: Cpp, update: ir.Update, step: int, context: Context) -> Cpp | None:
+    """Apply an update to a packed function.
+
+    Return None if the function is not packed, or if the key is not constant and the fields differ in layout.
+    """
+    layout, writer = function.kind, emitter.writer
+    if not isinstance(layout, Array):
+        return None
+    position = known_position(emitter, layout, update.path[step], context)
+    if position is None and layout.common is None:
+        return None
+    function = emitter.keep(function)
+
+    def with_field(part: Layout, shift: Expr) -> Expr:
+        old = decoded(part, field_bits(part, function.expr, shift), simple=True)
+        if step + 1 < len(update.path):
+            new = encoded(part, _apply_updates(emitter, old, [update], step + 1, context))
+        else:
+            new = packed_value(emitter, update.value, part, context.bind({update.at: atom(old)}))
+        return call("with_field", function.expr, shift, field_mask(part), new)
+
+    if position is not None:
+        return Cpp(with_field(layout.parts[position], Const(layout.shifts[position])), layout)
+    key = emitter.keep(emitter.value(update.path[step], context))
+    unchecked = unchecked_position(emitter, layout, key)
+    if unchecked is not None:
+        return Cpp(with_field(layout.parts[0], shift_of(layout, unchecked)), layout)
+    at = writer.let(emitter.name("p", "i64"), _position_or_negative(layout, key))
+    result = writer.let(emitter.name("w", "u64", is_mutable=True), function.expr)
+    with writer.if_(call("LIKELY", prim("{} >= 0", at))):
+        writer.set(result, with_field(layout.parts[0], shift_of(layout, at)))
+    with writer.else_():
+        writer.do(call("no_place_to_change", layout_name(layout), function.expr, key.boxed))
+        if emitter.unit.coverage is not None:
+            emitter.record(emitter.unit.coverage.missing(update), holds=True)
+    return Cpp(result, layout, True)
+
+
+def _position_or_negative(layout: Array, key: Cpp) -> Expr:
+    """Return the position of a key, which is -1 if the key is outside the domain."""
+    if layout.low is not None and key.kind == "int":
+        return call("place_in_range", key.expr, layout.low, len(layout.parts))
+    return call("place_of_key", layout_name(layout), key.boxed)

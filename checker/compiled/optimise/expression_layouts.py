@@ -1,0 +1,248 @@
+"""Predicts the layout that an expression will have in the generated code, without writing any code.
+
+The generator asks before it emits an operand, because it chooses between packed and boxed operations up front.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Sequence
+from math import prod
+
+from ....model.semantics import ir
+from ....model.structs import Struct
+from ....model.values.core import ModelValue, Value, domain_of
+from ...codegen.bindings import Context, Deferred, Evaluated
+from ..generate.emitter import Emitter
+from ..generate.memo import INNER
+from .layout_facts import NO_INDEX, entries_for, is_comparable_with
+from .layouts import Array, BitSet, Enumeration, Layout
+
+UNION, INTERSECTION, DIFFERENCE = SET_OPERATIONS = (r"\cup", r"\cap", "\\")
+"""The operators that can be computed on bit sets."""
+MAX_COMBINATIONS = 1 << 12
+"""The maximum size of the table that maps the fields of a record or tuple to its index in an enumeration."""
+
+
+def deferred_of(node: ir.Argument, context: Context) -> Deferred | None:
+    """Return the lazy expression that a name is bound to, primed if the name is. Return None for any other node."""
+    if isinstance(node, ir.LocalRef):
+        binding = context.env.get(node.local)
+    elif isinstance(node, ir.Call) and not node.args:
+        binding = context.env.get(node.target)
+    else:
+        return None
+    if not isinstance(binding, Deferred):
+        return None
+    return Deferred(binding.expr, binding.context.primed_if(context.primed))
+
+
+def known_value(emitter: Emitter, node: ir.Argument, context: Context) -> Value | None:
+    """Return the value of an expression if it is known at translation time, else None."""
+    if isinstance(node, (ir.Lambda, ir.OperatorRef)):
+        return None
+    if isinstance(node, ir.LocalRef):
+        binding = context.env.get(node.local)
+        return known_value(emitter, binding.expr, binding.context) if isinstance(binding, Deferred) else None
+    return emitter.constant_value(node) if emitter.unit.folds else None
+
+
+def layout_of(emitter: Emitter, node: ir.Argument, context: Context) -> Layout | None:
+    """Return the layout that an expression will be emitted with, or None if its syntax does not determine one."""
+    deferred = deferred_of(node, context)
+    if deferred is not None:
+        return layout_of(emitter, deferred.expr, deferred.context)
+    match node:
+        case ir.VariableRef():
+            return emitter.layout(node.variable.index, primed=context.primed)
+        case ir.Prime():
+            return layout_of(emitter, node.expr, context.under_prime())
+        case ir.LocalRef():
+            binding = context.env.get(node.local)
+            return kind if isinstance(binding, Evaluated) and isinstance(kind := binding.value.kind, Layout) else None
+        case ir.FunctionApplication():
+            return _layout_of_application(emitter, node, context)
+        case ir.Except():
+            return layout_of(emitter, node.function, context)
+        case ir.SetFilter() if not node.bound.is_tuple and not emitter.is_lazy_set(node.bound.set, context):
+            layout = layout_of(emitter, node.bound.set, context)
+            return layout if isinstance(layout, BitSet) else None
+        case ir.Choose() if not node.bound.is_tuple:
+            layout = layout_of(emitter, node.bound.set, context)
+            return layout.element if isinstance(layout, BitSet) and isinstance(layout.element, Enumeration) else None
+        case ir.Call() if not isinstance(node.target, ir.Local):
+            layout = _layout_of_state_function(emitter, node, context)
+            if layout is not None:
+                return layout
+            inlined = emitter.inlined(node, context)
+            return None if inlined is None else layout_of(emitter, *inlined)
+        case ir.Builtin() if node.operator.name in SET_OPERATIONS:
+            return layout_of_set_operation(emitter, node, context)
+        case _:
+            return None
+
+
+def _layout_of_application(emitter: Emitter, node: ir.FunctionApplication, context: Context) -> Layout | None:
+    function, key = layout_of(emitter, node.function, context), known_value(emitter, node.arg, context)
+    if isinstance(function, Enumeration) and key is not None:
+        return layout_of_entries(emitter, function.entries_at(key) or ())
+    if isinstance(function, Array):
+        position = None if key is None else function.position(key)
+        return function.common if position is None else function.parts[position]
+    known = known_value(emitter, node.function, context)
+    if known is None:
+        return None
+    return layout_of_entries(emitter, entries_for(known, layout_of(emitter, node.arg, context)) or ())
+
+
+def _layout_of_state_function(emitter: Emitter, node: ir.Call, context: Context) -> Layout | None:
+    """Return the layout of a call to a top-level definition without parameters."""
+    if node.args or node.target in context.env:
+        return None
+    target = emitter.program.resolve(node.target)
+    return emitter.unit.layout_of_definition(target) if isinstance(target, ir.Definition) else None
+
+
+def layout_of_entries(emitter: Emitter, entries: Sequence[Value | None]) -> Enumeration | None:
+    """Return the enumeration of a lookup table's entries, or None unless they are strings and model values."""
+    present = [entry for entry in entries if entry is not None]
+    if not present or not {type(entry) for entry in present} <= {str, ModelValue}:
+        return None
+    layout = emitter.unit.layouts.of_values(present)
+    return layout if layout is not None and layout.count <= NO_INDEX else None
+
+
+# --- bit sets --------------------------------------------------------------------------------------------------------
+
+
+def layout_of_set_operation(emitter: Emitter, node: ir.Builtin, context: Context) -> BitSet | None:
+    """Return the layout of a union, intersection or difference, or None if it cannot be computed on bit sets."""
+    left, right = (layout_of(emitter, arg, context) for arg in node.args)
+    known = left if isinstance(left, BitSet) else right
+    if not isinstance(known, BitSet):
+        return _layout_of_constant_difference(emitter, node, context)
+    if not known.is_comparable:
+        return None
+    is_union, is_difference = node.operator.name == UNION, node.operator.name == DIFFERENCE
+    for arg, layout, is_left in zip(node.args, (left, right), (True, False), strict=True):
+        is_whole = is_union or (is_difference and is_left)
+        if layout is not known and not is_bit_set(emitter, arg, known, context, is_whole=is_whole):
+            return None
+    return known
+
+
+def _layout_of_constant_difference(emitter: Emitter, node: ir.Builtin, context: Context) -> BitSet | None:
+    """Return the layout of `S \\ {x, ...}` for a constant set S."""
+    value = known_value(emitter, node.args[0], context) if node.operator.name == DIFFERENCE else None
+    element = None if value is None else emitter.unit.layouts.of_set(value)
+    if element is None or not element.is_comparable or not isinstance(node.args[1], ir.SetEnumeration):
+        return None
+    return _bit_set_of(emitter, element)
+
+
+def layout_of_enumerated_sets(emitter: Emitter, layout: Layout | None) -> BitSet | None:
+    """Return a bit set layout that holds every value of an enumeration of sets, or None if there is none."""
+    if not isinstance(layout, Enumeration) or not all(type(value) is frozenset for value in layout.values):
+        return None
+    element = emitter.unit.layouts.of_set(frozenset[Value]().union(*layout.values))
+    return None if element is None or not element.is_comparable else _bit_set_of(emitter, element)
+
+
+def _bit_set_of(emitter: Emitter, element: Enumeration) -> BitSet | None:
+    return emitter.unit.layouts.bit_set_of(element) if emitter.optimisations.bit_sets else None
+
+
+def is_set_operation(emitter: Emitter, node: ir.Builtin, layout: BitSet, context: Context) -> bool:
+    """Return True if `node` is a union, intersection or difference that can be computed in the given layout."""
+    name = node.operator.name
+    if not layout.is_comparable or name not in SET_OPERATIONS:
+        return False
+    left, right = node.args
+    return is_bit_set(emitter, left, layout, context, is_whole=True) and is_bit_set(
+        emitter, right, layout, context, is_whole=name == UNION
+    )
+
+
+def is_bit_set(emitter: Emitter, node: ir.Argument, layout: BitSet, context: Context, *, is_whole: bool) -> bool:
+    """Return True if the set `node` can be emitted in the given layout.
+
+    With `is_whole`, every element needs a bit. Otherwise elements without one may be dropped, as in an intersection.
+    """
+    if layout_of(emitter, node, context) is layout:
+        return True
+    value = known_value(emitter, node, context)
+    if value is not None:
+        return is_comparable_with(layout.element, value) and (not is_whole or layout.encode(value) is not None)
+    if isinstance(node, ir.SetMap) and is_whole:
+        inner = context.bind({local: INNER for bound in node.bounds for local in bound.locals})
+        return constructor_of(emitter, node.element, layout.element, inner) is not None
+    if not isinstance(node, ir.SetEnumeration):
+        return False
+    return all(is_bit(emitter, element, layout, context, is_whole=is_whole) for element in node.elements)
+
+
+def is_bit(emitter: Emitter, node: ir.Expr, layout: BitSet, context: Context, *, is_whole: bool) -> bool:
+    """Return True if the element `node` can be emitted as a bit of the layout. See `is_bit_set` for `is_whole`."""
+    value = known_value(emitter, node, context)
+    if value is not None:
+        is_comparable = is_comparable_with(layout.element, frozenset({value}))
+        return is_comparable and (not is_whole or layout.element.encode(value) is not None)
+    if not is_whole or layout_of(emitter, node, context) is layout.element:
+        return True
+    return constructor_of(emitter, node, layout.element, context) is not None
+
+
+# --- records and tuples in an enumeration ----------------------------------------------------------------------------
+
+
+class Constructor(Struct):
+    """A record or tuple expression whose value can be looked up in an enumeration without building it."""
+
+    enumeration: Enumeration
+    fields: tuple[tuple[Value, ir.Expr], ...]
+    known: dict[Value, Value]
+    """The values of the constant fields, by key."""
+    context: Context
+    candidates: dict[int, Value]
+    """The values of the enumeration that agree with the constant fields, by index."""
+
+    def unknown(self) -> list[tuple[Value, ir.Expr]]:
+        """Return the fields that must be evaluated at run time."""
+        return [(key, node) for key, node in self.fields if key not in self.known]
+
+    @property
+    def combinations(self) -> int:
+        """The number of ways to combine the candidates' values for the unknown fields."""
+        return prod(len(self.choices(key)) for key, _ in self.unknown())
+
+    def choices(self, key: Value) -> list[Value]:
+        """Return the distinct values that the candidates have in one field."""
+        return list(dict.fromkeys(value[value[0][key]] for value in self.candidates.values()))
+
+
+def constructor_of(emitter: Emitter, node: ir.Argument, element: Layout, context: Context) -> Constructor | None:
+    """Match a record or tuple expression, or a name of one, against an enumeration. Return None if it does not fit."""
+    deferred = deferred_of(node, context)
+    if deferred is not None:
+        return constructor_of(emitter, deferred.expr, element, deferred.context)
+    match node:
+        case ir.Call() if not isinstance(node.target, ir.Local):
+            inlined = emitter.inlined(node, context)
+            return None if inlined is None else constructor_of(emitter, inlined[0], element, inlined[1])
+        case ir.Record():
+            fields = tuple(node.fields)
+        case ir.Tuple():
+            fields = tuple(enumerate(node.elements, 1))
+        case _:
+            return None
+    if not isinstance(element, Enumeration) or not element.is_comparable or not emitter.unit.folds:
+        return None
+    values = ((key, known_value(emitter, item, context)) for key, item in fields)
+    known = {key: value for key, value in values if value is not None}
+    domain = domain_of(frozenset(key for key, _ in fields))
+    candidates = {
+        index: value
+        for index, value in enumerate(element.values)
+        if type(value) is tuple and value[0] is domain and all(value[domain[key]] == one for key, one in known.items())
+    }
+    found = Constructor(element, fields, known, context, candidates)
+    return found if candidates and found.combinations <= MAX_COMBINATIONS and element.count <= NO_INDEX else None

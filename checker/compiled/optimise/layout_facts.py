@@ -1,0 +1,90 @@
+"""Static facts about the values of a layout: whether TLC can compare them, and which constant sets contain them.
+
+TLC reports an error when it compares values of different kinds, such as a string and an integer. An operation on packed
+values never fails, so the generator may use one only where TLC would not fail either.
+"""
+
+from __future__ import annotations
+
+from ....model.values.core import BOOLEANS, Value
+from ....model.values.sets import FunctionSet, Infinite, Interval, RecordSet, Subset, as_frozenset, is_member
+from ...interpreted.runtime import EVALUATION_FAILURES
+from .layouts import MAX_BITS, Array, BitSet, Booleans, Enumeration, Integers, Layout, is_enumerable, is_untyped
+
+NO_INDEX = 255
+"""Marks a missing entry in a table of bytes. An enumeration whose indices such a table holds has fewer values."""
+
+
+def is_comparable_with(layout: Layout, values: Value) -> bool:
+    """Return True if TLC can compare every value of a layout with every element of the constant set `values`."""
+    if not is_enumerable(values):
+        return False
+    if (
+        layout.is_comparable
+        and isinstance(layout, Enumeration)
+        and all(layout.encode(one) is not None for one in as_frozenset(values))
+    ):
+        return True
+    kinds = {type(element) for element in as_frozenset(values) if not is_untyped(element)}
+    if isinstance(layout, Enumeration):
+        kinds |= {type(element) for element in layout.values if not is_untyped(element)}
+    elif isinstance(layout, Integers):
+        kinds.add(int)
+    else:
+        return False
+    return len(kinds) <= 1 and kinds <= {str, int}
+
+
+def members_of(layout: Layout, values: Value) -> int | None:
+    """Return the bit set of a layout's values that are in a constant set, or None if a membership test may fail."""
+    if layout.count > MAX_BITS:
+        return None
+    if is_comparable_with(layout, values):
+        return layout.bit_set(as_frozenset(values))
+    if not isinstance(layout, Enumeration) or not layout.is_comparable:
+        return None
+    members = [_is_member(value, values) for value in layout.values]
+    return None if None in members else sum(1 << index for index, is_in in enumerate(members) if is_in)
+
+
+def is_within(layout: Layout, values: Value) -> bool:
+    """Return True if the structure of a layout proves that all its values are in the constant set `values`."""
+    match layout, values:
+        case Enumeration(), _:
+            return all(_is_member(value, values) for value in layout.values)
+        case Booleans(), frozenset():
+            return values >= BOOLEANS
+        case Integers(), Interval():
+            return values.low <= layout.low and layout.high <= values.high
+        case Integers(), Infinite():
+            return values.name == "Int" or (values.name == "Nat" and layout.low >= 0)
+        case BitSet(), Subset():
+            return is_within(layout.element, values.base)
+        case Array(), FunctionSet():
+            return layout.is_over(values.domain) and all(is_within(part, values.range) for part in set(layout.parts))
+        case Array(), RecordSet():
+            parts = zip(layout.parts, values.sets, strict=False)
+            return values.domain is layout.domain and all(is_within(part, of_field) for part, of_field in parts)
+        case _:
+            return False
+
+
+def _is_member(value: Value, values: Value) -> bool | None:
+    """Test membership in a set, which may be lazy. Return None if the test fails with an error."""
+    try:
+        return is_member(value, values)
+    except EVALUATION_FAILURES:
+        return None
+
+
+def is_covered(inner: Layout | str | None, outer: Layout) -> bool:
+    """Return True if `inner` is an enumeration and `outer` can hold all its values."""
+    return isinstance(inner, Enumeration) and all(outer.encode(value) is not None for value in inner.values)
+
+
+def entries_for(function: Value, keys: Layout | str | None) -> list[Value] | None:
+    """Apply a constant function to each value of the enumeration `keys`. Return None if one is outside its domain."""
+    if type(function) is not tuple or not isinstance(keys, Enumeration):
+        return None
+    domain = function[0]
+    return [function[domain[key]] for key in keys.values] if all(key in domain for key in keys.values) else None
