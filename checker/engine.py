@@ -22,20 +22,20 @@ class Limits(Struct, eq=True):
 class Interruption(Struct, frozen=False):
     """A request to stop, set by a signal handler.
 
-    Where `is_heeded`, the search looks at it and stops after the state at hand. Elsewhere the handler has to raise.
+    Where `is_polled`, the search looks at it and stops after the state at hand. Elsewhere the handler has to raise.
     """
 
     is_requested: bool = False
-    is_heeded: bool = False
+    is_polled: bool = False
 
     @contextmanager
-    def heeded(self, *, is_heeded: bool = True) -> Iterator[None]:
+    def polled(self, *, is_polled: bool = True) -> Iterator[None]:
         """Meanwhile the search looks at `is_requested`, or does not."""
-        before, self.is_heeded = self.is_heeded, is_heeded
+        before, self.is_polled = self.is_polled, is_polled
         try:
             yield
         finally:
-            self.is_heeded = before
+            self.is_polled = before
 
 
 class Interrupted(KeyboardInterrupt):

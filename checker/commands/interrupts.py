@@ -89,7 +89,7 @@ class StopRequests:
             self._interruption.is_requested = True
             if is_first and self._is_reporting:
                 return
-            if is_first and self._interruption.is_heeded:
+            if is_first and self._interruption.is_polled:
                 if number == signal.SIGINT:
                     with suppress(OSError):
                         os.write(2, NOTICE)  # a stream may be in the midst of writing

@@ -27,7 +27,6 @@ from .program import Program, State, Values
 from .recording import Recording
 from .runtime import EVALUATION_FAILURES
 from .search import Search, behaviour
-from .temporal import Superseded
 
 UNLABELLED = -1
 """The label of a stuttering step."""
@@ -37,7 +36,7 @@ PER_LOOK = 256
 
 
 def recorded_behaviours(
-    program: Program, search: Search, recording: Recording, is_superseded: Callable[[], bool]
+    program: Program, search: Search, recording: Recording, poll: Callable[[], None] = lambda: None
 ) -> Behaviours:
     """Those of a search that this engine has made."""
     steps = (np.array(column, np.int64) for column in (recording.origins, recording.targets, recording.labels))
@@ -45,7 +44,7 @@ def recorded_behaviours(
     parents = np.array(search.parents, np.int64)
     reached = search.states if followings is None else [*search.states, *followings]
     graph = behaviour_graph(parents, *steps, has_images=followings is not None)
-    return Behaviours(program, reached, *graph, is_superseded=is_superseded)
+    return Behaviours(program, reached, *graph, poll=poll)
 
 
 def behaviour_graph(
@@ -85,8 +84,8 @@ class Behaviours:
     """For each edge which of `reached` it leads to."""
     failed_at: int | None = None
     """The state, or the first state of the step, on which an evaluation failed."""
-    is_superseded: Callable[[], bool] = lambda: False
-    """Whether evaluations are to end by Superseded."""
+    poll: Callable[[], None] = lambda: None
+    """Called between batches of evaluations. It raises an exception if another engine takes over."""
     _columns: dict[int, Numbers] = field(default_factory=dict)
     _valuation: Valuation = field(init=False)
 
@@ -194,8 +193,7 @@ class Behaviours:
 
     def _tested(self, test: Callable[[int], bool], items: list[int]) -> Iterator[bool]:
         for start in range(0, len(items), PER_LOOK):
-            if self.is_superseded():
-                raise Superseded
+            self.poll()
             yield from map(test, items[start : start + PER_LOOK])
 
     def _test(self, program: Program, expr: ir.Expr, values: Values, on_steps: bool) -> Callable[[int], bool]:

@@ -28,6 +28,7 @@ from ..engine import Checkpointing, Options
 from ..result import Verdict
 from ..runs.checkpoint_header import (
     FILE,
+    INTERPRETED,
     check_header,
     computed_strings,
     has_names,
@@ -88,8 +89,8 @@ class Checkpoints:
     def is_interrupted(self) -> bool:
         return self.checkpointing.interruption.is_requested
 
-    def heeded(self) -> AbstractContextManager[None]:
-        return self.checkpointing.interruption.heeded()
+    def polled(self) -> AbstractContextManager[None]:
+        return self.checkpointing.interruption.polled()
 
     def is_due(self, now: float) -> bool:
         return now - self._written >= self.checkpointing.minutes * SECONDS_PER_MINUTE
@@ -118,9 +119,7 @@ class Checkpoints:
             data = pickled(_contents(search))
         except NotKept as reason:
             raise not_written(folder, str(reason)) from reason
-        header = make_header(
-            "interpreted", self.problem, options_of(self.problem, self.options), strings=string_order()
-        )
+        header = make_header(INTERPRETED, self.problem, options_of(self.problem, self.options), strings=string_order())
         try:
             folder.mkdir(parents=True, exist_ok=True)
             with open_output(folder / FILE, is_durable=True) as file:
@@ -138,7 +137,7 @@ class Checkpoints:
         path = folder / FILE
         header = read_header(path)
         data = path.read_bytes().partition(b"\n")[2]
-        check_header(header, path, "interpreted", self.problem, options_of(self.problem, self.options), data)
+        check_header(header, path, INTERPRETED, self.problem, options_of(self.problem, self.options), data)
         is_restored = _restore_if_valid(search, header, data, self.new_identity)
         self.warnings.extend(warnings_about(header, path) if is_restored else [restart_warning(path)])
         return is_restored

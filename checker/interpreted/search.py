@@ -70,7 +70,7 @@ class Checkpoints(Protocol):
     @property
     def is_interrupted(self) -> bool: ...
 
-    def heeded(self) -> AbstractContextManager[None]:
+    def polled(self) -> AbstractContextManager[None]:
         """While `is_interrupted` is looked at between two states."""
         ...
 
@@ -80,6 +80,23 @@ class Checkpoints(Protocol):
 
     def restore(self, search: Search) -> bool:
         """Bring a search that has not begun to where another had come; whether there is anything to go on from."""
+        ...
+
+
+class Handover(Protocol):
+    """Lets another engine replace a running search (see `runs.handover`)."""
+
+    @property
+    def is_expected(self) -> bool:
+        """True while the other engine may still take over."""
+        ...
+
+    def search_starts(self) -> None:
+        """Note that the code is generated, and that the first state comes next."""
+        ...
+
+    def poll(self) -> None:
+        """Raise an exception that abandons the search if the other engine is ready. Call this often."""
         ...
 
 
@@ -95,6 +112,7 @@ class Search(Struct, frozen=False):
     keep_going: bool = False
     """Whether to go on after a violated invariant or action property."""
     checkpoints: Checkpoints | None = None
+    handover: Handover | None = None
     goes_on: Callable[[int], bool] = lambda _: True
     """Asked whenever a level has been expanded, with the number of states found."""
     findings: list[Finding] = field(default_factory=list)
@@ -158,6 +176,8 @@ class Search(Struct, frozen=False):
         enumerate_init = self.program.compile_init(problem.init)
         successors = self.program.compile_next(problem.next)
         self.generated_by.extend([0] * (len(self.program.labels) - len(self.generated_by)))
+        if self.handover is not None:
+            self.handover.search_starts()
         if self.checkpoints is None or not self.checkpoints.restore(self):
             try:
                 self._initial_states(enumerate_init)
@@ -167,7 +187,7 @@ class Search(Struct, frozen=False):
                 return False
         self.has_begun = True
         self.level = self.stats.depth
-        with self.checkpoints.heeded() if self.checkpoints is not None else nullcontext():
+        with self.checkpoints.polled() if self.checkpoints is not None else nullcontext():
             return self._levels(successors)
 
     def _levels(self, successors: Callable[..., None]) -> bool:
@@ -195,6 +215,8 @@ class Search(Struct, frozen=False):
             return True
         if self.checkpoints is not None and self.checkpoints.is_interrupted:
             return True
+        if self.handover is not None:
+            self.handover.poll()
         return (
             limits.max_depth is not None
             and self.position == self.level_end
@@ -312,6 +334,8 @@ class Search(Struct, frozen=False):
         self._tell_figures(time.monotonic())
         if self.checkpoints is not None and self.checkpoints.is_interrupted:
             raise Cut
+        if self.handover is not None:
+            self.handover.poll()
 
     def _tell_figures(self, now: float) -> None:
         if self.observer is not None and now - self._reported >= REPORT_SECONDS:

@@ -74,10 +74,6 @@ class _Violated(Exception):
         self.violated = violated
 
 
-class _Interrupted(Exception):
-    pass
-
-
 class RandomBehaviours(Struct, frozen=False):
     """One simulation. Its figures: behaviours begun, states generated, the length of the longest behaviour."""
 
@@ -85,8 +81,8 @@ class RandomBehaviours(Struct, frozen=False):
     simulation: Simulation
     observer: Observer | None
     predicates: Predicates
-    is_interrupted: Callable[[], bool] = lambda: False
-    """Asked after each step whether to end there."""
+    poll: Callable[[], None] = lambda: None
+    """Called after each step. It raises an exception if another engine takes over."""
     stats: Stats = field(default_factory=lambda: Stats(behaviours=0))
     behaviour: list[Visit] = field(default_factory=list)
     pending: tuple[State, int] | None = None
@@ -132,8 +128,6 @@ class RandomBehaviours(Struct, frozen=False):
         try:
             with self.program.registers.searching(self):
                 self._behaviours(successors)
-        except _Interrupted:
-            return None
         except _Violated as found:
             shown = self.so_far()
             assert shown is not None
@@ -218,8 +212,7 @@ class RandomBehaviours(Struct, frozen=False):
         return [tuple(self.program.interned[value] for value in state) for state in initial]
 
     def _look_up(self) -> None:
-        if self.is_interrupted():
-            raise _Interrupted
+        self.poll()
         now = time.monotonic()
         if self.observer is not None and now - self._reported >= REPORT_SECONDS:
             self._reported = now

@@ -19,10 +19,6 @@ BehavioursFor = Callable[["Branch"], "Behaviours | None"]
 """Behaviours of which one satisfies a branch if any of the search does; None where none does."""
 
 
-class Superseded(Exception):
-    """Another engine is ready to check the properties anew, and faster."""
-
-
 def temporal_violations(
     behaviours_for: BehavioursFor, search: Search, obligations: Sequence[Obligation]
 ) -> Iterator[Violation]:

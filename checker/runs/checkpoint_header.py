@@ -27,6 +27,8 @@ from ..engine import Options
 FORMAT, VERSION = "comitia checkpoint", 4
 FIRST_WITH_NAMES = 4
 OLDEST_VERSION = 2
+INTERPRETED, COMPILED = "interpreted", "compiled"
+"""The names of the engines in a header."""
 FILE = "search.checkpoint"
 WORD_BYTES = 8
 """What comes behind the line begins at a multiple of this."""
@@ -89,6 +91,11 @@ def read_header(path: Path) -> dict[str, Any]:
             got=str(header.get("version")),
         )
     return header
+
+
+def writer_of(folder: Path) -> str:
+    """Return the name of the engine that wrote the checkpoint in a folder. Raise InputError."""
+    return str(read_header(folder / FILE).get("engine"))
 
 
 def _format_of(header: Mapping[str, Any]) -> int:

@@ -7,8 +7,9 @@ from pathlib import Path
 import pytest
 from comitia.checker.compiled.engine import CompiledEngine
 from comitia.checker.engine import Checkpointing, Limits, Options, Simulation
-from comitia.checker.interpreted.engine import InterpretedEngine, Run
+from comitia.checker.interpreted.engine import InterpretedEngine
 from comitia.checker.result import CheckResult, Verdict
+from comitia.checker.runs.run import Run
 from comitia.model.problem import Problem
 from comitia.model.values import from_itf, set_string_order, show
 

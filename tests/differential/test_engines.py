@@ -10,14 +10,16 @@ from random import Random
 
 import pytest
 from comitia.checker.catalog import catalog, find_target
-from comitia.checker.compiled.engine import CompiledEngine, CompiledRun
+from comitia.checker.compiled.driver.compilation import Compilation
+from comitia.checker.compiled.engine import CompiledEngine
 from comitia.checker.compiled.generate.unit import Unit
-from comitia.checker.engine import Limits, Options
-from comitia.checker.interpreted.engine import InterpretedEngine, Run, concluded
+from comitia.checker.engine import Options
+from comitia.checker.interpreted.engine import InterpretedEngine
 from comitia.checker.interpreted.interning import InternTable
 from comitia.checker.interpreted.program import FAILURES, Program
 from comitia.checker.loading import load_problem
 from comitia.checker.result import CheckResult, Verdict
+from comitia.checker.runs.run import Run
 from comitia.model import values
 from comitia.model.diagnostics import SpecError
 
@@ -230,15 +232,11 @@ After == LET all == TLCGet("stats")
 # --- expressions -----------------------------------------------------------------------------------------------------
 
 
-class _Unfolded(CompiledRun):
-    """A run in which constant expressions are evaluated by the compiled search."""
-
-    def unit(self) -> Unit:
-        return Unit(
-            self.program,
-            optimisations=self.program.optimisations.without("constant_folding"),
-            creates_strings=self.creates_strings,
-        )
+def _unit_without_folding(compilation: Compilation) -> Unit:
+    """Create a generator that leaves constant expressions to the compiled search."""
+    program = compilation._run.program
+    optimisations = program.optimisations.without("constant_folding")
+    return Unit(program, optimisations=optimisations, creates_strings=compilation.creates_strings)
 
 
 @pytest.mark.parametrize("all_of_tlc", [False, True])
@@ -335,8 +333,9 @@ def _checked(batch: list[str], expected: list[str | None], folder: Path) -> Chec
     file = folder / "Expressions.tla"
     file.write_text(_module(batch, f"k \\in 0..{len(batch) - 1}", f"CASE {cases}"), encoding="utf-8")
     file.with_suffix(".cfg").write_text("INIT Init\nNEXT Next\nINVARIANT Inv\n")
-    run = _Unfolded(load_problem(find_target(str(file))), None, Options(vacuity=False), 1)
-    return concluded(run, lambda run: run.check(Limits()))
+    with pytest.MonkeyPatch.context() as patch:
+        patch.setattr(Compilation, "make_unit", _unit_without_folding)
+        return CompiledEngine().check(load_problem(find_target(str(file))), options=Options(vacuity=False))
 
 
 _ESCAPES = {"\\": "\\\\", '"': '\\"', "\n": "\\n", "\t": "\\t", "\r": "\\r", "\f": "\\f"}

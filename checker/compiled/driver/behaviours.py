@@ -112,7 +112,7 @@ class RecordedStates(Sequence[State]):
         return value
 
 
-class CompiledSearch(Struct, frozen=False):
+class RecordedSearch(Struct, frozen=False):
     """A compiled search that came to its end, as it is asked about the branches of temporal properties.
 
     `labels` are the program's, by the number that the search has for them.

@@ -25,6 +25,7 @@ from ...engine import Checkpointing, Options
 from ...interpreted.checkpoint import literal_strings
 from ...interpreted.program import Program
 from ...runs.checkpoint_header import (
+    COMPILED,
     FILE,
     check_header,
     computed_strings,
@@ -46,7 +47,6 @@ from ..optimise.layouts import Layouts
 from .process import Saving
 from .stored_layouts import adopt_layouts, describe_layouts
 
-ENGINE = "compiled"
 WORD_BYTES = 8
 GRAPH_OPTIONS = ("--dump", "--why")
 """The header has both set if the file holds the behaviour graph, for whatever reason."""
@@ -58,7 +58,7 @@ def adopt_string_order(program: Program, folder: Path) -> None:
     Call this before anything is evaluated. Raises InputError.
     """
     problem, header = program.problem, read_header(folder / FILE)
-    check_header(header, folder / FILE, ENGINE, problem, {}, b"")
+    check_header(header, folder / FILE, COMPILED, problem, {}, b"")
     stored = header["strings"]
     if not has_names(header):  # the older versions ordered computed strings arbitrarily
         stored = stored[: len(stored) - len(computed_strings(stored, problem))]
@@ -99,7 +99,7 @@ class Checkpoints:
             return None
         path = self.checkpointing.resume / FILE
         header = self._header = read_header(path)
-        check_header(header, path, ENGINE, self.problem, self.required, b"")
+        check_header(header, path, COMPILED, self.problem, self.required, b"")
         self.creates_strings = header.get("ordered", False)
         return header["layouts"]
 
@@ -125,7 +125,7 @@ class Checkpoints:
                 resume, numbers = path, self._renumbering(self._header, path, unit, labels, points)
                 self.warnings = warnings_about(self._header, path)
         header = make_header(
-            ENGINE,
+            COMPILED,
             self.problem,
             self.options,
             byte_order=sys.byteorder,
@@ -196,8 +196,3 @@ def _has_made_names(path: Path) -> bool:
     with path.open("rb") as file:
         file.readline()
         return any(file.read(2 * WORD_BYTES)[WORD_BYTES:])
-
-
-def writer_of(folder: Path) -> str:
-    """The engine that wrote the checkpoint of a folder. Raises InputError."""
-    return str(read_header(folder / FILE).get("engine"))

@@ -26,6 +26,7 @@ from ...liveness.tableau import tableau
 from ..generate.temporal import Key, key_of
 from ..optimise.fair_actions import Labelled
 from .process import SearchProcess
+from .replay import beyond
 
 NUMBER = "I"
 NO_TRUTHS = 0xFFFFFFFF
@@ -68,8 +69,6 @@ class Suspicion(Struct):
     def unfounded(self) -> Exception:
         """The error where the interpreter does not find it so."""
         if self.fault is not None:
-            from .replay import beyond
-
             return beyond(*self.fault)
         return AssertionError("the compiled engine finds a violation in behaviours that the interpreter finds right")
 

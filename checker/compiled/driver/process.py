@@ -224,7 +224,7 @@ class SearchProcess:
     def _failure(self, status: int, last: dict[str, Any]) -> SpecError:
         _require_no_contradiction(last)
         if last.get("fault") == "checkpoint" and self.saving is not None and self.saving.resume is not None:
-            from ...runs.checkpoint_header import damaged
+            from ...runs.checkpoint_header import damaged  # loaded only with checkpoints
 
             path, reason = self.saving.resume, last["what"]
             if reason == NUMBERED_DIFFERENTLY:

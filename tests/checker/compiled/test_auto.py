@@ -5,14 +5,16 @@ from __future__ import annotations
 from pathlib import Path
 
 import pytest
-from comitia.checker.compiled import auto
 from comitia.checker.compiled.auto import AutoEngine
 from comitia.checker.compiled.engine import CompiledEngine
 from comitia.checker.compiled.toolchain import build
 from comitia.checker.compiled.toolchain.translation import Translation
 from comitia.checker.engine import Options, Simulation
-from comitia.checker.interpreted.engine import InterpretedEngine, Run
+from comitia.checker.interpreted.engine import InterpretedEngine
+from comitia.checker.interpreted.search import Search
 from comitia.checker.result import CheckResult
+from comitia.checker.runs import handover
+from comitia.checker.runs.run import Run
 
 from ..interpreted.models import behaviour, problem
 
@@ -37,7 +39,7 @@ CONFIG = "CONSTANT Limit = 1000\nINIT Init\nNEXT Next\n"
 @pytest.fixture(autouse=True)
 def at_once(monkeypatch: pytest.MonkeyPatch) -> None:
     """What is compiled is waited for, so that it is known which engine comes to the verdict."""
-    monkeypatch.setattr(auto, "Thread", _Now)
+    monkeypatch.setattr(handover, "Thread", _Now)
 
 
 class _Now:
@@ -89,7 +91,7 @@ def test_properties_that_take_long_are_left_to_the_compiled_search(
 ) -> None:
     """Also where the interpreted search is over, or has stopped to check them on what it has found."""
     monkeypatch.setattr(Run, "first_early_check", early)
-    monkeypatch.setattr(auto._Handover, "is_interrupted", False)
+    monkeypatch.setattr(Search, "_is_stopped", lambda search: False)
     result = check(tmp_path, "PROPERTY Again")
     assert (result.engine, str(result.verdict), result.stats.distinct) == ("compiled", "pass", 1000)
 
@@ -195,9 +197,9 @@ def test_the_interpreter_pauses_for_a_short_build_if_its_queue_is_long(
         def join(self, timeout=None):
             self.waits += 1
 
-    monkeypatch.setattr(auto, "Thread", EndsWhenAwaited)
-    monkeypatch.setattr(auto, "ENDING_RATIO", 1)
-    monkeypatch.setattr(auto, "PAUSE_SECONDS", 3600)
+    monkeypatch.setattr(handover, "Thread", EndsWhenAwaited)
+    monkeypatch.setattr(handover, "ENDING_RATIO", 1)
+    monkeypatch.setattr(handover, "PAUSE_SECONDS", 3600)
     monkeypatch.setattr(build, "has_runtime", lambda compiler: has_runtime)
     result = AutoEngine(1, 0.0).check(problem(tmp_path, CONFIG, CLOCK.replace("x = 0", init, 1)))
     assert (result.engine, result.stats.distinct) == (engine, 1000)

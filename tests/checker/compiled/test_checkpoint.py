@@ -12,15 +12,14 @@ from itertools import cycle
 from pathlib import Path
 
 import pytest
-from comitia.checker.compiled import auto
 from comitia.checker.compiled.auto import AutoEngine
-from comitia.checker.compiled.driver.checkpoint import writer_of
 from comitia.checker.compiled.engine import CompiledEngine
 from comitia.checker.compiled.toolchain import build
 from comitia.checker.engine import FINGERPRINTS, Checkpointing, Interruption, Limits, Options
 from comitia.checker.interpreted.engine import InterpretedEngine
 from comitia.checker.result import CheckResult, Stats, Verdict
-from comitia.checker.runs.checkpoint_header import FILE
+from comitia.checker.runs import handover
+from comitia.checker.runs.checkpoint_header import FILE, writer_of
 from comitia.model.problem import Problem
 from comitia.model.structs import replace
 
@@ -419,7 +418,7 @@ class _Now:
 @pytest.fixture
 def at_once(monkeypatch: pytest.MonkeyPatch) -> None:
     """What is compiled is waited for."""
-    monkeypatch.setattr(auto, "Thread", _Now)
+    monkeypatch.setattr(handover, "Thread", _Now)
 
 
 @pytest.mark.usefixtures("at_once")

@@ -5,11 +5,14 @@ from __future__ import annotations
 from random import Random
 
 import pytest
-from comitia.checker.compiled.engine import CompiledEngine, CompiledRun
+from comitia.checker.compiled.driver.compilation import Compilation
+from comitia.checker.compiled.driver.search import CompiledSearch
+from comitia.checker.compiled.engine import CompiledEngine
 from comitia.checker.engine import Limits, Options, Simulation
-from comitia.checker.interpreted.engine import InterpretedEngine, Run
+from comitia.checker.interpreted.engine import InterpretedEngine
 from comitia.checker.interpreted.failures import prepared_interpreter
 from comitia.checker.result import Verdict
+from comitia.checker.runs.run import Run
 from comitia.model.structs import replace
 
 from ..interpreted.models import behaviour, problem
@@ -67,7 +70,7 @@ def test_what_labels_decide(following, fairness, decided, tmp_path):
     text = FORMS.format(next=following, fairness=fairness).replace("TLC", "TLC, Json")
     posed = problem(tmp_path, "SPECIFICATION Spec PROPERTY Live", text)
     with prepared_interpreter():
-        unit, _ = CompiledRun(posed, None, Options(), 1).translated()
+        unit, _ = Compilation(Run(posed, None, Options(), CompiledSearch)).translate()
     assert {atom.kind.value for atom in unit.labelled} == decided
 
 
@@ -169,14 +172,14 @@ def test_no_verdict_if_memory_runs_out_while_a_state_is_expanded_again(tmp_path,
     text = FORMS.format(next="B(0, 1)", fairness="WF_x(B(0, 1))").replace("Live ==", "Low == y = 0\nLive ==")
     posed = problem(tmp_path, "SPECIFICATION Spec PROPERTY Live CONSTRAINT Low", text)
     assert CompiledEngine().check(posed).verdict is Verdict.PROPERTY
-    built, header = CompiledRun.built, "static void next(const V* s) {"
+    built, header = Compilation.build, "static void next(const V* s) {"
     failing = header + 'static int calls; if (calls++) throw Fault{FaultKind::MEMORY, "out of memory"};'
 
     def built_to_fail(run, translation):
         functions = [function.replace(header, failing) for function in translation.functions]
         return built(run, replace(translation, functions=functions))
 
-    monkeypatch.setattr(CompiledRun, "built", built_to_fail)
+    monkeypatch.setattr(Compilation, "build", built_to_fail)
     result = CompiledEngine().check(posed)
     assert result.verdict is Verdict.ERROR
     assert "out of memory" in str(result.error)

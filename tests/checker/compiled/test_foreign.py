@@ -9,13 +9,16 @@ from typing import Any
 
 import pytest
 from comitia.checker.compiled.auto import AutoEngine
+from comitia.checker.compiled.driver.compilation import Compilation
 from comitia.checker.compiled.driver.process import SearchProcess
-from comitia.checker.compiled.engine import CompiledEngine, CompiledRun, translation
+from comitia.checker.compiled.driver.search import CompiledSearch
+from comitia.checker.compiled.engine import CompiledEngine, translation
 from comitia.checker.compiled.toolchain import build
 from comitia.checker.engine import FINGERPRINTS, Limits, Options, Simulation
 from comitia.checker.interpreted.engine import InterpretedEngine
 from comitia.checker.interpreted.failures import prepared_interpreter
 from comitia.checker.result import CheckResult, Verdict
+from comitia.checker.runs.run import Run
 from comitia.model.problem import Problem
 
 from ..interpreted.models import behaviour, problem, shown
@@ -264,7 +267,7 @@ def test_a_simulation_tells_its_figures(tmp_path: Path, both: Both) -> None:
 def test_a_search_that_is_not_answered_ends(tmp_path: Path) -> None:
     posed = problem(tmp_path, "INIT Init\nNEXT Step\nINVARIANT Late", LEVELS)
     with prepared_interpreter():
-        _, text = CompiledRun(posed, None, Options(vacuity=False), 2).translated()
+        _, text = Compilation(Run(posed, None, Options(vacuity=False), CompiledSearch)).translate()
     executable = build.build(text)
 
     def failing(_question: Mapping[str, Any]) -> bytes:

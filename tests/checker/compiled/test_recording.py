@@ -8,8 +8,9 @@ import pytest
 from comitia.checker.compiled.driver.process import SearchProcess
 from comitia.checker.compiled.engine import CompiledEngine
 from comitia.checker.engine import Limits, Options
-from comitia.checker.interpreted.engine import InterpretedEngine, Run
+from comitia.checker.interpreted.engine import InterpretedEngine
 from comitia.checker.result import Verdict
+from comitia.checker.runs.run import Run
 
 from ..interpreted.models import behaviour, problem
 from .pieces import output_of

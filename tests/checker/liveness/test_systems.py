@@ -6,8 +6,8 @@ from pathlib import Path
 from random import Random
 
 import pytest
-from comitia.checker.interpreted.engine import Run
 from comitia.checker.result import CheckResult, Verdict
+from comitia.checker.runs.run import Run
 
 from ...differential.generator.systems import (
     Formula,

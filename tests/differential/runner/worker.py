@@ -18,15 +18,17 @@ from collections.abc import Callable
 from pathlib import Path
 from random import Random
 from typing import Any
+from unittest import mock
 
 from comitia.checker.catalog import find_target
-from comitia.checker.compiled.engine import CompiledRun
+from comitia.checker.compiled.driver.compilation import Compilation
+from comitia.checker.compiled.engine import CompiledEngine
 from comitia.checker.compiled.engine import translation as translate
 from comitia.checker.compiled.toolchain import build, translation
 from comitia.checker.conformance.trace import read_trace
 from comitia.checker.conformance.validation import Validator
 from comitia.checker.engine import Limits, Options
-from comitia.checker.interpreted.engine import InterpretedEngine, concluded
+from comitia.checker.interpreted.engine import InterpretedEngine
 from comitia.checker.loading import load_problem
 from comitia.checker.result import CheckResult, StateGraph, Verdict
 from comitia.model.diagnostics import SpecError, UnsupportedModelError
@@ -75,25 +77,17 @@ def interpreted(folder: Path) -> Fields:
     return fields_of(InterpretedEngine().check(problem_in(folder), LIMITS))
 
 
-class HashingRun(CompiledRun):
-    """A compiled check that remembers the hash of the first program that it builds."""
-
-    program_hash = ""
-
-    def built(self, translation: translation.Translation) -> Path:
-        self.program_hash = self.program_hash or hash_of(translation.text)
-        return super().built(translation)
-
-
 def hash_of(text: str) -> str:
     """Hash generated code."""
     return hashlib.blake2b(text.encode(), digest_size=8).hexdigest()
 
 
 def compiled(folder: Path) -> Fields:
-    """Check the spec with the compiled engine."""
-    run = HashingRun(problem_in(folder), None, Options(), 1)
-    return fields_of(concluded(run, lambda run: run.check(LIMITS))) | {"program": run.program_hash}
+    """Check the spec with the compiled engine, and hash the first program that it builds."""
+    with mock.patch.object(Compilation, "build", autospec=True, side_effect=Compilation.build) as built:
+        result = CompiledEngine().check(problem_in(folder), LIMITS)
+    program = hash_of(built.call_args_list[0].args[1].text) if built.called else ""
+    return fields_of(result) | {"program": program}
 
 
 def translated(folder: Path) -> Fields:

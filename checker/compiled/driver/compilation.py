@@ -1,0 +1,143 @@
+"""Translates the model of a run to C++ and builds it. Holds the optimistic choices that a search may refute."""
+
+from __future__ import annotations
+
+from pathlib import Path
+from typing import TYPE_CHECKING
+
+from ....model.diagnostics import InputError, UnsupportedModelError
+from ....model.structs import Struct
+from ...interpreted.predicates import compile_predicates
+from ...interpreted.runtime import EVALUATION_FAILURES
+from ...runs.run import Run
+from ..generate.unit import NotCompilable, Unit
+from ..optimise import layouts
+from ..optimise.effects import Dependence, furthest
+from ..toolchain import build
+from ..toolchain.translation import Translation
+from .process import HINT, Misfit, SearchFailed, UnorderedString
+
+if TYPE_CHECKING:
+    from .checkpoint import Checkpoints
+
+
+class Built(Struct):
+    """A compiled model: the generator's state, its C++, and the executable."""
+
+    unit: Unit
+    translation: Translation
+    executable: Path
+
+
+class Compilation:
+    """Compiles the model of one run, more than once if the search refutes an assumption of the generated code."""
+
+    def __init__(self, run: Run) -> None:
+        self._run = run
+        self.packs = True
+        """True if variables of finite type are packed into bits. An encoding overflow switches this off."""
+        self.creates_strings = False
+        """True if the search has turned out to create strings, so that it must evaluate in the interpreter's order."""
+        self.checkpoints: Checkpoints | None = None
+
+    def open_checkpoints(self, *, records_graph: bool) -> None:
+        """Prepare to write checkpoints, and adopt the choices of the one to resume, if any. Raise InputError."""
+        run = self._run
+        if run.checkpointing is None:
+            return
+        from .checkpoint import Checkpoints
+
+        self.checkpoints = Checkpoints(run.checkpointing, run.problem, run.options, records_graph=records_graph)
+        packs = self.checkpoints.restore()
+        self.packs = self.packs if packs is None else packs
+        self.creates_strings = self.creates_strings or self.checkpoints.creates_strings
+
+    def compile(self) -> Built:
+        """Translate and build the model. Raise SpecError."""
+        unit, translation = self.translate()
+        return Built(unit, translation, self.build(translation))
+
+    def recompile(self, reason: Misfit | UnorderedString) -> Built:
+        """Compile the model again, without the assumption that the search has just refuted."""
+        if isinstance(reason, Misfit):
+            assert self.packs, "a value overflowed its encoding although nothing is packed"
+            self.packs = False
+        else:
+            assert not self.creates_strings, "an ordered search refused to create a string"
+            self.creates_strings = True
+        return self.compile()
+
+    def translate(self) -> tuple[Unit, Translation]:
+        """Generate the C++. Raise UnsupportedModelError if the generator does not support the model."""
+        try:
+            unit = self.make_unit()
+            return unit, unit.translation()
+        except NotCompilable as unsupported:
+            hint = "`--engine interpreted` does it"
+            raise UnsupportedModelError(str(unsupported), unsupported.span, hint=hint) from unsupported
+
+    def build(self, translation: Translation) -> Path:
+        """Return the executable for the C++. Raise SpecError if there is no compiler, or if it fails."""
+        try:
+            return build.build(translation)
+        except build.CompilerMissing as missing:
+            raise InputError(str(missing)) from missing
+        except (build.CompilationFailed, OSError) as failure:
+            message = f"the specification could not be compiled: {build.told_in_a_line(failure)}"
+            raise SearchFailed(message, hint=HINT) from failure
+
+    def require_restartable(self) -> None:
+        """Raise NotCompilable if the model has side effects, which a second search from the start would repeat."""
+        effect = furthest(self._run.program)
+        if effect.dependence is Dependence.ORDER:
+            reason = f"`{effect.name}` depends on evaluation order, so the search cannot restart in the compiled engine"
+            raise NotCompilable(reason, effect.span)
+
+    def make_unit(self) -> Unit:
+        """Create the generator for the model. Raise NotCompilable if it does not support the model."""
+        run = self._run
+        dependence = furthest(run.program).dependence
+        if dependence is Dependence.ORDER:
+            self._evaluate_constants_in_order()
+        group = run.symmetry_group()
+        packed = self._layouts(dependence, bool(group))
+        # A simulation checks no temporal property. It draws labels at random, so fairness must not split them.
+        return Unit(
+            run.program,
+            group,
+            run.program.coverage,
+            () if run.program.registers.is_simulation else run.obligations(),
+            labels_fairness=run.checkpointing is None,  # a checkpoint has one label for each action
+            layouts=packed,
+            dependence=dependence,
+            creates_strings=self.creates_strings,
+        )
+
+    def _evaluate_constants_in_order(self) -> None:
+        """Generate the Python code first, so that constants draw their random values in the interpreter's order."""
+        run, program, problem = self._run, self._run.program, self._run.problem
+        assert problem.init is not None and problem.next is not None
+        try:
+            run.make_identity()
+            compile_predicates(program)
+            program.compile_init(problem.init)
+            program.compile_next(problem.next)
+        except EVALUATION_FAILURES as failure:
+            raise run.locate(failure) from failure
+
+    def _layouts(self, dependence: Dependence, is_symmetric: bool) -> layouts.Layouts | None:
+        """Return the packed layouts of the variables, or None if states must hold general values.
+
+        SYMMETRY permutes general values only. If all evaluations are counted, or depend on each other, they must match
+        the interpreter's one for one, and code for packed values evaluates differently.
+        """
+        program = self._run.program
+        coverage = program.coverage
+        counts_all = dependence is Dependence.ORDER or (coverage is not None and coverage.everything)
+        packs = self.packs and program.optimisations.packed_states
+        if not packs or is_symmetric or counts_all or self.creates_strings:
+            return None
+        inferred = layouts.model_layouts(program.problem, program.constant_value, program.optimisations.bit_sets)
+        if self.checkpoints is not None:
+            self.checkpoints.adopt_layouts(inferred)
+        return inferred

@@ -1,0 +1,409 @@
+"""The compiled engine's part of a run: starts the executable, confirms its answer, and builds the result."""
+
+from __future__ import annotations
+
+import time
+from collections.abc import Callable, Sequence
+from contextlib import nullcontext, suppress
+from functools import cache
+from pathlib import Path
+from typing import TYPE_CHECKING
+
+from ....model.semantics import ir
+from ....model.structs import Struct, replace
+from ...engine import Limits, Simulation
+from ...interpreted.predicates import Predicates, compile_predicates
+from ...interpreted.recording import state_graph
+from ...interpreted.reduction import Exact
+from ...interpreted.runtime import EVALUATION_FAILURES
+from ...interpreted.search import UNNAMED_ACTION, Search
+from ...interpreted.temporal import BehavioursFor
+from ...result import CheckResult, Fingerprints, StateGraph, Stats, Verdict, Violation
+from ...runs.assumptions import check_assumptions
+from ...runs.run import Run
+from ...runs.temporal import TemporalCheck
+from ..generate.unit import Unit
+from ..optimise.effects import Dependence
+from . import process
+from .answer import Answer, Known, contradiction
+from .callbacks import NO_VALUE, Foreign
+from .compilation import Built, Compilation
+from .replay import Retraced, replay
+
+if TYPE_CHECKING:
+    from ...interpreted.behaviours import Behaviours
+    from ...liveness.branches import Branch
+    from .behaviours import RecordedSearch
+
+MAX_WORKERS = 256
+"""The limit of the C++ runtime (`runtime/search/search.hpp`)."""
+EXACT = "exact"
+WORD_BITS = 64
+VERDICTS = {"pass": Verdict.PASS, "incomplete": Verdict.INCOMPLETE}
+
+
+def _not_compiled(*_states: object) -> int:
+    raise AssertionError("predicates of a compiled search are not evaluated here")
+
+
+NOT_COMPILED = Predicates(*[_not_compiled] * 5)
+"""Stands in for the interpreter's predicates, which are generated only if there is something to replay."""
+
+
+class Finished(Struct, frozen=False):
+    """The final counts of a compiled search, for TLCGet in a postcondition. It implements `registers.Run`."""
+
+    stats: Stats
+    initial_count: int
+    examining: bool = False
+    is_filling: bool = False
+
+    @property
+    def level(self) -> int:
+        return self.stats.depth
+
+    @property
+    def waiting(self) -> int:
+        return self.stats.queue
+
+    def so_far(self) -> None:
+        return None
+
+
+class CompiledSearch:
+    """Checks or simulates a model in a child process (see `runs.run.EngineSearch`)."""
+
+    name = "compiled"
+
+    def __init__(self, run: Run, workers: int = 1) -> None:
+        self._run = run
+        self._workers = workers
+        self._compilation = Compilation(run)
+        self._initial_hits: list[int] = []
+        """The coverage counts from before the child process started, to which its own are added."""
+        self._least_distinct = 0
+        """The number of distinct states that the interpreter had found before the hand-over."""
+
+    def prepare(self) -> None:
+        checkpointing = self._run.checkpointing
+        if checkpointing is not None and checkpointing.resume is not None:
+            from .checkpoint import adopt_string_order
+
+            adopt_string_order(self._run.program, checkpointing.resume)
+
+    def false_assumption(self) -> ir.Assumption | None:
+        return check_assumptions(self._run)[0]
+
+    # --- exhaustive search --------------------------------------------------------------------------------------------
+
+    def check(self, limits: Limits) -> CheckResult:
+        self._compilation.open_checkpoints(records_graph=self._records_graph)
+        built = self._compilation.compile()
+        self._remember_hits()
+        return self._check(built, limits)
+
+    def take_over(self, built: Built, initial_hits: list[int], limits: Limits) -> CheckResult:
+        """Search from the start, in place of an interpreted search that was abandoned. Its warnings are dropped."""
+        run = self._run
+        self._initial_hits = initial_hits
+        self._least_distinct = 0 if run.traversal is None else run.traversal.stats.distinct
+        run.warnings.clear()
+        run.warn_about_configuration()
+        self._forget_checkpoint()
+        return self._check(built, limits)
+
+    @property
+    def _records_graph(self) -> bool:
+        return bool(self._run.obligations()) or self._needs_all_states
+
+    @property
+    def _needs_all_states(self) -> bool:
+        """True if every state must be copied into this process, as `--dump` and `--why` require."""
+        return self._run.options.record_graph or self._run.options.why is not None
+
+    def _forget_checkpoint(self) -> None:
+        self._run.stop_resuming()
+        self._compilation.open_checkpoints(records_graph=self._records_graph)
+
+    def _check(self, built: Built, limits: Limits) -> CheckResult:
+        """Run the search. Start again if the checkpoint does not fit, or if the model must be compiled differently."""
+        checkpoints = self._compilation.checkpoints
+
+        def search(executable: Path) -> CheckResult:
+            try:
+                return self._search(built.unit, executable, limits)
+            except process.Renumbered:
+                assert checkpoints is not None
+                checkpoints.restart()
+                return self._search(built.unit, executable, limits)
+
+        try:
+            return self._launch(search, built)
+        except (process.Misfit, process.UnorderedString) as reason:
+            if checkpoints is not None and checkpoints.is_of_older_format:
+                checkpoints.restart()
+                self._run.warnings.extend(checkpoints.warnings)
+            self._forget_checkpoint()
+            return self._check(self._compilation.recompile(reason), limits)
+
+    def _search(self, unit: Unit, executable: Path, limits: Limits) -> CheckResult:
+        run, checkpoints = self._run, self._compilation.checkpoints
+        search, registers = self._start_traversal(limits), run.program.registers
+        temporal, callbacks = TemporalCheck(run, search), Foreign(run.program, unit, self._labels(unit))
+        with self._start_process(unit, executable, limits, callbacks, temporal) as child:
+
+            def progress(generated: int, distinct: int, depth: int, queue: int) -> None:
+                seconds = time.monotonic() - search.started + child.seconds_before
+                self._report(search, Stats(generated, distinct, depth, queue, seconds))
+
+            def check_early(count: int) -> int:
+                return temporal.check_early(self._behaviours_in_child(search, unit, child), count)
+
+            polled = nullcontext() if run.checkpointing is None else run.checkpointing.interruption.polled()
+            with registers.searching(callbacks), polled:
+                answer = child.answer(progress, check_early)
+            self._require_consistent(answer, search.stats)
+            search.started -= child.seconds_before
+            search.stats = self._stats(unit, answer, time.monotonic() - search.started)
+            search.is_complete = answer.verdict == "pass"
+            violations = self._replay(search, answer, unit, callbacks) or temporal.early_violations()
+            registers.run = Finished(search.stats, answer.initial)
+            self._report_checkpoint_failures(child.not_saved, is_last=answer.verdict == "incomplete")
+            self._add_hits(unit, answer.hits)
+            if temporal.is_needed_at_end(violations):
+                is_pure = unit.dependence is Dependence.STATE
+                behaviours_for = self._behaviours_in_child if is_pure else self._behaviours_copied
+                violations += temporal.check_at_end(behaviours_for(search, unit, child))
+                self._add_hits(unit, child.hits())
+            graph = self._copy_graph(search, unit, child) if self._needs_all_states else None
+        if checkpoints is not None:
+            run.warnings.extend(checkpoints.warnings)
+        verdict = violations[0].verdict if violations else VERDICTS[answer.verdict]
+        result = run.result(verdict, search.stats, violations)
+        result = replace(result, graph=graph if run.options.record_graph else None)
+        return run.with_reports(result, search, has_all_hits=checkpoints is None or not checkpoints.lacks_hits)
+
+    def _start_process(
+        self, unit: Unit, executable: Path, limits: Limits, callbacks: Foreign, temporal: TemporalCheck
+    ) -> process.SearchProcess:
+        run, options, checkpoints = self._run, self._run.options, self._compilation.checkpoints
+        is_pure = unit.dependence is Dependence.STATE
+        return process.SearchProcess(
+            executable,
+            self._worker_count(unit),
+            limits,
+            run.problem.check_deadlock,
+            records_graph=self._records_graph,
+            keeps_all_steps=self._needs_all_states or not is_pure,
+            keeps_going=options.keep_going,
+            is_exiting=run.program.registers.is_exiting,
+            fingerprint=options.fingerprint,
+            queue_megabytes=options.queue_megabytes,
+            answering=callbacks.answer if unit.sites or unit.is_ordered else None,
+            saving=None if checkpoints is None else checkpoints.saving(unit, packs=self._compilation.packs),
+            pause_at=run.first_early_check if is_pure and temporal.checks_early() else 0,
+        )
+
+    def _require_consistent(self, answer: Answer, last_progress: Stats) -> None:
+        """Raise SearchFailed if the final counts are impossible, so that they never become a verdict."""
+        problem = self._run.problem
+        known = Known(
+            least_distinct=max(self._least_distinct, last_progress.distinct),
+            has_constraints=bool(problem.constraints or problem.action_constraints),
+            may_leave_states=self._run.program.registers.is_exiting,
+        )
+        reason = contradiction(answer, known)
+        if reason is not None:
+            message = f"the compiled search returned an inconsistent result: {reason}"
+            raise process.SearchFailed(message, hint=process.HINT)
+
+    def _report_checkpoint_failures(self, not_saved: Sequence[str], *, is_last: bool) -> None:
+        """Warn of each checkpoint that was not written. Raise InputError if it was the last of a stopped search."""
+        checkpoints = self._compilation.checkpoints
+        if checkpoints is None:
+            return
+        failures = [checkpoints.failure(reason) for reason in not_saved if reason]
+        if is_last and not_saved and not_saved[-1]:
+            raise failures[-1]
+        self._run.warnings.extend(failure.message for failure in failures)
+
+    def _stats(self, unit: Unit, answer: Answer, seconds: float) -> Stats:
+        program = self._run.program
+        stats = Stats(answer.generated, answer.distinct, answer.depth, answer.queue, seconds)
+        stats.fingerprints = _fingerprints(answer, self._run.options.fingerprint)
+        for index in program.action_labels:
+            label = program.labels[index]
+            name = label.name or UNNAMED_ACTION
+            counts = [answer.actions[number] for number, one in enumerate(unit.labels) if one == label]
+            generated, distinct = map(sum, zip(stats.actions.get(name, (0, 0)), *counts, strict=True))
+            stats.actions[name] = (generated, distinct)
+        return stats
+
+    # --- the recorded graph (the modules for it load numpy, so they are imported late) --------------------------------
+
+    def _behaviours_in_child(self, search: Search, unit: Unit, child: process.SearchProcess) -> BehavioursFor:
+        """Let the child process look for violating behaviours. Its graph is fetched only if it finds a candidate."""
+        from .fairness import FairnessQuestions
+
+        program = self._run.program
+        fairness = FairnessQuestions(child, program, unit.questions, unit.labelled)
+
+        @cache
+        def recorded() -> RecordedSearch:
+            from .behaviours import RecordedGraph, RecordedSearch
+
+            return RecordedSearch(RecordedGraph(child, program), self._labels(unit), fairness, search.stats.generated)
+
+        def behaviours_for(branch: Branch) -> Behaviours | None:
+            # If all evaluations are counted, they must be exactly those that the interpreter would make.
+            suspicion = None if unit.counts_all else fairness.suspicion(branch)
+            return None if suspicion is not None and not suspicion.states else recorded().behaviours(suspicion)
+
+        return behaviours_for
+
+    def _behaviours_copied(self, search: Search, unit: Unit, child: process.SearchProcess) -> BehavioursFor:
+        """Copy the whole graph into this process. Steps that depend on more than the state cannot be replayed."""
+
+        @cache
+        def copied() -> Behaviours:
+            from ...interpreted.behaviours import recorded_behaviours
+            from .behaviours import add_found, take_over
+
+            found = list(search.states), list(search.parents), list(search.labels)
+            keeps_states = not isinstance(self._run.make_identity(), Exact)
+            recording = take_over(child, search, self._labels(unit), keeps_states=keeps_states)
+            behaviours = recorded_behaviours(self._run.program, search, recording)
+            add_found(search, *found)
+            return behaviours
+
+        return lambda _: copied()
+
+    def _copy_graph(self, search: Search, unit: Unit, child: process.SearchProcess) -> StateGraph:
+        from .behaviours import take_over
+
+        return state_graph(search, take_over(child, search, self._labels(unit)))
+
+    # --- simulation ---------------------------------------------------------------------------------------------------
+
+    def simulate(self, simulation: Simulation, built: Built | None = None) -> CheckResult:
+        """Check random behaviours: for a given seed, the same as in the interpreter. `built` comes from a hand-over."""
+        built = built or self._compilation.compile()
+        try:
+            return self._launch(lambda executable: self._simulate(built.unit, executable, simulation), built)
+        except (process.Misfit, process.UnorderedString) as reason:
+            return self.simulate(simulation, self._compilation.recompile(reason))
+
+    def _simulate(self, unit: Unit, executable: Path, simulation: Simulation) -> CheckResult:
+        """Run the behaviours in one child process after another. Each ends when it has used up its memory."""
+        from ...interpreted.simulation import nothing_to_simulate
+
+        run, registers = self._run, self._run.program.registers
+        search, total = self._start_traversal(Limits()), Stats(behaviours=0)
+        callbacks = Foreign(run.program, unit, self._labels(unit), is_simulation=True)
+        registers.random.seed(simulation.seed)
+
+        def progress(generated: int, started: int, longest: int, _queue: int) -> None:
+            self._report(search, _added(total, generated, started, longest, time.monotonic() - search.started))
+
+        while True:
+            search.stats = total
+            self._remember_hits()
+            with registers.searching(callbacks):
+                answer = process.simulate(
+                    executable,
+                    self._worker_count(unit),
+                    _started(total),
+                    simulation,
+                    run.problem.check_deadlock,
+                    progress,
+                    callbacks.answer if unit.sites else None,
+                    is_exiting=registers.is_exiting,
+                )
+            seconds = time.monotonic() - search.started
+            total = search.stats = _added(total, answer.generated, answer.behaviours, answer.depth, seconds)
+            self._add_hits(unit, answer.hits)
+            if answer.verdict != "incomplete" or _started(total) >= simulation.behaviours or registers.is_exiting:
+                break
+        if answer.verdict == "nothing":
+            raise nothing_to_simulate(run.problem)
+        violations = self._replay(search, answer, unit, callbacks)
+        registers.run = Finished(total, 0)
+        return run.result(Verdict.INCOMPLETE, total, violations)
+
+    # --- shared by both -----------------------------------------------------------------------------------------------
+
+    def _launch(self, execute: Callable[[Path], CheckResult], built: Built) -> CheckResult:
+        """Call `execute`. If the executable does not start, rebuild it once: it may be cached from another machine."""
+        try:
+            return execute(built.executable)
+        except process.NotStarted:
+            with suppress(OSError):
+                built.executable.unlink()
+            return execute(self._compilation.build(built.translation))
+
+    def _start_traversal(self, limits: Limits) -> Search:
+        """Create the empty interpreted search that holds the counts, and later the replayed counterexamples."""
+        run = self._run
+        search = run.traversal = Search(run.program, limits, run.observer, Exact(), NOT_COMPILED)
+        return search
+
+    def _report(self, search: Search, stats: Stats) -> None:
+        search.stats = stats
+        if self._run.observer is not None:
+            self._run.observer.progress(stats)
+
+    def _worker_count(self, unit: Unit) -> int:
+        return 1 if unit.is_ordered else min(self._workers, MAX_WORKERS)
+
+    def _labels(self, unit: Unit) -> list[int]:
+        """Map each label number of the child process to the interpreter's number for that label."""
+        return [self._run.program.labels.index(label) for label in unit.labels]
+
+    def _replay(self, search: Search, answer: Answer, unit: Unit, callbacks: Foreign) -> tuple[Violation, ...]:
+        """Confirm the child's violations in the interpreter, and return them. Raise SpecError if it met an error."""
+        if answer.found is None and not answer.violations:
+            return ()
+        run = self._run
+        try:
+            search.identity, search.predicates = run.make_identity(), compile_predicates(run.program)
+            failure = callbacks.failure if answer.what == NO_VALUE else None
+            replay(search, answer, Retraced(callbacks.labels, failure) if unit.is_ordered else None)
+        except EVALUATION_FAILURES as failure:
+            raise run.locate(failure) from failure
+        return search.violations()
+
+    def _remember_hits(self) -> None:
+        coverage = self._run.program.coverage
+        if coverage is not None:
+            self._initial_hits = list(coverage.hits)
+
+    def _add_hits(self, unit: Unit, hits: Sequence[int]) -> None:
+        """Set the coverage counts to the initial ones plus those of the child process."""
+        coverage = self._run.program.coverage
+        if coverage is not None:
+            known, before = coverage.hits, self._initial_hits
+            known[:] = [*before, *[0] * (len(known) - len(before))]
+            for index, place in unit.points.items():
+                known[2 * index] += hits[2 * place]
+                known[2 * index + 1] += hits[2 * place + 1]
+
+
+def _fingerprints(answer: Answer, kind: str) -> Fingerprints:
+    """Return the size of the fingerprint table and the estimated chances of a collision."""
+    if kind == EXACT:
+        return Fingerprints(None, answer.table_bytes, 0.0, 0.0)
+    bits = int(kind)
+    repeated = answer.generated - answer.distinct
+    observed = 1 / answer.least_distance if bits == WORD_BITS else None
+    return Fingerprints(bits, answer.table_bytes, answer.distinct * repeated / 2.0**bits, observed)
+
+
+def _started(stats: Stats) -> int:
+    assert stats.behaviours is not None
+    return stats.behaviours
+
+
+def _added(stats: Stats, generated: int, started: int, longest: int, seconds: float) -> Stats:
+    """Return the statistics of a simulation with those of further behaviours added."""
+    behaviours = _started(stats) + started
+    return Stats(stats.generated + generated, depth=max(stats.depth, longest), seconds=seconds, behaviours=behaviours)

@@ -1,0 +1,44 @@
+"""Checks the assumptions of a model that has nothing else, and moves to C++ if the interpreter is slow at them."""
+
+from __future__ import annotations
+
+from contextlib import suppress
+
+from ...model.semantics import ir
+from ..interpreted.failures import false_assumption
+from ..interpreted.program import Program
+from .run import Run
+
+PATIENCE_SECONDS = 0.02
+"""How long the interpreter evaluates assumptions before they are compiled."""
+
+
+def check_assumptions(run: Run) -> tuple[ir.Assumption | None, bool]:
+    """Return the first ASSUME that is FALSE, if any, and whether compiled code gave that answer."""
+    if not _may_compile(run.program):
+        return false_assumption(run.program), False
+    from ..interpreted.deadline import DeadlineExceeded, deadline
+
+    with suppress(DeadlineExceeded), deadline(PATIENCE_SECONDS):
+        return false_assumption(run.program), False
+    from ..compiled.driver.assumptions import are_confirmed
+
+    run.program = Program(run.problem)  # the abandoned one may be half compiled
+    if are_confirmed(run.problem):
+        return None, True
+    return false_assumption(run.program), False
+
+
+def _may_compile(program: Program) -> bool:
+    """Return whether the assumptions are pure, and nothing is evaluated after them.
+
+    Strings that they create would affect the order of the strings that later evaluations create.
+    """
+    problem = program.problem
+    if problem.next is not None or problem.postconditions or not program.optimisations.compiled_assumptions:
+        return False
+    from ..compiled.optimise.effects import callback_uses
+
+    assumed = [one.expr for one in problem.module.assumptions]
+    is_pure = all(map(program.analysis.is_closed, assumed))
+    return is_pure and not any(callback_uses(program, assumed, in_constants=True))

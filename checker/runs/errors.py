@@ -1,0 +1,82 @@
+"""Finds the place and cause of an evaluation that failed during a search.
+
+The search runs generated Python without run-time checks, so its exceptions say little. The failed step is repeated in
+code with checks, which raises an error that points into the specification.
+"""
+
+from __future__ import annotations
+
+from typing import TYPE_CHECKING
+
+from ...model.diagnostics import EvaluationError, SpecError
+from ..interpreted.failures import checked_program, reproduced
+from ..interpreted.library import AssertionViolated
+from ..interpreted.predicates import compile_predicates
+from ..interpreted.program import Program, State
+from ..interpreted.reduction import viewed_states
+from ..interpreted.search import Search
+from ..result import Verdict
+
+if TYPE_CHECKING:
+    from ..interpreted.simulation import RandomBehaviours
+
+PROPERTY_EXIT_CODE = 76
+"""TLC's exit code for an invariant or property that cannot be evaluated (tlc2/output/EC.java)."""
+
+
+def verdict_of(error: SpecError) -> Verdict:
+    """Return `assert` for a failed Assert, and `error` for anything else."""
+    return Verdict.ASSERT if isinstance(error, AssertionViolated) else Verdict.ERROR
+
+
+def locate_failure(failure: Exception, program: Program, traversal: Search | RandomBehaviours | None) -> SpecError:
+    """Return the error behind `failure`. `traversal` is where the search stopped, or None if it had not started."""
+    checked = checked_program(program)
+    if traversal is None:
+        return reproduced(failure, program, checked, lambda: compile_predicates(checked))
+    program.registers.in_step = False
+    with program.registers.searching(traversal):
+        if traversal.pending is None or not traversal.examining:
+            return reproduced(failure, program, checked, lambda: _enumerate(checked, traversal.current_state))
+        return _locate_in_predicates(failure, program, checked, traversal, traversal.pending[0])
+
+
+def _enumerate(checked: Program, state: State | None) -> None:
+    """Enumerate the successors of `state`, or the initial states if it is None."""
+    problem = checked.problem
+    assert problem.init is not None and problem.next is not None
+    if state is None:
+        checked.compile_init(problem.init)(lambda found: None)
+    else:
+        checked.compile_next(problem.next)(state, lambda found: None)
+
+
+def _locate_in_predicates(
+    failure: Exception, program: Program, checked: Program, traversal: Search | RandomBehaviours, successor: State
+) -> SpecError:
+    """Evaluate the constraints, the VIEW and the properties of the pending state again, in the order of a search."""
+    state, view = traversal.current_state, program.problem.view
+    in_property = False
+
+    def evaluate() -> None:
+        nonlocal in_property
+        predicates = compile_predicates(checked, traversal.dropped if isinstance(traversal, Search) else ())
+        predicates.constraints(successor)
+        if state is not None:
+            predicates.step_constraints(state, successor)
+        if view is not None and isinstance(traversal, Search):
+            view_of = checked.compile_value(view.expr)
+            for viewed in viewed_states(traversal.identity, successor):
+                view_of(viewed)
+        in_property = True
+        predicates.invariants(successor)
+        if state is None:
+            predicates.initial(successor)
+        else:
+            predicates.steps(state, successor)
+
+    error = reproduced(failure, program, checked, evaluate)
+    if isinstance(error, EvaluationError) and in_property:
+        # TLC gives every failure on an initial state the exit code of a failure in Init.
+        error.exit_code = EvaluationError.exit_code if state is None else PROPERTY_EXIT_CODE
+    return error

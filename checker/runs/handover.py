@@ -1,0 +1,146 @@
+"""The hand-over from the interpreter to the compiled engine.
+
+The interpreter polls a `CompilerHandover` between states. Once the search has run for a while, a poll translates the
+model and starts the C++ compiler in a thread. When the executable is ready, a poll raises `HandedOver`, which abandons
+the interpreted search. No states are carried over: the compiled search starts from the beginning.
+"""
+
+from __future__ import annotations
+
+import time
+from math import inf
+from pathlib import Path
+from threading import Thread
+from typing import TYPE_CHECKING
+
+from ..interpreted.search import Search
+from .run import Run
+
+if TYPE_CHECKING:
+    from ..compiled.driver.compilation import Built
+    from ..compiled.generate.unit import Unit
+    from ..compiled.toolchain.build import Compiler
+    from ..compiled.toolchain.translation import Translation
+
+PAUSE_SECONDS = 3.0
+"""The longest that the interpreter pauses for the compiler. Searching meanwhile would double the compile time."""
+PAUSE_STEP_SECONDS = 0.05
+ENDING_RATIO = 8
+"""A search that has expanded this many states for each queued one may end before the compiler, so it does not pause."""
+
+
+class HandedOver(Exception):
+    """The compiled search is ready, and replaces the interpreted one.
+
+    `initial_hits` holds the coverage counts from before the first state: those of assumptions and constants.
+    """
+
+    def __init__(self, built: Built, initial_hits: list[int]) -> None:
+        super().__init__()
+        self.built = built
+        self.initial_hits = initial_hits
+
+
+class CompilerHandover:
+    """Compiles a model in the background while the interpreter searches it (see `interpreted.search.Handover`).
+
+    If the model cannot be compiled, the run gets a warning and the interpreter continues.
+    """
+
+    def __init__(self, run: Run, patience_seconds: float) -> None:
+        self._run = run
+        self._initial_hits: list[int] = []
+        self._compile_at = time.monotonic() + patience_seconds
+        self._pause_end = 0.0
+        self._translated: tuple[Unit, Translation] | None = None
+        self._builder: Thread | None = None
+        self._compiler: Compiler | None = None
+        self._executable: Path | None = None
+        self._failure: Exception | None = None
+
+    @property
+    def is_expected(self) -> bool:
+        """True while a compiled search may still take over."""
+        return self._builder is not None or self._compile_at < inf
+
+    def search_starts(self) -> None:
+        """Remember the coverage counts from before the first state."""
+        coverage = self._run.program.coverage
+        self._initial_hits = [] if coverage is None else list(coverage.hits)
+
+    def poll(self) -> None:
+        """Start the compiler when it is due. Raise HandedOver once it has built the search."""
+        if self._builder is not None:
+            while self._builder.is_alive() and self._should_pause():
+                self._builder.join(PAUSE_STEP_SECONDS)
+            if not self._builder.is_alive():
+                self._finish()
+        elif time.monotonic() >= self._compile_at:
+            self._start()
+
+    def compile_now(self) -> None:
+        """Compile before the interpreter starts, and wait for it. Raise HandedOver if that succeeds."""
+        self.search_starts()
+        self._start()
+        if self._builder is not None:
+            self._builder.join()
+            self._finish()
+
+    def stop_compiler(self) -> None:
+        """Stop a compiler that is still running, because its output is no longer needed."""
+        if self._builder is not None and self._compiler is not None:
+            self._compiler.jobs.stop()
+            self._builder.join()
+
+    def _should_pause(self) -> bool:
+        """Return whether the interpreter waits for the compiler. It does if its search is far from the end."""
+        search = self._run.traversal
+        if not isinstance(search, Search) or self._run.is_interrupted:
+            return False
+        queued = len(search.states) - search.position
+        return queued * ENDING_RATIO > search.position and time.monotonic() < self._pause_end
+
+    def _start(self) -> None:
+        """Translate the model in this thread, and start the compiler in another."""
+        self._compile_at = inf
+        from ..compiled.driver.compilation import Compilation
+        from ..compiled.generate.unit import NotCompilable
+        from ..compiled.toolchain import build
+
+        compilation = Compilation(self._run)
+        try:
+            compilation.require_restartable()
+            compiler = build.find_compiler()
+            unit = compilation.make_unit()
+            translation = unit.translation()
+        except (NotCompilable, build.CompilerMissing) as reason:
+            span = reason.span if isinstance(reason, NotCompilable) else None
+            place = "" if span is None else f" ({span.place})"
+            self._run.warnings.append(f"interpreted, which is slower: {reason}{place}")
+            return
+        self._translated, self._compiler = (unit, translation), compiler
+        if build.has_runtime(compiler):
+            self._pause_end = time.monotonic() + PAUSE_SECONDS
+
+        def compile_text() -> None:
+            try:
+                self._executable = build.build(translation, compiler)
+            except Exception as failure:  # `_finish` handles it in the thread of the search
+                self._failure = failure
+
+        self._builder = Thread(target=compile_text, daemon=True)
+        self._builder.start()
+
+    def _finish(self) -> None:
+        """Raise HandedOver now that the compiler has ended, or add a warning if it failed."""
+        from ..compiled.driver.compilation import Built
+        from ..compiled.toolchain import build
+
+        self._builder = None
+        if self._failure is None:
+            assert self._translated is not None and self._executable is not None
+            raise HandedOver(Built(*self._translated, self._executable), self._initial_hits)
+        if not isinstance(self._failure, build.CompilationFailed | OSError):
+            raise self._failure
+        cause = "" if isinstance(self._failure, OSError) else "the C++ compiler failed: "
+        self._run.warnings.append(f"interpreted, since {cause}{build.told_in_a_line(self._failure)}")

@@ -1,0 +1,100 @@
+"""The steps that complete a result after the search: _POSSIBLE, postconditions, `--why`, and ALIAS."""
+
+from __future__ import annotations
+
+from collections.abc import Callable
+
+from ...model.diagnostics import EvaluationError
+from ...model.problem import NamedExpr
+from ...model.structs import replace
+from ...model.values.core import FALSE, TRUE
+from ...model.values.text import brief
+from ..interpreted.arguments import with_arguments
+from ..interpreted.failures import constant_value
+from ..interpreted.program import Program
+from ..interpreted.search import UNNAMED_ACTION, Search
+from ..result import ActionReport, CheckResult, Verdict
+from .errors import verdict_of
+
+ASSUMPTION_EXIT_CODE = 10
+"""TLC's exit code for an assumption or postcondition that is FALSE or cannot be evaluated."""
+
+
+def with_possible(program: Program, result: CheckResult, is_symmetric: Callable[[], bool]) -> CheckResult:
+    """Record which _POSSIBLE predicates were ever TRUE. One that never was fails a run that came to its end."""
+    coverage, possible = program.coverage, program.problem.possible
+    if coverage is None or not possible:
+        return result
+    found = tuple((one.name, coverage.held(one.predicate)) for one in possible)
+    result = replace(result, possible=found)
+    missing = [name for name, was_true in found if not was_true]
+    has_ended = result.verdict is Verdict.PASS or (
+        result.verdict is Verdict.INCOMPLETE and result.stats.behaviours is not None
+    )
+    if not missing or not has_ended:
+        return result
+    if is_symmetric():
+        warning = f"{', '.join(missing)}: this may be TRUE of a state that SYMMETRY leaves out"
+        result = replace(result, warnings=(*result.warnings, warning))
+    return replace(result, verdict=Verdict.ASSUMPTION, violated=missing[0])
+
+
+def with_postconditions(program: Program, result: CheckResult) -> CheckResult:
+    """Evaluate the postconditions, and report the first one that is FALSE.
+
+    As in TLC, they are skipped if a limit stopped the search, and they never replace a violation: they then only add a
+    warning (Tool.java, checkPostCondition, and Worker.java).
+    """
+    is_violated = result.verdict not in (Verdict.PASS, Verdict.INCOMPLETE)
+    if result.verdict is Verdict.INCOMPLETE and result.stats.behaviours is None:
+        return result
+    program.registers.counterexample = result.counterexample
+    for postcondition in program.problem.postconditions:
+        try:
+            if _holds(program, postcondition):
+                continue
+        except EvaluationError as error:
+            error.exit_code = ASSUMPTION_EXIT_CODE
+            if not is_violated:
+                return replace(result, verdict=verdict_of(error), error=error)
+            return replace(result, warnings=(*result.warnings, str(error)))
+        if is_violated:
+            return replace(result, warnings=(*result.warnings, f"the postcondition {postcondition.name} is FALSE"))
+        return replace(result, verdict=Verdict.ASSUMPTION, violated=postcondition.name, is_postcondition=True)
+    return result
+
+
+def _holds(program: Program, postcondition: NamedExpr) -> bool:
+    value = constant_value(program, postcondition.expr)
+    if value is not TRUE and value is not FALSE:
+        raise EvaluationError(
+            "the postcondition is not a boolean", postcondition.span, expected="TRUE or FALSE", got=brief(value)
+        )
+    return value is TRUE
+
+
+def action_report(name: str, search: Search) -> ActionReport:
+    """Evaluate each guard of the named action in every state of the search, for `--why`."""
+    from ..interpreted.blocking import guards
+
+    program = search.program
+    generated, distinct = search.stats.actions[name]
+    labels = [program.labels[index] for index in program.action_labels]
+    span = next((label.span for label in labels if label.name == name), None)
+    action = "" if name == UNNAMED_ACTION and span is None else name
+    separate = Program(program.problem, registers=program.registers)
+    return ActionReport(name, span, generated, distinct, guards(separate, action, search.states))
+
+
+def with_display_states(program: Program, result: CheckResult) -> CheckResult:
+    """Add the arguments of actions to the counterexamples, and apply the ALIAS to their states."""
+    result = with_arguments(program, result)
+    if program.problem.alias is None or result.counterexample is None:
+        return result
+    from ..interpreted.alias import Alias
+
+    alias = Alias(program, program.problem.alias.expr)
+    counterexamples = (result.counterexample, *(one.counterexample for one in result.violations))
+    shown = {id(found): alias.shown(found) for found in counterexamples}
+    violations = [replace(one, counterexample=shown[id(one.counterexample)]) for one in result.violations]
+    return replace(result, counterexample=shown[id(result.counterexample)], violations=tuple(violations))

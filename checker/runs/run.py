@@ -1,0 +1,335 @@
+"""The course of one check, which is the same in every engine.
+
+A `Run` checks the assumptions, warns about the configuration, and then lets its engine's search object explore the
+states. It also holds what the engines share: the interpreter's program, the symmetry group, the temporal properties
+and the warnings.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Callable, Iterator
+from typing import TYPE_CHECKING, Protocol
+
+from ...model.diagnostics import ConfigError, EvaluationError, InputError, MemoryExhausted, SpecError, did_you_mean
+from ...model.problem import Possible, Problem
+from ...model.semantics import ir
+from ...model.structs import replace
+from ...model.values.order import set_string_order
+from ..codegen.coverage import Coverage
+from ..engine import Interrupted, Limits, Observer, Options, Simulation
+from ..interpreted.failures import constant_value, prepared_interpreter
+from ..interpreted.program import Program
+from ..interpreted.quantifiers import constant_truth, instances
+from ..interpreted.reduction import (
+    Exact,
+    Identity,
+    Mapping,
+    Symmetric,
+    SymmetricView,
+    View,
+    lists_permutations,
+    symmetry_group,
+)
+from ..interpreted.search import UNNAMED_ACTION, Search
+from ..interpreted.startup import create_startup_strings
+from ..interpreted.vacuity import Implication, implications, missing_arguments, vacuity_warnings
+from ..liveness.plan import Obligation, make_plan, soundness_warnings
+from ..result import CheckResult, Stats, Verdict, Violation
+from .errors import locate_failure, verdict_of
+from .results import ASSUMPTION_EXIT_CODE, action_report, with_display_states, with_possible, with_postconditions
+
+if TYPE_CHECKING:
+    from ..interpreted.simulation import RandomBehaviours
+
+
+class EngineSearch(Protocol):
+    """The part of a run that differs between engines. Its methods raise SpecError for an error in the specification."""
+
+    name: str
+    """The engine that the result names."""
+
+    def prepare(self) -> None:
+        """Do what must precede every evaluation, such as adopting the string order of a checkpoint."""
+        ...
+
+    def false_assumption(self) -> ir.Assumption | None:
+        """Return the first ASSUME that is FALSE, if any."""
+        ...
+
+    def check(self, limits: Limits) -> CheckResult:
+        """Explore all states, and check the temporal properties."""
+        ...
+
+    def simulate(self, simulation: Simulation) -> CheckResult:
+        """Check random behaviours."""
+        ...
+
+
+MakeSearch = Callable[["Run"], EngineSearch]
+
+
+def check_with(
+    make_search: MakeSearch, problem: Problem, limits: Limits, observer: Observer | None, options: Options
+) -> CheckResult:
+    """Run an exhaustive check. Errors in the specification are in the result. Raise Interrupted."""
+    run = Run(problem, observer, options, make_search)
+    return _conclude(run, lambda: run.check(limits))
+
+
+def simulate_with(
+    make_search: MakeSearch, problem: Problem, simulation: Simulation, observer: Observer | None
+) -> CheckResult:
+    """Run a simulation. Errors in the specification are in the result. Raise Interrupted."""
+    run = Run(problem, observer, Options(vacuity=False), make_search)
+    return replace(_conclude(run, lambda: run.simulate(simulation)), seed=simulation.seed)
+
+
+def _conclude(run: Run, work: Callable[[], CheckResult]) -> CheckResult:
+    with prepared_interpreter():
+        try:
+            result = work()
+            return with_display_states(run.program, result)
+        except SpecError as error:
+            return with_display_states(run.program, run.error_result(error))
+        except KeyboardInterrupt as interrupt:
+            raise Interrupted(with_display_states(run.program, run.partial_result())) from interrupt
+        except MemoryError as error:
+            return run.out_of_memory_result(error)
+
+
+class Run:
+    """One check of one model. Creating it sets the process-wide string order, so only one can be active at a time."""
+
+    first_early_check, early_growth = 20_000, 10
+    """Temporal properties are first checked at this many states, and again whenever the count grows by this factor."""
+
+    def __init__(self, problem: Problem, observer: Observer | None, options: Options, make_search: MakeSearch) -> None:
+        self.problem = problem
+        self.observer = observer
+        self.options = options
+        self.checkpointing = options.checkpointing
+        set_string_order(problem.strings)
+        self._implications: list[Implication] = []
+        self.program = Program(problem, coverage=self._make_coverage())
+        self.traversal: Search | RandomBehaviours | None = None
+        """The counts and the current position of the search under way. Errors and interrupts are reported from it."""
+        self.warnings: list[str] = []
+        self._obligations: list[Obligation] | None = None
+        self._group: list[Mapping] | None = None
+        self._ignores_symmetry = False
+        self.search = make_search(self)
+
+    def _make_coverage(self) -> Coverage | None:
+        """Create the counters that `--coverage`, vacuity warnings and _POSSIBLE need, or None if nothing needs any."""
+        options = self.options
+        possible = self.problem.possible
+        if self.problem.next is None or not (options.coverage or options.vacuity or possible):
+            return None
+        if options.vacuity:
+            self._implications = implications(self.problem)
+        antecedents = [*(one.antecedent for one in self._implications), *(one.predicate for one in possible)]
+        return Coverage(everything=options.coverage, antecedents=antecedents)
+
+    # --- the course of a check ----------------------------------------------------------------------------------------
+
+    def check(self, limits: Limits) -> CheckResult:
+        """Check the assumptions, then all behaviours. Raise SpecError."""
+        violated = self._check_assumptions()
+        if violated is not None:
+            return violated
+        self.warn_about_configuration()
+        if self.problem.init is None or self.problem.next is None:
+            return with_postconditions(self.program, CheckResult(Verdict.PASS, Stats(), self.search.name))
+        return self.search.check(limits)
+
+    def simulate(self, simulation: Simulation) -> CheckResult:
+        """Check the assumptions, then random behaviours. Raise SpecError."""
+        self.program.registers.is_simulation = True
+        violated = self._check_assumptions()
+        if violated is not None:
+            return violated
+        if self.problem.init is None or self.problem.next is None:
+            raise InputError("there is nothing to simulate: the configuration names no initial predicate and no action")
+        self.warnings.extend(
+            f"{item.name} is a temporal property, and no behaviour of a simulation is checked for it"
+            for item in self.problem.temporal_properties
+        )
+        return self.search.simulate(simulation)
+
+    def _check_assumptions(self) -> CheckResult | None:
+        """Check everything that needs no state. Return a result only if an assumption is FALSE."""
+        self.search.prepare()
+        create_startup_strings(self.program)
+        self._require_known_action()
+        try:
+            violated = self.search.false_assumption()
+        except EvaluationError as error:
+            error.exit_code = ASSUMPTION_EXIT_CODE
+            raise
+        if violated is not None:
+            return CheckResult(Verdict.ASSUMPTION, Stats(), self.search.name, violated.name, violated_at=violated.span)
+        for conjunct in self.problem.constant_conjuncts:
+            if constant_truth(self.program, conjunct.expr, {}) is False:
+                message = f"no behaviour satisfies the specification: `{conjunct.name}` is FALSE"
+                raise ConfigError(message, conjunct.span)
+        return None
+
+    def _require_known_action(self) -> None:
+        """Raise InputError if `--why` names no action of Next."""
+        why = self.options.why
+        if why is None or self.problem.next is None:
+            return
+        # Use a separate program: checkpoints number things in the order in which the search compiles them.
+        program = Program(self.problem, registers=self.program.registers)
+        program.compile_next(self.problem.next)
+        actions = [program.labels[index].name or UNNAMED_ACTION for index in program.action_labels]
+        if why not in actions:
+            raise InputError(
+                f"`{why}` is no action of Next",
+                self.problem.next.span,
+                expected=f"one of: {', '.join(dict.fromkeys(actions))}",
+                hint=did_you_mean(why, actions),
+            )
+
+    def warn_about_configuration(self) -> None:
+        """Warn about SYMMETRY and temporal properties. Raise SpecError for a formula that cannot be checked."""
+        self.warnings.extend(soundness_warnings(self.problem, is_symmetric=bool(self.symmetry_group())))
+        if self._ignores_symmetry and self.problem.symmetry is not None:
+            name = self.problem.symmetry.name
+            self.warnings.append(f"SYMMETRY {name} is not used, as in TLC: it lists permutations; use Permutations(S)")
+        self.warnings.extend(
+            f"{one.name}: nothing can violate it, whatever the states are; does it quantify over an empty set?"
+            for one in self.obligations()
+            if not one.violations
+        )
+
+    def stop_resuming(self) -> None:
+        """Make the next search start from the initial states. It still writes checkpoints."""
+        if self.checkpointing is not None:
+            self.checkpointing = replace(self.checkpointing, resume=None)
+
+    @property
+    def is_interrupted(self) -> bool:
+        """True if the user has asked a search that writes checkpoints to stop."""
+        return self.checkpointing is not None and self.checkpointing.interruption.is_requested
+
+    # --- shared by the engines ----------------------------------------------------------------------------------------
+
+    def make_identity(self) -> Identity:
+        """Create an empty table of seen states that applies the VIEW and SYMMETRY of the configuration."""
+        view = self.program.compile_value(self.problem.view.expr) if self.problem.view else None
+        group = self.symmetry_group()
+        if group and view is not None:
+            return SymmetricView(group, self.program.interned, view, self.problem.module.comparison_order)
+        if group:
+            return Symmetric(group, self.program.interned)
+        return View(view) if view is not None else Exact()
+
+    def symmetry_group(self) -> list[Mapping]:
+        """Return the permutations that SYMMETRY generates, without the identity; none if TLC would ignore it."""
+        if self._group is None:
+            self._group = []
+            symmetry = self.problem.symmetry
+            if symmetry is not None:
+                value = constant_value(self.program, symmetry.expr)
+                self._group = symmetry_group(value, symmetry.span)
+                if lists_permutations(symmetry.expr, value):
+                    self._ignores_symmetry, self._group = bool(self._group), []
+        return self._group
+
+    def obligations(self) -> list[Obligation]:
+        """Return the temporal properties in the form that the liveness checker takes. They are translated once."""
+        if self._obligations is None:
+            self._obligations = []
+            if self.problem.temporal_properties:
+                self._obligations = make_plan(
+                    self.problem,
+                    lambda bounds, values: instances(self.program, bounds, values),
+                    lambda expr, values: constant_truth(self.program, expr, values),
+                )
+        return self._obligations
+
+    def locate(self, failure: Exception) -> SpecError:
+        """Turn an exception of generated Python into an error with a place in the specification."""
+        return locate_failure(failure, self.program, self.traversal)
+
+    # --- results ------------------------------------------------------------------------------------------------------
+
+    def result(self, verdict: Verdict, stats: Stats, violations: tuple[Violation, ...]) -> CheckResult:
+        """Build the result of a search or simulation that has ended, and check _POSSIBLE and the postconditions.
+
+        `verdict` applies if there are no violations.
+        """
+        result = self._base_result(verdict, stats, violations)
+        result = with_possible(self.program, result, is_symmetric=lambda: bool(self.symmetry_group()))
+        return with_postconditions(self.program, result)
+
+    def with_reports(self, result: CheckResult, search: Search, *, has_all_hits: bool = True) -> CheckResult:
+        """Add the requested coverage and `--why` reports, and the vacuity warnings, to a result.
+
+        `has_all_hits` is False if a checkpoint lacked the coverage of its states. Vacuity is then unknown.
+        """
+        coverage, options = self.program.coverage, self.options
+        if coverage is not None and options.coverage:
+            result = replace(result, coverage=coverage.counts())
+        if coverage is not None and options.vacuity and has_all_hits:
+            warnings = [*result.warnings, *missing_arguments(coverage)]
+            is_complete = result.verdict is Verdict.PASS and not self.program.registers.is_exiting
+            if is_complete and search.stats.distinct > 0:  # a search without states has its own warning
+                warnings.extend(vacuity_warnings(search, self._implications))
+            result = replace(result, warnings=tuple(warnings))
+        if options.why is not None:
+            result = replace(result, why=action_report(options.why, search))
+        return result
+
+    def partial_result(self) -> CheckResult:
+        """Build the result of an interrupted run, with the violations found so far."""
+        return self._base_result(Verdict.INCOMPLETE, self._stats(), self._violations())
+
+    def error_result(self, error: SpecError) -> CheckResult:
+        """Build the result for an error in the specification, with the path to it and the earlier violations."""
+        path = self.traversal.so_far() if self.traversal else None
+        return CheckResult(
+            verdict_of(error),
+            self._stats(),
+            self.search.name,
+            counterexample=path,
+            error=error,
+            warnings=tuple(self.warnings),
+            violations=self._violations(),
+        )
+
+    def out_of_memory_result(self, error: BaseException | None) -> CheckResult:
+        """Build the result of a run that ran out of memory. Free the states first, because reporting needs memory."""
+        while error is not None:
+            error.__traceback__ = None
+            error = error.__context__
+        if isinstance(self.traversal, Search):
+            self.traversal.forget()
+        self.program.interned.clear()
+        warnings = tuple(self.warnings)
+        return CheckResult(Verdict.ERROR, self._stats(), self.search.name, error=MemoryExhausted(), warnings=warnings)
+
+    def _stats(self) -> Stats:
+        return self.traversal.stats if self.traversal else Stats()
+
+    def _violations(self) -> tuple[Violation, ...]:
+        return self.traversal.violations() if isinstance(self.traversal, Search) else ()
+
+    def _base_result(self, verdict: Verdict, stats: Stats, violations: tuple[Violation, ...]) -> CheckResult:
+        verdict = violations[0].verdict if violations else verdict
+        warnings = (*self.warnings, *self._warnings_about_no_states(verdict, stats))
+        result = CheckResult(verdict, stats, self.search.name, warnings=warnings, violations=violations)
+        if not violations:
+            return result
+        return replace(result, violated=violations[0].violated, counterexample=violations[0].counterexample)
+
+    def _warnings_about_no_states(self, verdict: Verdict, stats: Stats) -> Iterator[str]:
+        """Yield a warning if the search passed only because the model has no initial state."""
+        if verdict is not Verdict.PASS or stats.distinct:
+            return
+        if stats.generated:
+            limits = ", ".join(item.name for item in self.problem.constraints if not isinstance(item, Possible))
+            yield f"nothing was checked: the CONSTRAINT {limits} excludes all initial states"
+        else:
+            yield "nothing was checked: no state satisfies the initial predicate"

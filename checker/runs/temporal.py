@@ -1,0 +1,101 @@
+"""Decides when temporal properties are checked: at intervals during a search, and at its end."""
+
+from __future__ import annotations
+
+import itertools
+import time
+
+from ...model.diagnostics import EvaluationError, SpecError
+from ..interpreted.search import Search
+from ..interpreted.temporal import BehavioursFor, temporal_violations
+from ..liveness.plan import atoms
+from ..result import Violation
+from .run import Run
+
+TEMPORAL_EXIT_CODE = 77
+"""TLC's exit code for an evaluation error in a temporal property, although it exits with 255 for most of them."""
+
+
+class TemporalCheck:
+    """Checks the temporal properties of a run on the states of one search.
+
+    The early checks matter because a search may never end. A behaviour among the states found so far is also a
+    behaviour of the whole model, so a violation that is found early is real.
+    """
+
+    def __init__(self, run: Run, search: Search) -> None:
+        self._run = run
+        self._search = search
+        self._early_violations: tuple[Violation, ...] = ()
+        self._early_error: tuple[SpecError, int | None] | None = None
+        """The error that an early check met, and the number of the state on which it did."""
+
+    def checks_early(self) -> bool:
+        """Return whether the properties are also checked while the search runs."""
+        options = self._run.options
+        return bool(self._run.obligations()) and not (options.keep_going or options.coverage or self._is_impure())
+
+    def check_early(self, behaviours_for: BehavioursFor, count: int) -> int:
+        """Check the `count` states found so far. Return the count for the next check, or 0 to end the search."""
+        search = self._search
+        position = search.current, search.pending
+        try:
+            self._early_violations = self._violations(behaviours_for)
+        except SpecError as error:
+            self._early_error = error, search.current
+        finally:
+            search.current, search.pending = position
+        return 0 if self._early_violations or self._early_error else count * self._run.early_growth
+
+    def early_violations(self) -> tuple[Violation, ...]:
+        """Return the violations that an early check found, or raise the SpecError that it met."""
+        if self._early_error is not None:
+            error, self._search.current = self._early_error
+            self._search.pending = None
+            raise error
+        return self._early_violations
+
+    def is_needed_at_end(self, violations: tuple[Violation, ...]) -> bool:
+        """Return whether the properties remain to be checked after a search that found these violations."""
+        return bool(self._run.obligations()) and (self._run.options.keep_going or not violations)
+
+    def check_at_end(self, behaviours_for: BehavioursFor) -> tuple[Violation, ...]:
+        """Check the properties after the search has ended, and warn if it was incomplete."""
+        run = self._run
+        names = ", ".join(dict.fromkeys(obligation.name for obligation in run.obligations()))
+        is_complete = self._search.is_complete and not run.program.registers.is_exiting
+        if not is_complete and (run.is_interrupted or self._is_impure()):
+            run.warnings.append(f"{names}: not checked, since the search did not come to its end")
+            return ()
+        if run.is_interrupted:
+            raise KeyboardInterrupt  # the request arrived just as the search ended
+        found = self._violations(behaviours_for)
+        if not is_complete and not found:
+            run.warnings.append(f"{names}: checked only on the states found before the search was stopped")
+        return found
+
+    def _is_impure(self) -> bool:
+        """Return whether a property depends on more than the states, for example through TLCGet."""
+        facts = self._run.program.analysis.facts
+        return any(facts(atom.expr).impure for atom in atoms(self._run.obligations()))
+
+    def _violations(self, behaviours_for: BehavioursFor) -> tuple[Violation, ...]:
+        """Return the first violated property, or with `--continue` all of them."""
+        run, search = self._run, self._search
+        try:
+            with run.program.registers.temporal():
+                violations = temporal_violations(behaviours_for, search, run.obligations())
+                found = tuple(violations if run.options.keep_going else itertools.islice(violations, 1))
+        except EvaluationError as error:
+            if type(error) is EvaluationError:
+                error.exit_code = TEMPORAL_EXIT_CODE
+            raise
+        finally:
+            search.stats.seconds = time.monotonic() - search.started
+        if not run.problem.fairness:
+            run.warnings.extend(
+                f"{one.violated}: the specification has no fairness condition, so any behaviour may stutter for ever"
+                for one in found
+                if one.counterexample.is_stuttering
+            )
+        return found
