@@ -1,4 +1,4 @@
-// The process of a search: its arguments, what it tells on the way, and its answer.
+// The entry point of the search process: its arguments, progress reports and result.
 #include <pthread.h>
 #include <unistd.h>
 
@@ -24,7 +24,7 @@
 #include "search/violations.hpp"
 #include "values/locks.hpp"
 
-// --- behaviours ------------------------------------------------------------------------------------------------------
+// --- traces ----------------------------------------------------------------------------------------------------------
 
 static void write_state(Text& text, const V* state) {
     for (u32 i = 0; i < SPECIFICATION.variables; i++)
@@ -39,18 +39,18 @@ void write_step(Text& text, u64 ordinal, const V* state) {
     text.add("\"]");
 }
 
-// The states on the way to the one of that number, which were kept, with labels for ordinals.
+// Write the path to a state from the stored states of an ordered search. Steps carry labels instead of ordinals.
 static void write_kept_path(Text& text, u64 number) {
     std::vector<u64> way;
     for (u64 at = number; at != NO_STATE; at = links[at].parent) way.push_back(at);
     for (u64 i = way.size(); i-- > 0;) {
         const Link& link = links[way[i]];
-        u64 label = link.parent == NO_STATE ? 0 : link.ordinal;  // an initial state has an ordinal, and no label
+        u64 label = link.parent == NO_STATE ? 0 : link.ordinal;  // an initial state has an ordinal but no label
         write_step(text, label, &kept_states[way[i] * SPECIFICATION.words]);
     }
 }
 
-// The states on the way to the one of that number, found again from an initial one.
+// Write the path to a state, regenerating each state from the initial one.
 static void write_found_path(Text& text, u64 number) {
     std::vector<u32> ordinals;
     for (u64 at = number; at != NO_STATE; at = links[at].parent) ordinals.push_back(links[at].ordinal);
@@ -72,33 +72,34 @@ static void write_found_path(Text& text, u64 number) {
     }
 }
 
-// The states on the way to the one of that number, and the one found from it at a place by an action.
-static void write_path(Text& text, u64 number, u64 place, u32 label, const V* last) {
+// Write the path to state `number`, followed by its successor `last` if that is not null.
+static void write_path(Text& text, u64 number, u64 rank, u32 label, const V* last) {
     text.add("[");
     if (is_ordered())
         write_kept_path(text, number);
     else
         write_found_path(text, number);
-    u64 ordinal = is_ordered() ? label : number == NO_STATE ? initial_ordinal(place) : ordinal_of_place(place);
+    u64 ordinal = is_ordered() ? label : number == NO_STATE ? initial_ordinal(rank) : ordinal_of_rank(rank);
     if (last != nullptr) write_step(text, ordinal, last);
     text.add("]");
 }
 
-// --- what is asked about the run -------------------------------------------------------------------------------------
+// --- statistics and traces for TLCGet --------------------------------------------------------------------------------
 
-static Figures figures_of_search() {
-    u64 found_states = distinct + level_size(), expanded = level_number == 0 ? 0 : level_base + position_at_hand + 1;
-    return Figures{in_order.generated, found_states, found_states - in_order.held - expanded, level_size() > 0,
+static Statistics search_statistics() {
+    u64 found_states = distinct + level_size(), expanded = level_number == 0 ? 0 : level_base + current_position + 1;
+    return Statistics{in_order.generated, found_states, found_states - in_order.held - expanded, level_size() > 0,
                    level_number == 0 ? level_size() : initial, 0, level_number};
 }
 
 static void write_behaviour_of_search(Text& text) {
-    if (level_number > 0) write_kept_path(text, level_base + position_at_hand);
+    if (level_number > 0) write_kept_path(text, level_base + current_position);
     if (in_order.state != nullptr) write_step(text, in_order.label, in_order.state);
 }
 
 const char* name_of_finding(Found what) {
-    static const char* const names[] = {"invariant", "initial", "action", "deadlock", "enumeration", "examination", "none"};
+    static const char* const names[] = {"invariant",   "initial",     "action", "deadlock",
+                                        "enumeration", "examination", "none"};
     return names[int(what)];
 }
 
@@ -108,14 +109,14 @@ const char* name_of_fault(FaultKind kind) {
     return names[int(kind)];
 }
 
-void add_figure(Text& text, const char* name, u64 figure) {
+void add_number_field(Text& text, const char* name, u64 statistic) {
     text.add(",\"");
     text.add(name);
     text.add("\":");
-    text.add(figure);
+    text.add(statistic);
 }
 
-void add_word(Text& text, const char* name, const char* word) {
+void add_string_field(Text& text, const char* name, const char* word) {
     text.add(",\"");
     text.add(name);
     text.add("\":\"");
@@ -124,15 +125,15 @@ void add_word(Text& text, const char* name, const char* word) {
 }
 
 static void write_violations(Text& text) {
-    static const char* const names[] = {"invariant", "initial", "action"};  // by kind of predicate
+    static const char* const names[] = {"invariant", "initial", "action"};  // indexed by PredicateKind
     for (u64 i = 0; i < violation_count(); i++) {
         const Violation& violation = violation_at(i);
         text.add(i == 0 ? "{\"found\":\"" : ",{\"found\":\"");
         text.add(names[violation.kind]);
         text.add("\"");
-        add_figure(text, "index", violation.index);
+        add_number_field(text, "index", violation.index);
         text.add(",\"path\":");
-        write_path(text, violation.parent, violation.place, violation.label, violation.state);
+        write_path(text, violation.parent, violation.rank, violation.label, violation.state);
         text.add("}");
     }
 }
@@ -141,13 +142,13 @@ static void write_result(Text& text, const Result& result) {
     text.add("{\"verdict\":\"");
     text.add(result.verdict);
     text.add("\"");
-    add_figure(text, "generated", result.generated);
-    add_figure(text, "distinct", distinct);
-    add_figure(text, "initial", initial);
-    add_figure(text, "depth", result.depth);
-    add_figure(text, "queue", result.queue);
-    add_figure(text, "table_bytes", table_bytes());
-    add_figure(text, "least_distance", least_distance(options.workers));
+    add_number_field(text, "generated", result.generated);
+    add_number_field(text, "distinct", distinct);
+    add_number_field(text, "initial", initial);
+    add_number_field(text, "depth", result.depth);
+    add_number_field(text, "queue", result.queue);
+    add_number_field(text, "table_bytes", table_bytes());
+    add_number_field(text, "least_distance", least_distance(options.workers));
     text.add(",\"actions\":[");
     for (u32 i = 0; i < SPECIFICATION.labels; i++) {
         text.add(i == 0 ? "[" : ",[");
@@ -163,52 +164,53 @@ static void write_result(Text& text, const Result& result) {
     text.add("]");
     const Finding& finding = result.finding;
     if (finding.what != Found::NONE) {
-        add_word(text, "found", name_of_finding(finding.what));
-        add_figure(text, "index", u64(finding.index));
-        add_word(text, "fault", name_of_fault(finding.fault.kind));
-        add_word(text, "what", finding.fault.what == nullptr ? "" : finding.fault.what);
+        add_string_field(text, "found", name_of_finding(finding.what));
+        add_number_field(text, "index", u64(finding.index));
+        add_string_field(text, "fault", name_of_fault(finding.fault.kind));
+        add_string_field(text, "what", finding.fault.what == nullptr ? "" : finding.fault.what);
         text.add(",\"path\":");
-        write_path(text, result.parent, finding.place, finding.label, finding.state);
+        write_path(text, result.parent, finding.rank, finding.label, finding.state);
     }
     text.add("}\n");
 }
 
 // --- the process -----------------------------------------------------------------------------------------------------
 
-static std::mutex telling;  // held while something is told that is no answer to a question
+static std::mutex output_lock;  // keeps progress lines out of the replies to graph queries
 static std::mutex end_lock;
-static std::condition_variable end_told;
+static std::condition_variable end_signal;
 static bool is_over;
 
 static void print_progress() {
-    std::lock_guard<std::mutex> held(telling);
-    u64 generated = __atomic_load_n(&shown.generated_before, __ATOMIC_RELAXED);
-    u64 expanded = __atomic_load_n(&shown.expanded_before, __ATOMIC_RELAXED);
+    std::lock_guard<std::mutex> held(output_lock);
+    u64 generated = __atomic_load_n(&progress_base.generated_before, __ATOMIC_RELAXED);
+    u64 expanded = __atomic_load_n(&progress_base.expanded_before, __ATOMIC_RELAXED);
     for (u32 worker = 0; worker < options.workers; worker++) {
         generated += __atomic_load_n(&done[worker].generated, __ATOMIC_RELAXED);
         expanded += __atomic_load_n(&done[worker].expanded, __ATOMIC_RELAXED);
     }
-    u64 found_states = __atomic_load_n(&shown.distinct, __ATOMIC_RELAXED) + level_size();
-    std::printf("{\"progress\":[%llu,%llu,%llu,%llu]}\n", (unsigned long long)generated, (unsigned long long)found_states,
-                (unsigned long long)__atomic_load_n(&shown.level, __ATOMIC_RELAXED),
+    u64 found_states = __atomic_load_n(&progress_base.distinct, __ATOMIC_RELAXED) + level_size();
+    std::printf("{\"progress\":[%llu,%llu,%llu,%llu]}\n", (unsigned long long)generated,
+                (unsigned long long)found_states,
+                (unsigned long long)__atomic_load_n(&progress_base.level, __ATOMIC_RELAXED),
                 (unsigned long long)(found_states > expanded ? found_states - expanded : 0));
-    if (std::fflush(stdout) != 0) _exit(1);  // nobody listens
+    if (std::fflush(stdout) != 0) _exit(1);  // the host has gone away
 }
 
-bool goes_on() {
+bool should_continue() {
     if (options.pause_at == 0 || distinct < options.pause_at) return true;
-    std::lock_guard<std::mutex> held(telling);
+    std::lock_guard<std::mutex> held(output_lock);
     report_new_strings();
     std::printf("{\"pause\":%llu}\n", (unsigned long long)distinct);
     std::fflush(stdout);
     options.pause_at = serve_graph(options.workers);
-    forget_answers();
+    clear_query_caches();
     return options.pause_at != 0;
 }
 
 static void* report_progress(void*) {
     std::unique_lock<std::mutex> held(end_lock);
-    while (!end_told.wait_for(held, std::chrono::milliseconds(250), [] { return is_over; })) print_progress();
+    while (!end_signal.wait_for(held, std::chrono::milliseconds(250), [] { return is_over; })) print_progress();
     return nullptr;
 }
 
@@ -217,12 +219,12 @@ static void end_progress(pthread_t progress) {
         std::lock_guard<std::mutex> held(end_lock);
         is_over = true;
     }
-    end_told.notify_one();
+    end_signal.notify_one();
     pthread_join(progress, nullptr);
 }
 
 void start_constants() {
-    PermanentScope stays;
+    PermanentScope permanent_scope;
     const char* text = SPECIFICATION.constants;
     for (u64 i = 0; i < SPECIFICATION.constant_count; i++) SPECIFICATION.constant_values[i] = read_value(text);
     SPECIFICATION.start();
@@ -231,7 +233,7 @@ void start_constants() {
 static void* first_worker(void*) {
     static Text answer;
     pthread_t progress = start_thread(report_progress, nullptr);
-    or_give_up([&] {
+    run_or_exit([&] {
         Loader* loader = resumed_from();
         start_constants();
         start_states(options.workers, is_recorded);
@@ -243,7 +245,7 @@ static void* first_worker(void*) {
         Result result = search();
         merge_hits();
         write_result(answer, result);
-        std::fill_n(hits, SPECIFICATION.points * 2, 0);  // deriving a counterexample again is not coverage
+        std::fill_n(hits, SPECIFICATION.points * 2, 0);  // regenerating a counterexample must not count as coverage
     });
     end_progress(progress);
     report_new_strings();
@@ -263,12 +265,13 @@ static bool set_identity(const char* name) {
     return false;
 }
 
-// Arguments: workers, greatest number of states, greatest depth (0: no bound), whether deadlock is checked, whether the
-// behaviour graph is recorded (2: with all steps), whether the search goes on after a violation, whether the run is to end
-// once the initial states are found, at how many states it asks whether to go on (0: never), fingerprint=…, how many bytes
-// of states may wait in memory. Then, where checkpoints are written:
-// their folder, after how many milliseconds, the file to go on from or "", and how long the line is with which they
-// begin, which is the first on standard input. If there is a file to go on from, its `Renumbering` follows that line.
+// Run a search. The arguments are: the number of workers; the state limit and the depth limit (0 for none); whether to
+// check for deadlock; whether to record the behaviour graph (2: with all steps); whether to continue after a violation;
+// whether to end once the initial states are found; the number of states at which to pause (0 for never);
+// `fingerprint=…`; and the queue's memory limit in bytes.
+//
+// With checkpoints, four more follow: their folder; the interval in milliseconds; the file to resume, or ""; and the
+// length of the header line. That line comes first on standard input. When resuming, the `Renumbering` follows it.
 int main(int count, char** arguments) {
     if (count > 1 && std::strcmp(arguments[1], "simulate") == 0) return simulation_main(count, arguments);
     if ((count != 11 && count != 15) || !set_identity(arguments[9])) return 2;
@@ -285,7 +288,7 @@ int main(int count, char** arguments) {
     if (std::atoi(arguments[6]) != 0) start_violations();
     if (int recording = std::atoi(arguments[5])) start_graph(recording > 1);
     start_names(SPECIFICATION.names, SPECIFICATION.name_count, SPECIFICATION.types);
-    start_asking(Asking{figures_of_search, write_behaviour_of_search}, std::atoi(arguments[7]) != 0);
+    start_host_callbacks(RunAccess{search_statistics, write_behaviour_of_search}, std::atoi(arguments[7]) != 0);
     generated_by.assign(SPECIFICATION.labels, 0);
     found_by.assign(SPECIFICATION.labels, 0);
     all_hits = no_hits();

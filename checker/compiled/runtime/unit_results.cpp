@@ -1,4 +1,4 @@
-// What goes on around the search: the same for every specification, compiled once and kept.
+// The unity build of checkpoints, the behaviour graph, liveness, simulation and `main`. It is compiled once and cached.
 #include "search/checkpoint.cpp"
 #include "search/audit.cpp"
 #include "search/violations.cpp"

@@ -1,4 +1,4 @@
-// States and the search for them: the same for every specification, compiled once and kept.
+// The unity build of the search's hot path. It is the same for every specification, so it is compiled once and cached.
 #include "search/host_callbacks.cpp"
 #include "search/fingerprints.cpp"
 #include "search/kinds.cpp"

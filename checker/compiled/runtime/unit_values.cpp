@@ -1,4 +1,4 @@
-// Values and their operators: the same for every specification, compiled once and kept.
+// The unity build of `values/`. It is the same for every specification, so it is compiled once and cached.
 #include "values/memory.cpp"
 #include "values/order.cpp"
 #include "values/shapes.cpp"

@@ -15,7 +15,7 @@ static Specification of_one_word() {
     return made;
 }
 const Specification SPECIFICATION = of_one_word();
-__thread u32 own_number;
+__thread u32 worker_index;
 """
 
 

@@ -65,7 +65,7 @@ def test_memory_is_fetched_ahead(compiler: build.Compiler, tmp_path: Path, monke
     source, made = build.RUNTIME / "search" / "states.cpp", tmp_path / "states.s"
     build._compile(compiler, build.RUNTIME_OPTIMISATION, ["-S", str(source), "-o", str(made)])
     instructions = re.findall(r"\bprefetch|\bprfm", made.read_text())
-    assert len(instructions) >= source.read_text().count(" fetch(") > 0
+    assert len(instructions) >= source.read_text().count(" prefetch_line(") > 0
 
 
 def _touch(arguments: list[str]) -> None:

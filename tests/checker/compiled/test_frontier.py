@@ -37,13 +37,13 @@ QUEUE = (
 
 """
     + STATES_OF_ONE_WORD
-    + """void give_up(const Fault& fault) { std::puts(fault.what); std::exit(1); }
+    + """void exit_with_fault(const Fault& fault) { std::puts(fault.what); std::exit(1); }
 
 static void log_states(u32 worker, u64 first, u64 end) {
-    own_number = worker;
-    for (u64 place = first; place < end; place++) {
-        V state{place};
-        log_state(Origin{place, 0, 0}, &state);
+    worker_index = worker;
+    for (u64 rank = first; rank < end; rank++) {
+        V state{rank};
+        log_state(Origin{rank, 0, 0}, &state);
     }
 }
 """
@@ -65,15 +65,15 @@ int main() {
     start_frontier(2, false);
     log_states(0, 10, 12);
     log_states(1, 20, 21);
-    own_number = 0;
-    begin_stretch();
+    worker_index = 0;
+    begin_segment();
     log_states(0, 30, 33);
-    own_number = 1;
-    forget_state(30);
+    worker_index = 1;
+    supersede_state(30);
     u64 count = begin_level(~u64(0));
-    std::thread first([] { take_stretches(take); });
+    std::thread first([] { take_segments(take); });
     while (!__atomic_load_n(&is_taken[0], __ATOMIC_SEQ_CST)) std::this_thread::yield();
-    take_stretches(take);
+    take_segments(take);
     first.join();
     end_level();
     for (u64 position = 0; position < count; position++) std::printf("%d ", int(u64(*state_at(position))));
@@ -95,7 +95,7 @@ int main() {
     log_states(0, 30, 33);
     begin_level(~u64(0));
     try {
-        take_stretches([](u64, const Origin&) {});
+        take_segments([](u64, const Origin&) {});
         end_level();
         std::puts("well");
     } catch (const Fault& fault) {

@@ -27,19 +27,19 @@ constexpr u64 WORKERS = 4;
 
 """
     + STATES_OF_ONE_WORD
-    + """static u64 counts[4], forgotten_places;
+    + """static u64 counts[4], superseded_ranks;
 static bool is_memory_short;
-void give_up_numbers() { std::abort(); }
-u32 further_words() { return 0; }
-void forget_state(u64) { __atomic_fetch_add(&forgotten_places, 1, __ATOMIC_RELAXED); }
+void reject_checkpoint() { std::abort(); }
+u32 extra_words() { return 0; }
+void supersede_state(u64) { __atomic_fetch_add(&superseded_ranks, 1, __ATOMIC_RELAXED); }
 void* zeroed(u64 bytes) {
     if (is_memory_short) throw Fault{FaultKind::MEMORY, "out of memory"};
     return std::calloc(bytes, 1);
 }
 
 // Of what is not asked.
-bool are_further_words_values() { return false; }
-void found_again(u64*) {}
+bool are_extra_words_values() { return false; }
+void canonicalise_extra_words(u64*) {}
 void start_frontier(u32, bool) {}
 void log_state(const Origin&, const V*) {}
 void run_on(u32, void (*)(u32)) {}
@@ -55,9 +55,9 @@ static u64 fingerprint_of(u64 state) { return mix(state + 1); }
 
 static __thread Origin origin;
 
-static Novelty add(u64 state, u64 place) {
-    origin = Origin{place, 0, NO_ID};
-    return add_state(Known{fingerprint_of(state), nullptr}, origin, nullptr);
+static Novelty add(u64 state, u64 rank) {
+    origin = Origin{rank, 0, NO_ID};
+    return add_state(StateKey{fingerprint_of(state), nullptr}, origin, nullptr);
 }
 """
 )
@@ -70,24 +70,24 @@ ADDED_AT_ONCE = """
 constexpr u64 STATES = 1000003;  // a prime
 static StateId ids[WORKERS][STATES];
 
-static u64 place_by(u64 worker, u64 state) { return mix(state * WORKERS + worker) >> 2; }
+static u64 rank_by(u64 worker, u64 state) { return mix(state * WORKERS + worker) >> 2; }
 
 static void add_all(u64 worker) {
-    own_number = u32(worker);
+    worker_index = u32(worker);
     for (u64 i = 0; i < STATES; i++) {
         u64 state = (i * (worker + 1)) % STATES;
-        Novelty novelty = add(state, place_by(worker, state));
+        Novelty novelty = add(state, rank_by(worker, state));
         __atomic_fetch_add(&counts[int(novelty)], 1, __ATOMIC_RELAXED);
         ids[worker][state] = origin.id;
     }
 }
 
-static bool is_at_least_place(u64 state) {
+static bool is_at_least_rank(u64 state) {
     u64 least = ~u64(0);
-    for (u64 worker = 0; worker < WORKERS; worker++) least = std::min(least, place_by(worker, state));
+    for (u64 worker = 0; worker < WORKERS; worker++) least = std::min(least, rank_by(worker, state));
     bool is_known;
-    u64* slot = find_place(places[part_of(fingerprint_of(state))], fingerprint_of(state), nullptr, is_known);
-    return is_known && place_of(slot) == least;
+    u64* slot = find_level_slot(level_tables[part_of(fingerprint_of(state))], fingerprint_of(state), nullptr, is_known);
+    return is_known && rank_of(slot) == least;
 }
 
 int main() {
@@ -96,15 +96,15 @@ int main() {
     for (u64 i = 0; i < WORKERS; i++) workers[i] = std::thread(add_all, i);
     for (std::thread& worker : workers) worker.join();
     u64 wrong = 0, larger = 0;
-    for (u64 state = 0; state < STATES; state++) wrong += !is_at_least_place(state);
-    wrong += counts[int(Novelty::NEW)] != STATES || counts[int(Novelty::EARLIER)] != forgotten_places;
+    for (u64 state = 0; state < STATES; state++) wrong += !is_at_least_rank(state);
+    wrong += counts[int(Novelty::NEW)] != STATES || counts[int(Novelty::EARLIER)] != superseded_ranks;
     std::vector<u64> found;
-    collect_places(found);
+    collect_ranks(found);
     wrong += found.size() != STATES;
     for (const auto& of_worker : ids) wrong += !std::equal(of_worker, of_worker + STATES, ids[0]);
     std::sort(ids[0], ids[0] + STATES);
     wrong += ids[0][0] <= RESERVED_ID || std::adjacent_find(ids[0], ids[0] + STATES) != ids[0] + STATES;
-    for (Places* table = places[0]; table->smaller != nullptr; table = table->smaller) larger++;
+    for (LevelTable* table = level_tables[0]; table->smaller != nullptr; table = table->smaller) larger++;
     std::printf("%d %d %d", int(level_size()), int(wrong), larger > 3);
 }
 """

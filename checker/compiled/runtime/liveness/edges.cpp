@@ -1,4 +1,4 @@
-// The strongly connected components of the behaviour graph.
+// Computes the strongly connected components of the behaviour graph.
 #include "edges.hpp"
 
 #include <algorithm>
@@ -8,16 +8,16 @@
 static EdgeFacts graph_facts;
 static bool are_facts_known;
 
-// Gives each state a number that it shares with exactly the states of its strongly connected component. This is Pearce's
-// variant of Tarjan's algorithm: visited states count up from 1, and complete components count down from above them.
-// It also marks the states that share their component with others.
+// Number the strongly connected components, and mark the states whose component has more than one state. This is
+// Pearce's variant of Tarjan's algorithm: visited states count up from 1, and finished components count down from the
+// maximum.
 static void find_components(EdgeFacts& facts) {
     struct Visit {
         u64 edge;
         u32 state, order;
     };
     facts.components.assign(state_count, 0);
-    facts.returned.assign(state_count);
+    facts.on_cycle.assign(state_count);
     const u64* starts = edges.starts.data();
     const u32* targets = edges.targets.data();
     u32 *rank = facts.components.data(), visited = 0, component = ~u32(0);
@@ -27,13 +27,13 @@ static void find_components(EdgeFacts& facts) {
     auto close = [&](u32 root) {
         for (u32 least = rank[root]; !open.empty() && rank[open.back()] >= least; open.pop_back()) {
             rank[open.back()] = component;
-            facts.returned.set(open.back());
-            facts.returned.set(root);
+            facts.on_cycle.set(open.back());
+            facts.on_cycle.set(root);
         }
         visited = rank[root] - 1;
         rank[root] = component--;
     };
-    // Most edges lead to later states, so from the end most successors are complete already.
+    // Most edges lead to later states. Starting from the end, most successors are therefore already finished.
     for (u32 start = u32(state_count); start-- > 0;) {
         if (rank[start] != 0) continue;
         for (Visit visit = enter(start);;) {
@@ -88,8 +88,8 @@ const EdgeFacts& edge_facts() {
         if (worker == 0) find_components(graph_facts);
         if (worker == 1 || options.workers == 1) index_sources(graph_facts);
     });
-    const std::vector<u64>& returned = graph_facts.returned.words;
-    if (keeps_all_steps || std::any_of(returned.begin(), returned.end(), [](u64 states) { return states != 0; }))
+    const std::vector<u64>& on_cycle = graph_facts.on_cycle.words;
+    if (keeps_all_steps || std::any_of(on_cycle.begin(), on_cycle.end(), [](u64 states) { return states != 0; }))
         run_on(options.workers, mark_cycles);
     else
         graph_facts.cyclic = graph_facts.lasts;
@@ -97,7 +97,7 @@ const EdgeFacts& edge_facts() {
     return graph_facts;
 }
 
-void forget_edge_facts() {
+void clear_edge_facts() {
     graph_facts = EdgeFacts{};
     are_facts_known = false;
 }

@@ -1,4 +1,4 @@
-// Where the edges of the behaviour graph begin, and which of them lie on cycles.
+// Derived facts about the behaviour graph: the source state of each edge, and which edges lie on cycles.
 #pragma once
 
 #include "../search/graph.hpp"
@@ -12,12 +12,12 @@ struct BitArray {
 };
 
 struct EdgeFacts {
-    std::vector<u32> sources;     // of every 64th edge
-    std::vector<u32> components;  // by state: the number of its strongly connected component
-    BitArray lasts;               // the last edge of each state
-    BitArray cyclic;              // the edges within a strongly connected component: only these can be taken infinitely often
-    BitArray returned;            // the states on a cycle through another state
+    std::vector<u32> sources;     // the source state of every 64th edge
+    std::vector<u32> components;  // the strongly connected component of each state
+    BitArray lasts;               // marks the last edge of each state
+    BitArray cyclic;              // marks the edges within a component; only these can be taken infinitely often
+    BitArray on_cycle;            // marks the states on a cycle through another state
 };
 
-const EdgeFacts& edge_facts();  // made when it is first called; it completes the edges
-void forget_edge_facts();       // the graph is about to grow
+const EdgeFacts& edge_facts();  // Return the facts. The first call completes the edges and computes them.
+void clear_edge_facts();        // call this before the graph grows

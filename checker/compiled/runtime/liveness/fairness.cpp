@@ -1,9 +1,10 @@
-// Is there a fair behaviour? Strongly connected components of a product, found by Tarjan's algorithm without recursion
-// and with one number for each node (Pearce, A Space-Efficient Algorithm for Finding Strongly Connected Components, 2016).
+// Finds fair cycles among the strongly connected components of the product graph. It uses an iterative Tarjan's
+// algorithm with one number per node (Pearce, A Space-Efficient Algorithm for Finding Strongly Connected Components,
+// 2016).
 //
-// A component is looked at when it is complete. Where it lacks an edge of a recurrent condition, no cycle in it is fair.
-// Where it lacks the response of a pair, a fair cycle in it avoids the requests: the components that remain without those
-// edges are looked at in their turn.
+// Each component is examined once it is complete. If none of its edges meets some recurrent condition, it has no fair
+// cycle. If it lacks the response of a Streett pair, a fair cycle must avoid that pair's requests. Those edges are then
+// removed, and the remaining components are examined in turn.
 #include "fairness.hpp"
 
 #include <sys/mman.h>
@@ -16,17 +17,18 @@
 
 // --- a branch --------------------------------------------------------------------------------------------------------
 
-// Infinitely many edges with `request` need infinitely many with `response`; without one they may only be finitely many.
+// A Streett pair: infinitely many `request` edges require infinitely many `response` edges. If `response` is null, only
+// finitely many requests are allowed.
 struct Pair {
-    const Truths* request;
-    const Truths* response;
-    bool negated;  // of the request: it is where these do not hold
+    const PredicateBits* request;
+    const PredicateBits* response;
+    bool negated;  // if true, the requests are the edges on which `request` is false
 };
 
 struct TableauNode {
-    const Truths* holds;   // in states, null where it always does
-    const Truths* leaves;  // by edges, null where by all
-    std::vector<u32> fulfilled;  // the eventualities that it does not put off
+    const PredicateBits* holds;   // the condition on states; null if always true
+    const PredicateBits* leaves;  // the condition on outgoing edges; null if always true
+    std::vector<u32> fulfilled;   // the eventualities that this node does not postpone
     std::vector<u32> successors;
     bool follows_itself;
 };
@@ -36,13 +38,13 @@ struct FairBranch {
     u32 eventualities;
     std::vector<TableauNode> nodes;
     std::vector<u32> initial;
-    std::vector<const Truths*> recurrent;
+    std::vector<const PredicateBits*> recurrent;
     std::vector<Pair> pairs;
 };
 
-class BranchReading {
+class BranchReader {
 public:
-    explicit BranchReading(const std::vector<u32>& numbers) : numbers(numbers) {}
+    explicit BranchReader(const std::vector<u32>& numbers) : numbers(numbers) {}
 
     bool branch(FairBranch& read);
 
@@ -56,11 +58,11 @@ private:
         return number <= limit;
     }
     bool list(std::vector<u32>& read, u32 limit);
-    bool truths(const Truths*& read, bool may_be_none);
+    bool predicate(const PredicateBits*& read, bool may_be_none);
     bool node(TableauNode& read, u32 number, u32 nodes, u32 eventualities);
 };
 
-bool BranchReading::list(std::vector<u32>& read, u32 limit) {
+bool BranchReader::list(std::vector<u32>& read, u32 limit) {
     u32 count;
     if (!next(count)) return false;
     for (u32 i = 0; i < count; i++) {
@@ -70,25 +72,25 @@ bool BranchReading::list(std::vector<u32>& read, u32 limit) {
     return true;
 }
 
-bool BranchReading::truths(const Truths*& read, bool may_be_none) {
+bool BranchReader::predicate(const PredicateBits*& read, bool may_be_none) {
     u32 number;
     if (!next(number)) return false;
     read = nullptr;
-    if (number == NO_TRUTHS) return may_be_none;
-    if (!are_known(number)) return false;
-    read = &truths_of(number);
+    if (number == NO_PREDICATE) return may_be_none;
+    if (!has_predicate(number)) return false;
+    read = &predicate_bits(number);
     return true;
 }
 
-bool BranchReading::node(TableauNode& read, u32 number, u32 nodes, u32 eventualities) {
-    if (!truths(read.holds, true) || !truths(read.leaves, true)) return false;
+bool BranchReader::node(TableauNode& read, u32 number, u32 nodes, u32 eventualities) {
+    if (!predicate(read.holds, true) || !predicate(read.leaves, true)) return false;
     if (read.holds != nullptr && read.holds->of_edges) return false;
     if (!list(read.fulfilled, eventualities) || !list(read.successors, nodes)) return false;
     read.follows_itself = std::find(read.successors.begin(), read.successors.end(), number) != read.successors.end();
     return true;
 }
 
-bool BranchReading::branch(FairBranch& read) {
+bool BranchReader::branch(FairBranch& read) {
     u32 is_anywhere, nodes, recurrent, persistent, pairs;
     if (!next(is_anywhere) || !next(nodes) || !next(read.eventualities)) return false;
     read.is_anywhere = is_anywhere != 0;
@@ -99,31 +101,32 @@ bool BranchReading::branch(FairBranch& read) {
     if (!list(read.initial, nodes) || !next(recurrent)) return false;
     for (u32 i = 0; i < recurrent; i++) {
         read.recurrent.push_back(nullptr);
-        if (!truths(read.recurrent.back(), false)) return false;
+        if (!predicate(read.recurrent.back(), false)) return false;
     }
-    // What holds of all but finitely many edges is a pair too: where it does not hold is a request without response.
+    // A condition that must eventually always hold is a pair too: each edge that breaks it is a request without a
+    // response.
     if (!next(persistent)) return false;
     for (u32 i = 0; i < persistent; i++) {
         read.pairs.push_back(Pair{nullptr, nullptr, true});
-        if (!truths(read.pairs.back().request, false)) return false;
+        if (!predicate(read.pairs.back().request, false)) return false;
     }
     if (!next(pairs)) return false;
     for (u32 i = 0; i < pairs; i++) {
         read.pairs.push_back(Pair{nullptr, nullptr, false});
         Pair& pair = read.pairs.back();
-        if (!truths(pair.request, false) || !truths(pair.response, false)) return false;
+        if (!predicate(pair.request, false) || !predicate(pair.response, false)) return false;
     }
     return at == numbers.size();
 }
 
 // --- memory ----------------------------------------------------------------------------------------------------------
 
-// A node of the product: one of the tableau, and a state.
+// A product node packs a tableau node and a state number into one word.
 constexpr u64 node_of(u64 of_tableau, u64 state) { return of_tableau << 32 | state; }
 constexpr u32 tableau_node_of(u64 node) { return u32(node >> 32); }
 constexpr u32 state_of(u64 node) { return u32(node); }
 
-// A number for each node of a product, 0 to begin with; what is never touched takes no memory.
+// A zero-initialised array with one entry per product node. Untouched pages take no memory.
 template <class Number>
 class ByNode {
 public:
@@ -148,36 +151,36 @@ enum class Mark : u8 { NONE, REACHED, FAIR };
 
 // --- the product -----------------------------------------------------------------------------------------------------
 
-// Where nodes belong: to the part of the product that is being searched, or to one that is to be searched.
-// Fair components have the numbers from FAIR downwards.
+// The values of `part_of`. Parts that await a search count up from FIRST_PART, and fair components count down from
+// FAIR.
 enum : u32 { WHOLE = 0, EXAMINED = 1, DONE = 2, FIRST_PART = 3, FAIR = ~u32(0) };
 
-// What is left of a component without the requests of some pairs.
+// A component that must be searched again without the requests of some pairs.
 struct Part {
     u32 number;
     std::vector<u64> members;
-    std::vector<u32> avoided;  // pairs
+    std::vector<u32> avoided;  // the indices of those pairs
 };
 
-// The edges that lead from a node of the product to others of the same part, one after another.
+// A depth-first search frame, which iterates over a product node's edges within the current part.
 struct Frame {
     u32 state;
-    u32 node;       // of the tableau
-    u32 edge;       // among those of the state
-    u32 following : 31;  // among the successors of the tableau's node
+    u32 node;            // the tableau node
+    u32 edge;            // an index among the state's edges
+    u32 next_node : 31;  // an index among the tableau node's successors
     u32 is_root : 1;
 };
 
 constexpr u64 FEW_NODES = 1024;
 constexpr u64 NO_PLACE = ~u64(0);
-constexpr const char* TOO_LARGE = "a formula whose product with the states is too large";
+constexpr const char* TOO_LARGE = "the product of the state graph and the temporal formula is too large";
 
-// The product of the graph with a branch's tableau. Searches of different nodes may share it.
+// The product of the graph and a branch's tableau. Searches over disjoint nodes may share it.
 struct FairProduct {
     const FairBranch& branch;
     const EdgeFacts& facts;
-    NodeNumbers index;    // of a node while it is visited: the least that it is known to lead to
-    NodeNumbers part_of;  // by node
+    NodeNumbers index;    // Tarjan's low-link of each visited node
+    NodeNumbers part_of;  // the part or component that each node belongs to
     ByNode<Mark> marks;
 
     explicit FairProduct(const FairBranch& branch)
@@ -193,11 +196,11 @@ public:
     explicit FairSearch(FairProduct& of)
         : branch(of.branch), facts(of.facts), index(of.index), part_of(of.part_of), marks(of.marks) {}
 
-    // Whether the product has a fair cycle that an entry reaches.
+    // Return true if a fair cycle is reachable from an entry node.
     bool finds() { return finds_from(entries()); }
 
-    // From now on, follows only the edges that a fair cycle may take: those on a cycle of the graph that make no request
-    // without a possible response. For `[]<>P`, these are the edges on which P is false.
+    // From now on, follow only the edges that a fair cycle can take: those that lie on a cycle of the graph and make no
+    // request that can never be answered. For `[]<>P`, these are the edges on which P is false.
     FairSearch& on_cycles() {
         stays_on_cycles = true;
         for (u32 i = 0; i < branch.pairs.size(); i++)
@@ -205,15 +208,15 @@ public:
         return *this;
     }
 
-    // Calls `take` with each node of a state that may lie on a fair cycle. After `on_cycles`.
+    // Call `take` with each product node of a state that may lie on a fair cycle. Call `on_cycles` first.
     template <class Take>
     void for_candidates(u64 state, Take take) const {
-        if (!facts.returned[state] && !may_recur(state)) return;
+        if (!facts.on_cycle[state] && !may_recur(state)) return;
         for (u32 node = 0; node < branch.nodes.size(); node++)
             if (holds(node, state) && has_edge(node, state)) take(node_of(node, state));
     }
 
-    // Marks the fair components that these nodes reach. Returns whether there are any.
+    // Mark the fair components that are reachable from `starts`. Return true if there are any.
     bool finds_from(const std::vector<u64>& starts) {
         for (u64 start : starts) search_from(start);
         while (!parts.empty()) {
@@ -225,8 +228,8 @@ public:
         return last_fair != FAIR;
     }
 
-    // Whether the entries at these states reach a marked component through nodes that no worker has reached yet.
-    // Two workers may take the same node at the same moment, which only costs time.
+    // Return true if the entry nodes of states `first` to `end` reach a marked component through nodes that no worker
+    // has visited yet. Two workers may visit a node at the same time, which is harmless.
     bool reaches_marked(u64 first, u64 end) {
         bool is_found = false;
         auto visit = [&](u32 node, u64 at) {
@@ -244,9 +247,10 @@ public:
             level.swap(path);
             for (u64 node : level) {
                 const TableauNode& from = branch.nodes[tableau_node_of(node)];
-                for (u64 at = state_of(node), edge = edges.starts[at], last = edges.stuttering(at); edge <= last; edge++)
+                for (u64 at = state_of(node), edge = edges.starts[at], last = edges.stuttering(at); edge <= last;
+                     edge++)
                     if (leaves(from, at, edge))
-                        for (u32 following : from.successors) visit(following, edges.targets[edge]);
+                        for (u32 next_node : from.successors) visit(next_node, edges.targets[edge]);
             }
         }
         return is_found;
@@ -259,18 +263,18 @@ private:
     NodeNumbers &index, &part_of;
     ByNode<Mark>& marks;
     std::vector<Frame> frames;
-    std::vector<u64> path;  // nodes that are left, but whose component is not complete
+    std::vector<u64> path;  // finished nodes whose component is not complete yet
     std::vector<Part> parts;
     Part part{WHOLE, {}, {}};
     u32 visited = 0;
-    u32 last_part = FIRST_PART, last_fair = FAIR;          // the next to be given
-    std::unordered_map<u32, std::vector<u32>> avoided_in;  // pairs, by fair component that has any
-    std::vector<u32> missing, missing_eventualities;  // of the component that is looked at
-    std::vector<u8> requested, answered;              // by pair
+    u32 last_part = FIRST_PART, last_fair = FAIR;          // the next numbers to assign
+    std::unordered_map<u32, std::vector<u32>> avoided_in;  // the avoided pairs of each fair component that has any
+    std::vector<u32> missing, missing_eventualities;       // the conditions that the current component has not met yet
+    std::vector<u8> requested, request_line;               // indexed by pair
 
     bool holds(u32 node, u64 state) const {
-        const Truths* truths = branch.nodes[node].holds;
-        return truths == nullptr || truths->hold(state, 0);
+        const PredicateBits* predicate = branch.nodes[node].holds;
+        return predicate == nullptr || predicate->hold(state, 0);
     }
 
     bool is_entry(u64 state) const { return branch.is_anywhere || state < initial; }
@@ -291,7 +295,7 @@ private:
         return from.leaves == nullptr || from.leaves->hold(state, edge);
     }
 
-    // Whether an edge of the graph is one of this part of the product, where it begins at that node of the tableau.
+    // Return true if the current part contains this graph edge when it leaves the tableau node `from`.
     bool is_taken(const TableauNode& from, u64 state, u64 edge) const {
         if ((stays_on_cycles && !facts.cyclic[edge]) || !leaves(from, state, edge)) return false;
         for (u32 avoided : part.avoided)
@@ -300,31 +304,32 @@ private:
     }
 
     bool has_edge(u32 node, u64 state) const {
-        u64 first = facts.returned[state] ? edges.starts[state] : edges.first_loop(state);
+        u64 first = facts.on_cycle[state] ? edges.starts[state] : edges.first_loop(state);
         for (u64 edge = first; edge < edges.starts[state + 1]; edge++)
             if (is_taken(branch.nodes[node], state, edge)) return true;
         return false;
     }
 
-    // The node of the product that an edge leads to with a node of the tableau, if there is one.
-    bool leads_to(u64 edge, u32 following, u64& target) const {
+    // Set `target` to the product node that an edge reaches with a tableau node. Return false if the state does not
+    // satisfy that node.
+    bool leads_to(u64 edge, u32 next_node, u64& target) const {
         u64 state = edges.targets[edge];
-        target = node_of(following, state);
-        return holds(following, state);
+        target = node_of(next_node, state);
+        return holds(next_node, state);
     }
 
-    bool leads_to(u64 edge, u32 following, u32 in, u64& target) {
-        return leads_to(edge, following, target) && part_of[target] == in;
+    bool leads_to(u64 edge, u32 next_node, u32 in, u64& target) {
+        return leads_to(edge, next_node, target) && part_of[target] == in;
     }
 
     bool advance(Frame& frame, u64& target) {
         const TableauNode& from = branch.nodes[frame.node];
         u64 start = edges.starts[frame.state], count = edges.starts[frame.state + 1] - start;
-        for (; frame.edge < count; frame.edge++, frame.following = 0) {
+        for (; frame.edge < count; frame.edge++, frame.next_node = 0) {
             u64 edge = start + frame.edge;
-            if (frame.following == 0 && !is_taken(from, frame.state, edge)) continue;
-            while (frame.following < from.successors.size())
-                if (leads_to(edge, from.successors[frame.following++], part.number, target)) return true;
+            if (frame.next_node == 0 && !is_taken(from, frame.state, edge)) continue;
+            while (frame.next_node < from.successors.size())
+                if (leads_to(edge, from.successors[frame.next_node++], part.number, target)) return true;
         }
         return false;
     }
@@ -368,7 +373,7 @@ private:
 
     // --- components --------------------------------------------------------------------------------------------------
 
-    // The component of which `root`, the last of the path, was visited first is complete.
+    // Handle a complete component. Its `root` was visited first and is the last node on `path`.
     void close_component(u64 root) {
         u64 first = path.size() - 1;
         while (first > 0 && index[path[first - 1]] >= index[root]) first--;
@@ -382,9 +387,9 @@ private:
         path.resize(first);
     }
 
-    // Whether the edges from a state to itself meet every recurrent condition.
+    // Return true if a state's self-loops meet every recurrent condition.
     bool may_recur(u64 state) const {
-        for (const Truths* condition : branch.recurrent) {
+        for (const PredicateBits* condition : branch.recurrent) {
             u64 edge = edges.first_loop(state), end = edges.starts[state + 1];
             while (edge < end && (edges.targets[edge] != state || !condition->hold(state, edge))) edge++;
             if (edge == end) return false;
@@ -393,30 +398,30 @@ private:
     }
 
     void examine(u64 first) {
-        bool has_edges = look_at_all(path.data() + first, path.size() - first);
+        bool has_edges = scan_component(path.data() + first, path.size() - first);
         std::vector<u32> lacking;
         for (u32 i = 0; i < branch.pairs.size(); i++)
-            if (requested[i] && !answered[i]) lacking.push_back(i);
+            if (requested[i] && !request_line[i]) lacking.push_back(i);
         if (!has_edges || !missing.empty() || !missing_eventualities.empty())
             for (u64 i = first; i < path.size(); i++) part_of[path[i]] = DONE;
         else if (lacking.empty())
             keep(first);
         else
-            put_off(first, lacking);
+            defer_component(first, lacking);
     }
 
-    // What the edges within a component are, all of whose nodes these are; whether there are any.
-    bool look_at_all(const u64* members, u64 count) {
+    // Record which conditions the edges within a component meet. Return true if the component has any edge.
+    bool scan_component(const u64* members, u64 count) {
         require_all();
         requested.assign(branch.pairs.size(), false);
-        answered.assign(branch.pairs.size(), false);
+        request_line.assign(branch.pairs.size(), false);
         bool has_edges = false;
-        for (u64 i = 0; i < count; i++) has_edges |= look_at(members[i], count == 1);
+        for (u64 i = 0; i < count; i++) has_edges |= scan_edges(members[i], count == 1);
         return has_edges;
     }
 
-    // What the edges within the component that begin at a node are; whether there are any.
-    bool look_at(u64 node, bool is_alone) {
+    // Record which conditions a node's edges within the component meet. Return true if it has any such edge.
+    bool scan_edges(u64 node, bool is_alone) {
         u64 state = state_of(node);
         const TableauNode& from = branch.nodes[tableau_node_of(node)];
         bool has_edges = false;
@@ -425,18 +430,18 @@ private:
             has_edges = true;
             auto holds = [&](u32 condition) { return branch.recurrent[condition]->hold(state, edge); };
             missing.erase(std::remove_if(missing.begin(), missing.end(), holds), missing.end());
-            for (u32 i = 0; i < branch.pairs.size(); i++) look_at(i, state, edge);
+            for (u32 i = 0; i < branch.pairs.size(); i++) scan_edges(i, state, edge);
         }
         if (has_edges)
             for (u32 eventuality : from.fulfilled) remove(missing_eventualities, eventuality);
         return has_edges;
     }
 
-    void look_at(u32 number, u64 state, u64 edge) {
+    void scan_edges(u32 number, u64 state, u64 edge) {
         const Pair& pair = branch.pairs[number];
-        if (answered[number]) return;
+        if (request_line[number]) return;
         if (pair.response != nullptr && pair.response->hold(state, edge))
-            answered[number] = true;
+            request_line[number] = true;
         else if (!requested[number])
             requested[number] = is_requested(pair, state, edge);
     }
@@ -444,8 +449,8 @@ private:
     bool is_within(const TableauNode& from, u64 state, u64 edge) {
         if (!is_taken(from, state, edge)) return false;
         u64 target;
-        for (u32 following : from.successors)
-            if (leads_to(edge, following, EXAMINED, target)) return true;
+        for (u32 next_node : from.successors)
+            if (leads_to(edge, next_node, EXAMINED, target)) return true;
         return false;
     }
 
@@ -463,7 +468,7 @@ private:
         last_fair--;
     }
 
-    void put_off(u64 first, const std::vector<u32>& lacking) {
+    void defer_component(u64 first, const std::vector<u32>& lacking) {
         if (last_part == last_fair) throw Fault{FaultKind::MEMORY, TOO_LARGE};
         Part made{last_part++, {path.begin() + i64(first), path.end()}, part.avoided};
         made.avoided.insert(made.avoided.end(), lacking.begin(), lacking.end());
@@ -474,10 +479,10 @@ private:
         parts.push_back(std::move(made));
     }
 
-    // --- a behaviour -------------------------------------------------------------------------------------------------
+    // --- building the counterexample ---------------------------------------------------------------------------------
 
-    // Follows edges from some nodes to the nearest goal, and adds the nodes on the way, in some order, and last the goal.
-    // Where `is_within`, the edges are those of the component that was found.
+    // Search breadth first from the nodes in `order` to the nearest goal. Append the nodes of the path to `way` in no
+    // particular order, with the goal last. With `is_within`, stay inside the fair component.
     template <class Goal>
     void follow(std::vector<u64> order, bool is_within, Goal is_goal, std::vector<u64>& way) {
         std::vector<u64> before(order.size(), NO_PLACE);
@@ -488,8 +493,8 @@ private:
             const TableauNode& from = branch.nodes[tableau_node_of(node)];
             for (u64 edge = edges.starts[state]; edge < edges.starts[state + 1]; edge++) {
                 if (is_within ? !is_taken(from, state, edge) : !leaves(from, state, edge)) continue;
-                for (u32 following : from.successors) {
-                    if (!leads_to(edge, following, target) || (is_within && part_of[target] != EXAMINED)) continue;
+                for (u32 next_node : from.successors) {
+                    if (!leads_to(edge, next_node, target) || (is_within && part_of[target] != EXAMINED)) continue;
                     if (is_goal(node, edge, target)) {
                         for (; at != NO_PLACE; at = before[at]) way.push_back(order[at]);
                         way.push_back(target);
@@ -502,10 +507,10 @@ private:
                 }
             }
         }
-        throw Fault{FaultKind::CONTRADICTION, "a fair component without a fair cycle"};
+        throw Fault{FaultKind::CONTRADICTION, "a fair component has no fair cycle"};
     }
 
-    // A shortest way through the product into a fair component; it ends at the first of its nodes.
+    // Find a shortest path from an entry into a fair component. The last node of `way` lies in that component.
     void enter_component(std::vector<u64>& way) {
         std::vector<u64> first = entries();
         for (u64 entry : first) {
@@ -516,7 +521,7 @@ private:
         follow(std::move(first), false, [&](u64, u64, u64 target) { return part_of[target] > last_fair; }, way);
     }
 
-    // Looks again at the component of a node.
+    // Collect and scan the fair component of a node again.
     void return_to(u64 start) {
         part = Part{part_of[start], {start}, {}};
         auto avoided = avoided_in.find(part.number);
@@ -527,28 +532,29 @@ private:
             const TableauNode& from = branch.nodes[tableau_node_of(node)];
             for (u64 edge = edges.starts[state]; edge < edges.starts[state + 1]; edge++) {
                 if (!is_taken(from, state, edge)) continue;
-                for (u32 following : from.successors) {
-                    if (!leads_to(edge, following, part.number, target)) continue;
+                for (u32 next_node : from.successors) {
+                    if (!leads_to(edge, next_node, part.number, target)) continue;
                     part_of[target] = EXAMINED;
                     part.members.push_back(target);
                 }
             }
         }
-        look_at_all(part.members.data(), part.members.size());
+        scan_component(part.members.data(), part.members.size());
     }
 
-    // The conditions that a fair cycle must meet, but those that an edge from a node does.
+    // Cross off the conditions that this edge meets from those that the fair cycle still needs.
     void meet(u64 node, u64 edge) {
         u64 state = state_of(node);
         auto holds = [&](u32 condition) { return branch.recurrent[condition]->hold(state, edge); };
         missing.erase(std::remove_if(missing.begin(), missing.end(), holds), missing.end());
-        for (u32 eventuality : branch.nodes[tableau_node_of(node)].fulfilled) remove(missing_eventualities, eventuality);
+        for (u32 eventuality : branch.nodes[tableau_node_of(node)].fulfilled)
+            remove(missing_eventualities, eventuality);
         for (u32 i = 0; i < branch.pairs.size(); i++)
-            if (answered[i] && branch.pairs[i].response->hold(state, edge)) answered[i] = false;
+            if (request_line[i] && branch.pairs[i].response->hold(state, edge)) request_line[i] = false;
     }
 
     u64 unmet() const {
-        u64 pairs = u64(std::count(answered.begin(), answered.end(), true));
+        u64 pairs = u64(std::count(request_line.begin(), request_line.end(), true));
         return missing.size() + missing_eventualities.size() + pairs;
     }
 
@@ -560,7 +566,7 @@ private:
             for (u32 other : missing_eventualities)
                 if (eventuality == other) return true;
         for (u32 i = 0; i < branch.pairs.size(); i++)
-            if (answered[i] && branch.pairs[i].response->hold(state, edge)) return true;
+            if (request_line[i] && branch.pairs[i].response->hold(state, edge)) return true;
         return false;
     }
 
@@ -572,7 +578,8 @@ private:
     }
 
 public:
-    // Once fair components were found: the states of a way into it, and of a fair cycle.
+    // Return the states of a path into a fair component and of a fair cycle in it. Call this only after `finds`
+    // succeeds.
     std::vector<u32> states() {
         std::vector<u64> way;
         enter_component(way);
@@ -592,17 +599,18 @@ public:
     }
 };
 
-// --- the emptiness test on all workers -------------------------------------------------------------------------------
+// --- the parallel emptiness test -------------------------------------------------------------------------------------
 
-// A fair cycle stays within a strongly connected component of the graph, and in many models few states lie on one. So
-// the workers first share these components and mark all fair cycles. Then they search for a path from an entry to one.
+// A fair cycle lies within a strongly connected component of the graph, and in many models few states are on any cycle.
+// So the workers first divide those components and mark all fair cycles. Then they search for a path from an entry to
+// one.
 class EmptinessTest {
 public:
     EmptinessTest(const FairBranch& branch, u32 workers)
         : product(branch), workers(workers), candidates(u64(workers) * GROUPS) {}
 
-    // True only if there is no fair behaviour. False also if so many nodes lie on cycles that a search from the entries,
-    // which skips the unreachable ones, costs less.
+    // Return true only if there is no fair behaviour. Also return false if so many nodes lie on cycles that a search
+    // from the entries, which skips the unreachable ones, is cheaper.
     bool is_surely_empty() {
         if (any_worker(&EmptinessTest::collects_too_many)) return false;
         if (!any_worker(&EmptinessTest::marks_cycles)) return true;
@@ -611,12 +619,13 @@ public:
 
 private:
     struct alignas(64) Nodes : std::vector<u64> {};
-    static constexpr u32 GROUPS = 251;  // of components, which workers take in turn
+    // Components are hashed into this many groups, which workers claim one at a time.
+    static constexpr u32 GROUPS = 251;
     using Phase = bool (EmptinessTest::*)(u32 worker);
 
     FairProduct product;
     const u32 workers;
-    std::vector<Nodes> candidates;  // by the worker that collects them, then by the group of their component
+    std::vector<Nodes> candidates;  // indexed by the collecting worker, then by the component's group
     u32 next_group = 0;
     Phase phase;
     bool outcome;
@@ -665,9 +674,9 @@ private:
 
 bool serve_fairness(u32 workers, const std::vector<u32>& asked) {
     FairBranch branch;
-    if (!BranchReading(asked).branch(branch)) return false;
+    if (!BranchReader(asked).branch(branch)) return false;
     if (EmptinessTest(branch, workers).is_surely_empty()) return answer_numbers({});
-    // One worker finds the counterexample, so that it is always the same.
+    // A single worker finds the counterexample, so that it is deterministic.
     FairProduct product(branch);
     FairSearch search(product);
     return answer_numbers(search.finds() ? search.states() : std::vector<u32>{});

@@ -1,35 +1,36 @@
-// Whether a state has a step with one of some labels.
+// Tests whether a state has a step whose action label is in a given set.
 #include "labels.hpp"
 
 #include <algorithm>
 
 #include "../search/answer.hpp"
 
-// The steps of those states of a block that wait on the queue, or have steps that leave the model. A step is its label,
-// then a bit for each word that it changes.
-struct FoundAgain {
-    std::vector<u64> starts;  // in `steps`, by state of the block; then the end
+// The regenerated steps of a block's states that are unexpanded or have steps that violate a constraint. Each step is
+// stored as its label, followed by one bit for each state word that it changes.
+struct RegeneratedSteps {
+    std::vector<u64> starts;  // each state's offset in `steps`, followed by the total size
     std::vector<u32> steps;
 };
 
-constexpr u32 ANY_LABEL = ~u32(0);  // stands for the steps behind a fault, which the search reports when it gets there
-static std::vector<FoundAgain> blocks_found_again;
+// Stands for the unknown steps after a fault, which the search reports when it gets there.
+constexpr u32 ANY_LABEL = ~u32(0);
+static std::vector<RegeneratedSteps> regenerated_blocks;
 
 static u32 step_width() { return 1 + (SPECIFICATION.words + 31) / 32; }
 
-void expect_label_questions() { blocks_found_again.resize(state_count / LABEL_BLOCK + 1); }
-void forget_found_again() { blocks_found_again.clear(); }
+void expect_label_questions() { regenerated_blocks.resize(state_count / LABEL_BLOCK + 1); }
+void clear_regenerated_steps() { regenerated_blocks.clear(); }
 
 static void add_successors(const V* state, std::vector<u32>& steps) {
-    interns_later = true;
+    defers_interning = true;
     try {
         enumerate(state);
     } catch (const Fault& fault) {
-        // The search may never meet this fault itself, and steps that are only assumed would hide a violation.
-        if (fault.kind == FaultKind::MEMORY) give_up(fault);
+        // The search itself may never run out of memory here, and assuming further steps could hide a violation.
+        if (fault.kind == FaultKind::MEMORY) exit_with_fault(fault);
         steps.insert(steps.end(), step_width(), ANY_LABEL);
     }
-    interns_later = false;
+    defers_interning = false;
     for (u64 i = 0; i < successors.size; i++) {
         const V* successor = successors.states + i * SPECIFICATION.words;
         steps.resize(steps.size() + step_width());
@@ -39,11 +40,11 @@ static void add_successors(const V* state, std::vector<u32>& steps) {
             step[1 + word / 32] |= u32(!equal_values(state[word], successor[word])) << word % 32;
     }
     successors.size = 0;
-    stop_waiting();
+    release_deferred();
 }
 
-static const FoundAgain& found_again_in(u64 block) {
-    FoundAgain& found = blocks_found_again[block];
+static const RegeneratedSteps& regenerated_steps_in(u64 block) {
+    RegeneratedSteps& found = regenerated_blocks[block];
     if (!found.starts.empty()) return found;
     std::vector<V> state(SPECIFICATION.words + 1);
     found.starts.push_back(0);
@@ -58,7 +59,7 @@ static const FoundAgain& found_again_in(u64 block) {
 }
 
 static bool finds_changing_step(u64 state, const LabelSet& wanted, const std::vector<u32>& words) {
-    const FoundAgain& block = found_again_in(state / LABEL_BLOCK);
+    const RegeneratedSteps& block = regenerated_steps_in(state / LABEL_BLOCK);
     for (u64 at = block.starts[state % LABEL_BLOCK]; at < block.starts[state % LABEL_BLOCK + 1]; at += step_width()) {
         const u32* step = &block.steps[at];
         if (step[0] != ANY_LABEL && !wanted.has[step[0]]) continue;
@@ -86,7 +87,7 @@ bool has_changing_step(u64 state, const LabelSet& wanted, const std::vector<u32>
         if (wanted.has[edges.labels[edge]] && differs_at(state, edges.end_of(state, edge), words)) return true;
     u64 lost = lost_labels(state) & wanted.bits;
     if (lost == 0) return false;
-    // Only an action constraint can leave out a step that changes nothing.
+    // Only an action constraint can exclude a step that changes nothing.
     bool changes_any = words.size() == SPECIFICATION.words && SPECIFICATION.predicate_counts[STEP_CONSTRAINTS] == 0;
     return (changes_any && lost != OTHER_LABELS) || finds_changing_step(state, wanted, words);
 }

@@ -1,18 +1,20 @@
-// Fairness conditions that the labels of the recorded steps decide; see `compiled/fair_actions.py`.
+// Decides fairness conditions from the action labels of the recorded steps, without evaluating the actions again.
 #pragma once
 
 #include "edges.hpp"
 
 struct LabelSet {
-    std::vector<u8> has;      // by label
-    u64 bits = OTHER_LABELS;  // those that it may have, as in `lost_labels`
+    std::vector<u8> has;      // indexed by label
+    u64 bits = OTHER_LABELS;  // an over-approximation of the set, in the bit format of `lost_labels`
 };
 
-// States that lack steps in the graph are expanded again, in blocks of this size. One worker at a time asks about a block.
+// States whose steps are missing from the graph are expanded again in blocks of this size. Only one worker at a time
+// may query a block.
 constexpr u64 LABEL_BLOCK = 4096;
 
-void expect_label_questions();  // before workers ask
-void forget_found_again();      // the graph is about to grow
+void expect_label_questions();   // call this before workers start querying
+void clear_regenerated_steps();  // call this before the graph grows
 
-bool has_step_to(u64 state, u64 end, const LabelSet& wanted);  // `end` as in `Edges::end_of`
+// Return true if a step with a wanted label leads to `end` (see `Edges::end_of`).
+bool has_step_to(u64 state, u64 end, const LabelSet& wanted);
 bool has_changing_step(u64 state, const LabelSet& wanted, const std::vector<u32>& words);

@@ -1,4 +1,4 @@
-// Predicates on all states, or on all steps, of the behaviour graph.
+// Evaluates predicates on all states or all edges of the behaviour graph, 64 at a time.
 #include "predicate_bits.hpp"
 
 #include <algorithm>
@@ -15,34 +15,34 @@
 // --- predicates ------------------------------------------------------------------------------------------------------
 
 enum class PredicateForm : u32 {
-    ALL,      // of so many parts
+    ALL,  // a conjunction; operands: a count and that many parts
     ANY,
-    NOT,      // of one part
-    TRUTHS,   // those of that number
-    CHANGES,  // of some of so many variables
-    TEST,     // of that number, whether it reads what the step leads to, and the variables it reads
-    STEP,     // more than stuttering
-    CYCLIC,   // an edge on a cycle
-    TAKEN,    // by a step with one of so many labels
-    ENABLED,  // a step with one of so many labels changes some of so many variables
+    NOT,      // operand: one part
+    STORED,   // an earlier predicate; operand: its number
+    CHANGES,  // one of the listed variables changes
+    TEST,     // a compiled test; operands: its number, whether it reads the next state, and the variables it reads
+    STEP,     // the edge is a real step, not just stuttering
+    CYCLIC,   // the edge lies on a cycle
+    TAKEN,    // a step with one of the listed labels has the same source and end
+    ENABLED,  // a step with one of the listed labels changes one of the listed variables
     FORMS,
 };
 
 struct Predicate {
     PredicateForm form;
-    u32 number;  // of truths, or a test
-    bool reads_following;
-    std::vector<u32> words;  // that it reads, of a state
+    u32 number;  // the number of the stored predicate or of the test
+    bool reads_next_state;
+    std::vector<u32> words;  // the state words that it reads
     LabelSet labels;
     std::vector<Predicate> parts;
-    u32 memo;  // a test's, among those of a worker
+    u32 memo;  // for a test, its index among a worker's memo tables
 };
 
-class Reading {
+class PredicateReader {
 public:
     u32 tests = 0;
 
-    explicit Reading(const std::vector<u32>& numbers) : numbers(numbers) {}
+    explicit PredicateReader(const std::vector<u32>& numbers) : numbers(numbers) {}
 
     bool next(u32& number) {
         if (at == numbers.size()) return false;
@@ -60,7 +60,7 @@ private:
     bool labels(LabelSet& set);
 };
 
-bool Reading::labels(LabelSet& set) {
+bool PredicateReader::labels(LabelSet& set) {
     u32 count, label;
     if (!next(count)) return false;
     set.has.resize(SPECIFICATION.labels);
@@ -72,7 +72,7 @@ bool Reading::labels(LabelSet& set) {
     return true;
 }
 
-bool Reading::variables(std::vector<u32>& words) {
+bool PredicateReader::variables(std::vector<u32>& words) {
     u32 count, variable;
     if (!next(count)) return false;
     for (u32 i = 0; i < count; i++) {
@@ -83,8 +83,8 @@ bool Reading::variables(std::vector<u32>& words) {
     return true;
 }
 
-bool Reading::predicate(Predicate& read, bool of_edges) {
-    u32 form, count = 1, following;
+bool PredicateReader::predicate(Predicate& read, bool of_edges) {
+    u32 form, count = 1, reads_next;
     if (!next(form) || form >= u32(PredicateForm::FORMS)) return false;
     read.form = PredicateForm(form);
     switch (read.form) {
@@ -98,23 +98,23 @@ bool Reading::predicate(Predicate& read, bool of_edges) {
                 if (!predicate(read.parts.back(), of_edges)) return false;
             }
             return true;
-        case PredicateForm::TRUTHS:
-            if (!next(read.number) || !are_known(read.number)) return false;
-            return of_edges || !truths_of(read.number).of_edges;
+        case PredicateForm::STORED:
+            if (!next(read.number) || !has_predicate(read.number)) return false;
+            return of_edges || !predicate_bits(read.number).of_edges;
         case PredicateForm::CHANGES: return of_edges && variables(read.words);
         case PredicateForm::TEST:
             read.memo = tests++;
-            if (!next(read.number) || !next(following)) return false;
-            read.reads_following = following != 0;
-            return (of_edges || !read.reads_following) && variables(read.words);
+            if (!next(read.number) || !next(reads_next)) return false;
+            read.reads_next_state = reads_next != 0;
+            return (of_edges || !read.reads_next_state) && variables(read.words);
         case PredicateForm::TAKEN: return of_edges && labels(read.labels);
         case PredicateForm::ENABLED: return !of_edges && labels(read.labels) && variables(read.words);
         default: return of_edges;
     }
 }
 
-// What a test was for the words that it reads. An entry gives way to another; where it has been of little
-// use, the next ones are not looked for.
+// A direct-mapped memo table of a test's results, keyed by the words that the test reads. It is bypassed for a while if
+// it seldom hits.
 class TestMemo {
 public:
     u64* find(const u64* key, u32 width) {
@@ -131,63 +131,63 @@ public:
         for (u32 i = 0; i < width; i++) row[i + 1] = key[i];
         row[0] = UNKNOWN;
         misses++;
-        if (UNLIKELY(++missed == TRIAL)) look();
+        if (UNLIKELY(++missed == TRIAL_LENGTH)) end_trial();
         return row;
     }
 
-    bool is_resting() {
-        if (resting == 0) return false;
-        resting--;
+    bool is_bypassed() {
+        if (bypass_left == 0) return false;
+        bypass_left--;
         return true;
     }
 
 private:
-    std::vector<u64> table;  // an outcome, then a key
+    std::vector<u64> table;  // each row is an Outcome followed by its key
     u64 rows = 0, misses = 0;
-    u32 hits = 0, missed = 0, resting = 0;
+    u32 hits = 0, missed = 0, bypass_left = 0;
 
     COLD void grow(u32 width) {
         misses = 0;
-        if (rows == MOST_ROWS) return;
+        if (rows == MAX_ROWS) return;
         rows = rows == 0 ? FIRST_ROWS : rows * 4;
         table.assign(rows * (width + 1), UNKNOWN);
     }
 
-    COLD void look() {
-        if (hits < missed / 2) resting = REST;
+    COLD void end_trial() {
+        if (hits < missed / 2) bypass_left = BYPASS_LOOKUPS;
         hits = missed = 0;
     }
 };
 
-struct Evaluation {  // of a predicate, by all workers
+struct Evaluation {  // the shared state of one parallel evaluation
     const Predicate& predicate;
     const EdgeFacts& facts;
-    Truths& truths;
-    u64 size;  // how many states or edges there are
+    PredicateBits& results;
+    u64 size;  // the number of states or edges
     u32 tests;
     u64 next;
-    u64 failed;  // the first item on which it failed
+    u64 failed;  // the first item on which the evaluation failed
     Fault fault;
     SpinLock lock;
 };
 
-class Evaluator {  // one worker's part
+class Evaluator {  // evaluates a predicate on one worker
 public:
     explicit Evaluator(const Evaluation& of)
-        : is_of_edges(of.truths.of_edges),
+        : is_of_edges(of.results.of_edges),
           facts(of.facts),
           memos(of.tests),
           before(SPECIFICATION.words + 1, UNSET),
           after(SPECIFICATION.words + 1, UNSET),
           key(2 * SPECIFICATION.words + 1) {}
 
-    // Goes on to the 64 states or edges from `item` on.
+    // Move to the 64 states or edges that start at `item`.
     void begin_word(u64 item) {
         first = item;
         knows_sources = false;
     }
 
-    // Those of the `wanted` items on which a predicate holds, as bits. It is evaluated on no others.
+    // Return the bits of `wanted` whose items satisfy the predicate. It is not evaluated on any other item.
     u64 holds(const Predicate& predicate, u64 wanted) {
         if (wanted == 0) return 0;
         switch (predicate.form) {
@@ -200,10 +200,10 @@ public:
                 return found;
             }
             case PredicateForm::NOT: return wanted & ~holds(predicate.parts[0], wanted);
-            case PredicateForm::TRUTHS: {
-                const Truths& truths = truths_of(predicate.number);
-                if (truths.of_edges == is_of_edges) return wanted & truths.bits.words[first / 64];
-                return wanted & edges_from(truths.bits);
+            case PredicateForm::STORED: {
+                const PredicateBits& results = predicate_bits(predicate.number);
+                if (results.of_edges == is_of_edges) return wanted & results.bits.words[first / 64];
+                return wanted & edges_from(results.bits);
             }
             case PredicateForm::CYCLIC: return wanted & facts.cyclic.words[first / 64];
             case PredicateForm::CHANGES:
@@ -219,28 +219,29 @@ public:
         }
     }
 
-    u64 last_item() const { return edge; }  // the one that was evaluated last
+    u64 last_item() const { return edge; }  // the most recently evaluated item
 
 private:
     const bool is_of_edges;
     const EdgeFacts& facts;
     u64 state, edge;  // the item being evaluated
-    u64 first;        // item of the word
-    u32 sources[64];  // of the edges of the word
+    u64 first;        // the first item of the current word
+    u32 sources[64];  // the source state of each edge of the current word
     bool knows_sources;
     std::vector<TestMemo> memos;
     std::vector<V> before, after;
-    u64 loaded = NO_STATE;  // the state in `before`, as far as `loaded_for` reads it
+    u64 loaded = NO_STATE;  // the state in `before`; only the words that `loaded_for` reads are valid
     const Predicate* loaded_for = nullptr;
     std::vector<u64> key;
 
     void find_sources() {
         u64 lasts = facts.lasts.words[first / 64];
-        for (u32 i = 0, source = facts.sources[first / 64]; i < 64; i++, source += lasts & 1, lasts >>= 1) sources[i] = source;
+        for (u32 i = 0, source = facts.sources[first / 64]; i < 64; i++, source += lasts & 1, lasts >>= 1)
+            sources[i] = source;
         knows_sources = true;
     }
 
-    // The edges of the word that begin at one of these states.
+    // Return the bits of the current word whose edges start in one of `states`.
     u64 edges_from(const BitArray& states) const {
         u64 lasts = facts.lasts.words[first / 64], found = 0, done = 0;
         for (u64 source = facts.sources[first / 64]; done != ~u64(0) && source < state_count; source++) {
@@ -268,10 +269,10 @@ private:
     bool test(const Predicate& predicate) {
         TestMemo& memo = memos[predicate.memo];
         load(predicate);
-        if (memo.is_resting()) return evaluate(predicate);
+        if (memo.is_bypassed()) return evaluate(predicate);
         u32 width = 0;
         for (u32 word : predicate.words) key[width++] = u64(before[word]);
-        if (predicate.reads_following)
+        if (predicate.reads_next_state)
             for (u32 word : predicate.words) key[width++] = u64(after[word]);
         u64* row = memo.find(key.data(), width);
         if (row[0] == UNKNOWN) row[0] = evaluate(predicate) ? HOLDS : FAILS;
@@ -284,7 +285,7 @@ private:
         loaded = state;
         loaded_for = &predicate;
         if (!is_of_edges) return;
-        u64 end = predicate.reads_following ? edges.end_of(state, edge) : state;
+        u64 end = predicate.reads_next_state ? edges.end_of(state, edge) : state;
         for (u32 word : predicate.words) after[word] = end == state ? before[word] : word_at(end, word);
     }
 
@@ -296,21 +297,22 @@ private:
     }
 };
 
-constexpr u64 PER_BLOCK = LABEL_BLOCK;  // no two blocks share a word of bits
+constexpr u64 PER_BLOCK = LABEL_BLOCK;  // a multiple of 64, so no two blocks share a word of the bit vector
 
 static void note_failure(Evaluation& evaluation, u64 item, const Fault& fault) {
-    Holding holding(evaluation.lock);
+    SpinGuard guard(evaluation.lock);
     __atomic_store_n(&evaluation.next, evaluation.size, __ATOMIC_RELAXED);
     if (item >= evaluation.failed) return;
     evaluation.failed = item;
     evaluation.fault = fault;
 }
 
-// After a fault, the items before the failing one are evaluated again: a later part may fail on one of them.
+// Evaluate one word of items. After a fault, evaluate the earlier items again, because a later part of the predicate
+// may fail on one of them.
 static void evaluate_word(Evaluation& evaluation, Evaluator& evaluator, u64 first, u64 count) {
     try {
         u64 wanted = count >= 64 ? ~u64(0) : (u64(1) << count) - 1;
-        evaluation.truths.bits.words[first / 64] = evaluator.holds(evaluation.predicate, wanted);
+        evaluation.results.bits.words[first / 64] = evaluator.holds(evaluation.predicate, wanted);
     } catch (const Fault& fault) {
         note_failure(evaluation, evaluator.last_item(), fault);
         evaluate_word(evaluation, evaluator, first, evaluator.last_item() - first);
@@ -336,21 +338,21 @@ static void evaluate(Evaluation& evaluation, u32 workers) {
     run_on(evaluation.size > PER_BLOCK ? workers : 1, [](u32) { evaluate_blocks(*shared); });
 }
 
-// --- what is kept ----------------------------------------------------------------------------------------------------
+// --- stored results --------------------------------------------------------------------------------------------------
 
-static std::deque<Truths> all_truths;
+static std::deque<PredicateBits> all_predicate_bits;
 
-bool are_known(u32 number) { return number < all_truths.size(); }
+bool has_predicate(u32 number) { return number < all_predicate_bits.size(); }
 
-const Truths& truths_of(u32 number) { return all_truths[number]; }
+const PredicateBits& predicate_bits(u32 number) { return all_predicate_bits[number]; }
 
-void forget_truths() {
-    all_truths.clear();
-    forget_found_again();
-    forget_edge_facts();
+void clear_predicate_bits() {
+    all_predicate_bits.clear();
+    clear_regenerated_steps();
+    clear_edge_facts();
 }
 
-// The bits of edges in the order of `interpreted.behaviours.behaviour_graph`: by origin, then one for each target.
+// Reorder edge bits to match the interpreter's behaviour graph: sorted by source, with one edge per distinct target.
 static BitArray by_target(const BitArray& bits) {
     BitArray sorted;
     sorted.assign(edges.size());
@@ -368,31 +370,31 @@ static BitArray by_target(const BitArray& bits) {
 }
 
 bool serve_bits(u32 number) {
-    if (!are_known(number)) return false;
-    const Truths& truths = all_truths[number];
-    const std::vector<u64> words = (truths.of_edges && !keeps_images ? by_target(truths.bits) : truths.bits).words;
+    if (!has_predicate(number)) return false;
+    const PredicateBits& results = all_predicate_bits[number];
+    const std::vector<u64> words = (results.of_edges && !keeps_images ? by_target(results.bits) : results.bits).words;
     return answer_bytes(words.data(), words.size() * sizeof(u64));
 }
 
-bool serve_truths(u32 workers, u64 number, const std::vector<u32>& asked) {
-    Reading reading(asked);
+bool serve_predicate(u32 workers, u64 number, const std::vector<u32>& asked) {
+    PredicateReader reader(asked);
     Predicate predicate;
     u32 of_edges;
-    if (number != all_truths.size() || !reading.next(of_edges)) return false;
-    if (!reading.predicate(predicate, of_edges != 0) || !reading.is_over()) return false;
+    if (number != all_predicate_bits.size() || !reader.next(of_edges)) return false;
+    if (!reader.predicate(predicate, of_edges != 0) || !reader.is_over()) return false;
     const EdgeFacts& facts = edge_facts();
-    Truths truths{of_edges != 0, {}};
-    u64 size = truths.of_edges ? edges.size() : state_count;
-    truths.bits.assign(size);
-    Evaluation evaluation{predicate, facts, truths, size, reading.tests, 0, size, Fault{FaultKind::EVALUATION, ""}, {}};
+    PredicateBits results{of_edges != 0, {}};
+    u64 size = results.of_edges ? edges.size() : state_count;
+    results.bits.assign(size);
+    Evaluation evaluation{predicate, facts, results, size, reader.tests, 0, size, Fault{FaultKind::EVALUATION, ""}, {}};
     evaluate(evaluation, workers);
     if (evaluation.failed < size) {
-        u64 state = truths.of_edges ? edges.state_of(evaluation.failed) : evaluation.failed;
-        u64 target = truths.of_edges ? edges.targets[evaluation.failed] : state;
+        u64 state = results.of_edges ? edges.state_of(evaluation.failed) : evaluation.failed;
+        u64 target = results.of_edges ? edges.targets[evaluation.failed] : state;
         std::printf("{\"failed\":[%llu,%llu],\"fault\":\"%s\",\"what\":\"%s\"}\n", (unsigned long long)state,
                     (unsigned long long)target, name_of_fault(evaluation.fault.kind), evaluation.fault.what);
         return std::fflush(stdout) == 0;
     }
-    all_truths.push_back(std::move(truths));
+    all_predicate_bits.push_back(std::move(results));
     return answer_bytes("", 0);
 }

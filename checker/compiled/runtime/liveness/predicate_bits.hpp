@@ -1,20 +1,20 @@
-// Predicates on all states, or on all steps, of the behaviour graph: each evaluated once, by all workers, and kept as bits.
+// Predicate bit vectors: a predicate is evaluated once, in parallel, on all states or all edges of the behaviour graph.
 #pragma once
 
 #include "edges.hpp"
 
-struct Truths {
+struct PredicateBits {
     bool of_edges;
     BitArray bits;
 
     bool hold(u64 state, u64 edge) const { return bits[of_edges ? edge : state]; }
 };
 
-constexpr u32 NO_TRUTHS = ~u32(0);  // in place of the number of a predicate that always holds
-bool are_known(u32 number);         // whether there is a predicate of that number
-const Truths& truths_of(u32 number);
-void forget_truths();  // and the facts about edges: the graph is about to grow
+constexpr u32 NO_PREDICATE = ~u32(0);  // a predicate number that means "always true"
+bool has_predicate(u32 number);        // Return true if a predicate with this number has been evaluated.
+const PredicateBits& predicate_bits(u32 number);
+void clear_predicate_bits();  // Drop all bit vectors and edge facts, because the graph is about to grow.
 
-// `truths NUMBER COUNT`, then so many numbers that are the predicate; see `compiled/fairness.py`.
-bool serve_truths(u32 workers, u64 number, const std::vector<u32>& asked);
-bool serve_bits(u32 number);  // `bits NUMBER 0`: what that predicate is on each state, or on each edge
+// Handle the query `truths NUMBER COUNT`: evaluate the predicate that `asked` encodes, and store it under `number`.
+bool serve_predicate(u32 workers, u64 number, const std::vector<u32>& asked);
+bool serve_bits(u32 number);  // Handle the query `bits NUMBER 0`: send a predicate's value on each state or edge.

@@ -1,6 +1,7 @@
-// Answers questions about the behaviour graph.
+// Answers the Python host's queries about the behaviour graph.
 //
-// A line `WHAT NUMBER COUNT` asks, a line `{"bytes":N}` and N bytes answer. Numbers are 32 bits wide.
+// A query is a line `WHAT NUMBER COUNT`. The reply is a line `{"bytes":N}` followed by N bytes. Numbers are 32 bits
+// wide.
 #include "queries.hpp"
 
 #include <pthread.h>
@@ -15,7 +16,7 @@
 #include "fairness.hpp"
 
 bool answer_bytes(const void* bytes, u64 size) {
-    report_new_strings();  // the interpreter confirms the answer, and must have them in the same order
+    report_new_strings();  // the interpreter confirms the answer, so it needs the strings in the same order
     std::printf("{\"bytes\":%llu}\n", (unsigned long long)size);
     std::fwrite(bytes, 1, size, stdout);
     return std::fflush(stdout) == 0;
@@ -25,9 +26,11 @@ bool answer_numbers(const std::vector<u32>& numbers) {
     return answer_bytes(numbers.data(), numbers.size() * sizeof(u32));
 }
 
-static std::vector<std::unique_ptr<Components>> numbered;  // by variable, once they were asked for
+static std::vector<std::unique_ptr<Components>> numbered;  // indexed by variable; built on first use
 
-static u32 words_of_variable(u32 variable) { return SPECIFICATION.starts[variable + 1] - SPECIFICATION.starts[variable]; }
+static u32 words_of_variable(u32 variable) {
+    return SPECIFICATION.starts[variable + 1] - SPECIFICATION.starts[variable];
+}
 
 static const Components& components_of(u32 variable) {
     numbered.resize(SPECIFICATION.variables);
@@ -41,7 +44,7 @@ static bool answer_components(u32 variable) {
     u32 count = words_of_variable(variable);
     const std::vector<u64>& words = components_of(variable).values.keys;
     for (u64 at = 0; at < words.size(); at += count) {
-        V component[MOST_WORDS];
+        V component[MAX_WORDS];
         for (u32 i = 0; i < count; i++) component[i] = V{words[at + i]};
         write_value(text, value_of_component(variable, component));
         text.add("\n");
@@ -54,9 +57,9 @@ static bool answer_components(u32 variable) {
 struct Question {
     u32 test;
     bool of_steps;
-    std::vector<u32> states;  // of steps: where they begin
-    std::vector<u32> ends;    // of steps: a state's number, or the number of states and that of the step whose image it is
-    std::vector<u8> truths;
+    std::vector<u32> states;  // for steps, the source states
+    std::vector<u32> ends;    // for steps, their ends as defined by `Edges::end_of`
+    std::vector<u8> results;
     u64 next;
     u64 failed;  // the first item on which the evaluation failed
     Fault fault;
@@ -65,13 +68,13 @@ struct Question {
 
 constexpr u64 PER_TURN = 256;
 
-static bool is_true(const Question& question, u64 item, V* state, V* following) {
+static bool is_true(const Question& question, u64 item, V* state, V* next_state) {
     reset(arena);
     depth = 0;
     recorded_states.load(question.states[item], state);
     if (!question.of_steps) return SPECIFICATION.state_tests[question.test](state, question.test);
-    for (u32 word = 0; word < SPECIFICATION.words; word++) following[word] = word_at(question.ends[item], word);
-    return SPECIFICATION.step_tests[question.test](state, following, question.test);
+    for (u32 word = 0; word < SPECIFICATION.words; word++) next_state[word] = word_at(question.ends[item], word);
+    return SPECIFICATION.step_tests[question.test](state, next_state, question.test);
 }
 
 static void note_failure(Question& question, u64 item, const Fault& fault) {
@@ -84,12 +87,12 @@ static void note_failure(Question& question, u64 item, const Fault& fault) {
 }
 
 static void answer_items(Question& question) {
-    std::vector<V> state(SPECIFICATION.words + 1), following(SPECIFICATION.words + 1);
+    std::vector<V> state(SPECIFICATION.words + 1), next_state(SPECIFICATION.words + 1);
     u64 size = question.states.size(), start;
     while ((start = __atomic_fetch_add(&question.next, PER_TURN, __ATOMIC_RELAXED)) < size) {
         for (u64 item = start; item < size && item < start + PER_TURN; item++) {
             try {
-                question.truths[item] = is_true(question, item, state.data(), following.data());
+                question.results[item] = is_true(question, item, state.data(), next_state.data());
             } catch (const Fault& fault) {
                 note_failure(question, item, fault);
                 size = 0;
@@ -99,7 +102,7 @@ static void answer_items(Question& question) {
     merge_hits();
 }
 
-static void answer_truths(Question& question, u32 workers) {
+static void answer_question(Question& question, u32 workers) {
     static Question* shared;
     shared = &question;
     u64 size = question.states.size();
@@ -110,7 +113,7 @@ static void answer_truths(Question& question, u32 workers) {
         std::fflush(stdout);
         return;
     }
-    answer_bytes(question.truths.data(), question.truths.size());
+    answer_bytes(question.results.data(), question.results.size());
 }
 
 static bool read_numbers(std::vector<u32>& numbers, u64 count) {
@@ -118,17 +121,17 @@ static bool read_numbers(std::vector<u32>& numbers, u64 count) {
     return std::fread(numbers.data(), sizeof(u32), count, stdin) == count;
 }
 
-// `test N of COUNT`, then the numbers of states, and of what steps lead to.
+// Evaluate a test on `count` states or steps. Standard input supplies the state numbers and, for steps, the ends.
 static bool serve_test(u32 workers, u32 test, u64 count, bool of_steps) {
     Question question{test, of_steps, {}, {}, std::vector<u8>(count), 0, ~u64(0), Fault{FaultKind::EVALUATION, ""},
                       PTHREAD_MUTEX_INITIALIZER};
     if (!read_numbers(question.states, count)) return false;
     if (of_steps && !read_numbers(question.ends, count)) return false;
-    answer_truths(question, workers);
+    answer_question(question, workers);
     return true;
 }
 
-// The steps between some states: by turns the number of one, where it begins, where it ends, and its label.
+// Send the steps between the given states, as four numbers each: step number, source, target and label.
 static bool answer_between(const std::vector<u32>& states) {
     std::vector<bool> chosen(state_count);
     for (u32 state : states) {
@@ -147,7 +150,7 @@ static bool serve(u32 workers, const char* what, u64 number, u64 count) {
     std::vector<u32> asked;
     if (std::strcmp(what, "states") == 0) return serve_test(workers, u32(number), count, false);
     if (std::strcmp(what, "steps") == 0) return serve_test(workers, u32(number), count, true);
-    if (std::strcmp(what, "truths") == 0) return read_numbers(asked, count) && serve_truths(workers, number, asked);
+    if (std::strcmp(what, "truths") == 0) return read_numbers(asked, count) && serve_predicate(workers, number, asked);
     if (std::strcmp(what, "bits") == 0) return serve_bits(u32(number));
     if (std::strcmp(what, "fair") == 0) return read_numbers(asked, count) && serve_fairness(workers, asked);
     if (std::strcmp(what, "between") == 0) return read_numbers(asked, count) && answer_between(asked);
@@ -163,8 +166,8 @@ static bool serve(u32 workers, const char* what, u64 number, u64 count) {
     return false;
 }
 
-void forget_answers() {
-    forget_truths();
+void clear_query_caches() {
+    clear_predicate_bits();
     numbered.clear();
 }
 
@@ -175,7 +178,7 @@ u64 serve_graph(u32 workers) {
         if (std::sscanf(line, "%31s %llu %llu", what, &number, &count) != 3) return 0;
         if (std::strcmp(what, "continue") == 0) return number;
         bool is_answered = false;
-        or_give_up([&] { is_answered = serve(workers, what, number, count); });
+        run_or_exit([&] { is_answered = serve(workers, what, number, count); });
         if (!is_answered) return 0;
     }
     return 0;

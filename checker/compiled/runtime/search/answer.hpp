@@ -1,4 +1,4 @@
-// What is found, and the line of JSON that tells it: see `compiled/process.py`.
+// The kinds of findings, and helpers that write the search's result as one line of JSON for the Python host.
 #pragma once
 
 #include <new>
@@ -9,19 +9,19 @@
 enum class Found : u8 { INVARIANT, INITIAL, ACTION, DEADLOCK, ENUMERATION_FAULT, EXAMINATION_FAULT, NONE };
 
 const char* name_of_finding(Found what);
-void add_figure(Text& text, const char* name, u64 figure);
-void add_word(Text& text, const char* name, const char* word);
-void write_hits(Text& text);  // how often each point of coverage was TRUE and FALSE
-void write_step(Text& text, u64 ordinal, const V* state);  // of a path, which begins with `[`
+void add_number_field(Text& text, const char* name, u64 statistic);
+void add_string_field(Text& text, const char* name, const char* word);
+void write_hits(Text& text);                               // Write the TRUE and FALSE counts of each coverage point.
+void write_step(Text& text, u64 ordinal, const V* state);  // Append a step to a JSON path whose `[` is already written.
 
-// What a thread does, of which a fault that is not of some state leaves no answer.
+// Run the body of a thread. An uncaught fault or allocation failure ends the process without a verdict.
 template <class F>
-void or_give_up(F body) {
+void run_or_exit(F body) {
     try {
         body();
     } catch (const Fault& fault) {
-        give_up(fault);
+        exit_with_fault(fault);
     } catch (const std::bad_alloc&) {
-        give_up(Fault{FaultKind::MEMORY, "out of memory"});
+        exit_with_fault(Fault{FaultKind::MEMORY, "out of memory"});
     }
 }

@@ -12,21 +12,21 @@
 constexpr u64 SAMPLED_STATES = 256;
 
 static void confirm(bool is_as_stored) {
-    if (!is_as_stored) give_up_numbers();
+    if (!is_as_stored) reject_checkpoint();
 }
 
-static Known known_as(const V* state) {
-    return SPECIFICATION.view != nullptr ? known_by_view(state) : Known{fingerprint(state), further_words_of(state)};
+static StateKey key_of_state(const V* state) {
+    return SPECIFICATION.view != nullptr ? key_of_view(state) : StateKey{fingerprint(state), extra_words_of(state)};
 }
 
 class Audit {
 public:
-    explicit Audit(bool full) : is_full(full), is_chosen(distinct, full), visited(1 + further_words()) {
+    explicit Audit(bool full) : is_full(full), is_chosen(distinct, full), visited(1 + extra_words()) {
         choose_path(0);
         for (u64 state = 0; state < distinct; state += distinct / SAMPLED_STATES + 1) choose_path(distinct - 1 - state);
     }
 
-    // Returns the number of generated states.
+    // Derive the chosen states, and return the number of generated states.
     u64 run() {
         expand(NO_STATE, nullptr);
         std::vector<V> state(SPECIFICATION.words);
@@ -46,12 +46,12 @@ public:
 
 private:
     const bool is_full;
-    std::vector<bool> is_chosen;  // by state
+    std::vector<bool> is_chosen;  // indexed by state number
     Numbering visited;            // in a full pass: the states derived so far
     std::deque<V> queue;          // the words of the chosen states that are not expanded yet
     u64 next = 0;                 // the first state whose link has not been followed
     u64 generated = 0;
-    std::vector<StateId> targets;  // of the steps from one state that stay in the model
+    std::vector<StateId> targets;  // the targets of the current state's steps that satisfy the constraints
     std::vector<u32> labels;
 
     void choose_path(u64 state) {
@@ -67,22 +67,22 @@ private:
         confirm(before == nullptr || successors.size + composed > 0 || !options.check_deadlock);
         targets.clear();
         labels.clear();
-        is_examining = true;
+        is_checking_successor = true;
         for (u64 i = 0; i < successors.size; i++) {
             u64 number = has_child() && links[next].ordinal == i ? next++ : NO_STATE;
             if (is_full || before != nullptr || (number != NO_STATE && is_chosen[number]))
-                examine(before, place_of_state(before == nullptr ? 0 : parent, i), number);
+                examine(before, rank_of_state(before == nullptr ? 0 : parent, i), number);
         }
-        is_examining = false;
+        is_checking_successor = false;
         confirm(!has_child());
         if (is_recorded && before != nullptr) confirm(matches_steps(parent, targets, labels, is_full));
         settle_violations(~u64(0), level_of_state, 0);
     }
 
-    // `number` is that of the stored state that was first found at this place, or NO_STATE.
-    void examine(const V* before, u64 place, u64 number) {
-        const V* state = successors.states + ordinal_of_place(place) * SPECIFICATION.words;
-        const u32 label = successors.labels[ordinal_of_place(place)];
+    // Check one successor. `number` is the stored state that was first found at this rank, or NO_STATE.
+    void examine(const V* before, u64 rank, u64 number) {
+        const V* state = successors.states + ordinal_of_rank(rank) * SPECIFICATION.words;
+        const u32 label = successors.labels[ordinal_of_rank(rank)];
         const bool is_new = number != NO_STATE;
         reset(arena);
         const bool is_inside = is_in_model(before, state);
@@ -93,7 +93,7 @@ private:
             targets.push_back(is_loop && keeps_view ? NO_ID : stored_id(state, number));
             labels.push_back(label);
         }
-        confirm(satisfies_predicates(before, state, place, label, is_new || !is_inside));
+        confirm(satisfies_predicates(before, state, rank, label, is_new || !is_inside));
         if (is_full && before != nullptr) {
             generated_by[label]++;
             found_by[label] += is_new;
@@ -102,16 +102,16 @@ private:
     }
 
     StateId stored_id(const V* state, u64 number) {
-        Known known = known_as(state);
+        StateKey known = key_of_state(state);
         if (number == 0 && of_earlier_level(known) == NO_ID) {
             hashes_orbits = false;
-            known = known_as(state);
+            known = key_of_state(state);
         }
         StateId id = of_earlier_level(known);
         confirm(id != NO_ID);
         if (is_full) {
-            std::vector<u64> key(1 + further_words(), known.fingerprint);
-            std::copy_n(known.words, further_words(), key.begin() + 1);
+            std::vector<u64> key(1 + extra_words(), known.fingerprint);
+            std::copy_n(known.words, extra_words(), key.begin() + 1);
             u32 count = visited.count;
             confirm((visited.number(key.data()) == count) == (number != NO_STATE));
         }
@@ -124,7 +124,8 @@ private:
         else
             confirm(std::equal(state, state + SPECIFICATION.words, state_at(number - level_base)));
         if (!is_recorded) return;
-        for (u32 word = 0; word < SPECIFICATION.words; word++) confirm(same(recorded_states.at(number, word), state[word]));
+        for (u32 word = 0; word < SPECIFICATION.words; word++)
+            confirm(same(recorded_states.at(number, word), state[word]));
         parent_labels.set(number, label);
     }
 };
@@ -135,6 +136,6 @@ void audit_search(u64 generated, bool is_full) {
         u64 derived = Audit(is_full).run();
         confirm(is_full ? derived == generated : violation_count() == violations);
     } catch (const Fault&) {
-        give_up_numbers();  // the new search reports the fault
+        reject_checkpoint();  // the new search reports the fault
     }
 }

@@ -1,4 +1,4 @@
-// Checkpoints: their file, and the values in it.
+// Writes and reads checkpoint files, including the values in them.
 #include "checkpoint.hpp"
 
 #include <fcntl.h>
@@ -14,11 +14,11 @@
 #include "../values/functions.hpp"
 #include "answer.hpp"
 
-constexpr u64 BUFFERED = 1 << 16;  // words
+constexpr u64 BUFFERED = 1 << 16;  // the buffer size in words
 constexpr u64 LANE_FACTOR = 0x9e3779b97f4a7c15u;
 constexpr u64 NO_MORE_OBJECTS = ~u64(0);
 
-// Of each word some change is seen, wherever it stands: all steps can be undone.
+// Every step is invertible, so a change to any single word always changes the checksum.
 void Checksum::add(const u64* words, u64 size) {
     for (u64 i = 0; i < size; i++) {
         u64& lane = lanes[count++ & 3];
@@ -71,7 +71,7 @@ void Saver::put_bytes(const void* bytes, u64 size) {
     }
 }
 
-// A word that means the same in another process: in place of an address the number of the object.
+// Return a value's word in a form that is valid in another process: an object's number replaces its address.
 u64 Saver::portable(V v) {
     if (!is_pointer(v)) return u64(v);
     u32 number;
@@ -110,9 +110,11 @@ void Saver::end() {
 
 // --- reading ---------------------------------------------------------------------------------------------------------
 
-[[noreturn]] COLD static void give_up_reading(const char* what) { give_up(Fault{FaultKind::CHECKPOINT, what}); }
+[[noreturn]] COLD static void exit_with_read_error(const char* what) {
+    exit_with_fault(Fault{FaultKind::CHECKPOINT, what});
+}
 
-void give_up_numbers() { give_up_reading("numbered in another way"); }
+void reject_checkpoint() { exit_with_read_error("numbered in another way"); }
 
 Renumbering renumbering;
 
@@ -124,7 +126,7 @@ bool read_renumbering() {
     return true;
 }
 
-// Up to `size` words, fewer at the end of the file.
+// Read up to `size` words; fewer at the end of the file.
 static void read_words(int file, std::vector<u64>& words, u64 size) {
     words.resize(size);
     char* to = reinterpret_cast<char*>(words.data());
@@ -132,16 +134,16 @@ static void read_words(int file, std::vector<u64>& words, u64 size) {
     while (read < size * sizeof(u64)) {
         ssize_t got = ::read(file, to + read, size * sizeof(u64) - read);
         if (got < 0 && errno == EINTR) continue;
-        if (got < 0) give_up_reading(std::strerror(errno));
+        if (got < 0) exit_with_read_error(std::strerror(errno));
         if (got == 0) break;
         read += u64(got);
     }
-    if (read % sizeof(u64) != 0) give_up_reading("damaged");
+    if (read % sizeof(u64) != 0) exit_with_read_error("damaged");
     words.resize(read / sizeof(u64));
 }
 
-// Whether the last word is the checksum of those before it.
-static bool is_whole(int file) {
+// Return true if the last word of the file is the checksum of all earlier words.
+static bool has_valid_checksum(int file) {
     Checksum checksum;
     std::vector<u64> words;
     u64 last = 0;
@@ -157,11 +159,11 @@ static bool is_whole(int file) {
 }
 
 Loader::Loader(const char* name) : file(open(name, O_RDONLY | O_CLOEXEC)) {
-    if (file < 0) give_up_reading(std::strerror(errno));
-    if (!is_whole(file)) give_up_reading("damaged");
+    if (file < 0) exit_with_read_error(std::strerror(errno));
+    if (!has_valid_checksum(file)) exit_with_read_error("damaged");
     unread = u64(lseek(file, 0, SEEK_END)) / sizeof(u64);
-    if (lseek(file, 0, SEEK_SET) != 0) give_up_reading(std::strerror(errno));
-    for (;;) {  // the line is padded to whole words
+    if (lseek(file, 0, SEEK_SET) != 0) exit_with_read_error(std::strerror(errno));
+    for (;;) {  // skip the header line, which is padded to whole words
         u64 word = get();
         if (reinterpret_cast<const char*>(&word)[sizeof(word) - 1] == '\n') return;
     }
@@ -170,12 +172,12 @@ Loader::Loader(const char* name) : file(open(name, O_RDONLY | O_CLOEXEC)) {
 void Loader::fill() {
     read_words(file, buffer, BUFFERED);
     at = 0;
-    if (buffer.empty()) give_up_numbers();  // the file is whole
+    if (buffer.empty()) reject_checkpoint();  // the checksum was valid, so the file has a different structure
 }
 
 u64 Loader::get_count(u64 item_bytes) {
     u64 count = get();
-    if (count > unread * sizeof(u64) / item_bytes) give_up_numbers();
+    if (count > unread * sizeof(u64) / item_bytes) reject_checkpoint();
     return count;
 }
 
@@ -195,7 +197,7 @@ void Loader::get_bytes(void* bytes, u64 size) {
 
 V Loader::here(u64 word) const {
     if (!is_pointer(V{word})) return V{word};
-    if (word >> TAG_BITS >= objects.size()) give_up_numbers();
+    if (word >> TAG_BITS >= objects.size()) reject_checkpoint();
     return objects[word >> TAG_BITS];
 }
 
@@ -230,7 +232,7 @@ void Loader::get_objects() {
     }
 }
 
-// --- when it is written ----------------------------------------------------------------------------------------------
+// --- scheduling ------------------------------------------------------------------------------------------------------
 
 bool is_saved;
 volatile bool interrupted;
@@ -284,7 +286,7 @@ static void save_names(Saver& saver) {
     }
 }
 
-// The number of an error of the system, or 0.
+// Write a checkpoint to a path. Return an errno value, or 0.
 static int written(const std::string& place, void (*save)(Saver&)) {
     int file = open(place.c_str(), O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC, 0666);
     if (file < 0) return errno;
@@ -302,7 +304,7 @@ static int written(const std::string& place, void (*save)(Saver&)) {
     return saver.error;
 }
 
-// Puts a file in the place of another; returns the number of an error of the system, or 0.
+// Replace the checkpoint file atomically. Return an errno value, or 0.
 static int replaced(void (*save)(Saver&)) {
     make_folders();
     std::string place = folder + "/search.checkpoint", made = folder + "/.search.checkpoint.new";
@@ -316,5 +318,5 @@ void save_checkpoint(void (*save)(Saver&), const char* refusal) {
     int error = *refusal == 0 ? replaced(save) : 0;
     last_saved = now();
     std::printf("{\"checkpoint\":\"%s\"}\n", error == 0 ? refusal : std::strerror(error));
-    if (std::fflush(stdout) != 0) _exit(1);  // nobody listens
+    if (std::fflush(stdout) != 0) _exit(1);  // the host has gone away
 }

@@ -1,9 +1,11 @@
-// What a search has found so far, in a file, from which another process goes on: see `compiled/checkpoint.py`.
+// Checkpoint files, from which another process can resume a search. The Python host manages their headers.
 //
-// The file is a line that the Python side writes and reads, then words of 64 bits: how long the search has taken, names
-// that were made at run time, the objects that states consist of, each behind those that it consists of, what the parts
-// of the search save, in which such an object is the number that it has here, and a checksum of all that. It is of the
-// end of a level, always: what has been found since then is in other tables, and is found again.
+// A file has a header line that the host writes and reads, followed by 64-bit words: the elapsed time; the strings
+// created at run time; the objects that states refer to, children first; the data of each part of the search, with
+// object numbers in place of addresses; and a checksum.
+//
+// A checkpoint always describes the end of a level. States found since then are in separate tables, and are found again
+// after resuming.
 #pragma once
 
 #include <string>
@@ -21,15 +23,16 @@ struct Checksum {
     u64 value() const;
 };
 
-// Each part of the search is asked twice: first for the values that it has, then for all that it saves.
+// Writes a checkpoint in two passes. Each part of the search is called twice: the first pass writes only the objects
+// that it refers to, and the second writes its data.
 class Saver {
 public:
     bool numbers_values = true;
-    int error = 0;  // of the system; once there is one, nothing is written
+    int error = 0;  // an errno value; nothing is written after the first error
 
     explicit Saver(int file);
     void put(u64 word);
-    void put_bytes(const void* bytes, u64 size);  // as whole words
+    void put_bytes(const void* bytes, u64 size);  // pads to whole words
     void put_values(const V* values, u64 count);
     template <class Items>
     void put_items(const Items& items) {
@@ -43,7 +46,7 @@ private:
     int file;
     std::vector<u64> buffer;
     Checksum checksum;
-    Numbering objects;  // by address
+    Numbering objects;  // numbers objects by their address
 
     void write(u64 word);
     void write_out();
@@ -55,7 +58,7 @@ private:
 
 class Loader {
 public:
-    explicit Loader(const char* name);  // ends the process where the file is not as it was written
+    explicit Loader(const char* name);  // ends the process if the file is unreadable or damaged
     u64 get();
     void get_bytes(void* bytes, u64 size);
     void get_values(V* values, u64 count);
@@ -71,18 +74,18 @@ private:
     int file;
     std::vector<u64> buffer;
     u64 at = 0;
-    u64 unread;  // words
+    u64 unread;  // the number of words left in the file
     std::vector<V> objects;
 
     void fill();
-    u64 get_count(u64 item_bytes);  // of items that follow
+    u64 get_count(u64 item_bytes);  // Read an item count, and check it against the remaining size of the file.
     V here(u64 word) const;
 };
 
-// Ends the process because the stored search does not fit the current code. The caller then starts it again.
-[[noreturn]] COLD void give_up_numbers();
+// End the process because the stored search does not match the current code. The host then starts the search afresh.
+[[noreturn]] COLD void reject_checkpoint();
 
-// Maps the numbers in the file to those of the current code. `compiled/checkpoint.py` derives it from their names.
+// Maps the label and coverage numbers in the file to those of the current code. The host derives it from their names.
 struct Renumbering {
     bool recomputes;  // a full audit replaces the stored labels, coverage, violations and run-time strings
     bool has_hits;    // `points` is valid
@@ -90,21 +93,22 @@ struct Renumbering {
 };
 
 extern Renumbering renumbering;
-bool read_renumbering();  // from standard input; false if that ends too early
+bool read_renumbering();  // Read it from standard input. Return false if the input ends early.
 inline u32 current_label(u64 stored) { return stored < renumbering.labels.size() ? renumbering.labels[stored] : 0; }
 
-// --- when it is written ----------------------------------------------------------------------------------------------
+// --- scheduling ------------------------------------------------------------------------------------------------------
 
-extern bool is_saved;  // whether the search has a checkpoint
+extern bool is_saved;  // true if checkpoints are enabled
 
-// `folder`, for a file that begins with `header`; how often; the file to go on from, or "".
+// Enable checkpoints in `folder`, with the given interval and header line. `resumed` is the file to resume, or "".
 void start_checkpoints(const char* folder, u64 milliseconds, const std::string& header, const char* resumed);
 
 extern volatile bool interrupted;
-inline bool is_interrupted() { return interrupted; }  // whether the search is to end, and leave what it has
+inline bool is_interrupted() { return interrupted; }  // true after SIGINT: save a checkpoint and stop
 
-Loader* resumed_from();  // behind the names; null where nothing was found before
+Loader* resumed_from();  // Open the file to resume and read it up to the objects. Return null for a new search.
 bool is_checkpoint_due();
 
-// And tells about it. `refusal`: why there can be none, or "".
+// Write a checkpoint and report the outcome to the host. If `refusal` is not empty, only report it as the reason for
+// not writing one.
 void save_checkpoint(void (*save)(Saver&), const char* refusal);

@@ -1,7 +1,7 @@
-// Millions of states in little memory, each readable by its number.
+// Compressed storage for millions of states, with random access by state number.
 //
-// States are kept in blocks. Within a block, each word of a state takes only the bytes that its distance from the least
-// value of that word needs (frame-of-reference encoding).
+// States are stored in blocks. Within a block, each state word takes only the bytes needed for its distance from the
+// least value of that word (frame-of-reference encoding).
 #pragma once
 
 #include "../values/rows.hpp"
@@ -23,7 +23,7 @@ public:
         for (u32 word = 0; word < SPECIFICATION.words; word++) state[word] = at(number, word);
     }
 
-    // Makes room for more states. Any number of workers then call `fill`.
+    // Make room for more states. Any number of workers then call `fill`.
     void grow(u64 more) {
         first_new = count;
         next_block = count / BLOCK;
@@ -31,7 +31,7 @@ public:
         blocks.resize((count + BLOCK - 1) / BLOCK);
     }
 
-    // `state_at` takes an index among the new states.
+    // Store the new states. `state_at` takes an index among the new states.
     template <class StateAt>
     void fill(StateAt state_at) {
         const u32 words = SPECIFICATION.words;
@@ -53,12 +53,12 @@ private:
     static constexpr u64 MASKS[] = {0,            0xff,           0xffff,           0xffffff, 0xffffffff,
                                     0xffffffffff, 0xffffffffffff, 0xffffffffffffff, ~u64(0)};
 
-    // One word of all states of a block. A block is its columns, followed by their data.
+    // Describes one state word across all states of a block. A block consists of its columns, followed by their data.
     struct Column {
         u64 least;
-        u32 offset;  // of its data in the block
-        u8 bytes;    // for each state
-        u8 shift;    // the low bits that are 0 in all distances
+        u32 offset;  // the offset of the column's data in the block
+        u8 bytes;    // bytes per state
+        u8 shift;    // the number of low bits that are 0 in all distances
     };
 
     std::vector<Column*> blocks;
@@ -75,7 +75,7 @@ private:
         return static_cast<Column*>(memory);
     }
 
-    // A block that is not full yet holds whole words.
+    // Allocate an open block, which holds uncompressed words until it is full.
     static Column* open_block() {
         Column* block = new_block(header_bytes() + SPECIFICATION.words * STRIDE * sizeof(u64));
         for (u32 word = 0; word < SPECIFICATION.words; word++)
@@ -95,7 +95,7 @@ private:
         return Column{least, u32(offset), u8((bits + 7) / 8), u8(shift)};
     }
 
-    // Frees the open block.
+    // Compress a full open block, and free it.
     static Column* compressed(Column* open) {
         u64 size = header_bytes();
         for (u32 word = 0; word < SPECIFICATION.words; word++) {

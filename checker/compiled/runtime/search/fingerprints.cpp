@@ -1,4 +1,5 @@
-// Fingerprints of states. Under SYMMETRY nothing is permuted: an interned component knows its hash under each permutation.
+// State fingerprints. Under SYMMETRY, states are not permuted: each interned value caches its hash under every
+// permutation.
 #include "fingerprints.hpp"
 
 #include <algorithm>
@@ -11,7 +12,7 @@ constexpr u64 VARIABLE_FACTOR = 0xa0761d6478bd642fu;
 
 static u64 variable_term(u32 variable, u64 hash) { return mix(hash + (variable + 1) * VARIABLE_FACTOR); }
 
-// What is left of a fingerprint: all, but in tests of what tells states apart beside it.
+// Tests narrow this mask to force fingerprint collisions.
 #ifndef FINGERPRINT_MASK
 #define FINGERPRINT_MASK ~u64(0)
 #endif
@@ -23,7 +24,7 @@ static u64 finished(u64 sum) {
 
 // --- symmetry --------------------------------------------------------------------------------------------------------
 
-static u64* const UNMOVED = reinterpret_cast<u64*>(8);  // every permutation leaves the hash as it is
+static u64* const UNMOVED = reinterpret_cast<u64*>(8);  // marks a value whose hash is the same under all permutations
 
 static u64 atom_hash(V v, u32 permutation) {
     if (tag_of(v) != MODEL || place_of(v) >= SPECIFICATION.permuted_places) return mix(u64(v));
@@ -39,7 +40,7 @@ static u64 permuted_hash(V v, u32 permutation) {
 }
 
 static u64* new_hashes() {
-    PermanentScope stays;
+    PermanentScope permanent_scope;
     return static_cast<u64*>(allocate(SPECIFICATION.permutation_count * sizeof(u64)));
 }
 
@@ -50,19 +51,21 @@ NOINLINE static u64* compute_hashes(V model) {
     return std::count(hashes, hashes + count, hashes[0]) == count ? UNMOVED : hashes;
 }
 
-// The hashes of an interned value under all permutations, or UNMOVED.
+// Return the hashes of an interned value under all permutations, or UNMOVED.
 static const u64* hashes_of(V v) {
     if (is_pointer(v)) return hashes_of(object_of(v));
     if (tag_of(v) != MODEL || place_of(v) >= SPECIFICATION.permuted_places) return UNMOVED;
     static __thread u64** of_models;
-    if (UNLIKELY(of_models == nullptr)) of_models = static_cast<u64**>(zeroed(SPECIFICATION.permuted_places * sizeof(u64*)));
+    if (UNLIKELY(of_models == nullptr))
+        of_models = static_cast<u64**>(zeroed(SPECIFICATION.permuted_places * sizeof(u64*)));
     u64*& known = of_models[place_of(v)];
     return LIKELY(known != nullptr) ? known : known = compute_hashes(v);
 }
 
 static bool is_moved(V v) { return hashes_of(v) != UNMOVED; }
 
-// Adds what an item of an object contributes to its sum, under each permutation; to `common` if that is always the same.
+// Add one item's hash term to the object's sum under each permutation. A term that is the same for all goes to
+// `common`.
 static void add_item(const Object* object, u32 item, u64* __restrict sums, u64& common) {
     u32 count = SPECIFICATION.permutation_count;
     V value = object->items()[item];
@@ -99,7 +102,7 @@ static u64* hashes_of(Object* object) {
     return LIKELY(known != nullptr) ? known : compute_hashes(object);
 }
 
-// --- the view of the least state -------------------------------------------------------------------------------------
+// --- the VIEW of the least permutation of a state --------------------------------------------------------------------
 
 static V permuted(V v, u32 permutation);
 
@@ -117,7 +120,8 @@ static V permuted_object(const Object* object, u32 permutation) {
     return value_of(made.object);
 }
 
-// The interned image of an interned value. States share most of their parts, so each worker remembers images.
+// Return the interned image of an interned value under a permutation. States share most of their parts, so each worker
+// caches images.
 static V permuted(V v, u32 permutation) {
     if (permutation == 0 || !is_moved(v)) return v;
     if (!is_pointer(v))
@@ -126,10 +130,10 @@ static V permuted(V v, u32 permutation) {
         V of, image;
         u64 permutation;
     };
-    constexpr u64 KEPT = 1 << 18;
+    constexpr u64 CACHE_SIZE = 1 << 18;
     static __thread Image* known;
-    if (UNLIKELY(known == nullptr)) known = static_cast<Image*>(new_rows(nullptr, KEPT, sizeof(Image)));
-    Image& kept = known[((u64(v) * SET_SALT >> 32) + permutation) % KEPT];
+    if (UNLIKELY(known == nullptr)) known = static_cast<Image*>(new_rows(nullptr, CACHE_SIZE, sizeof(Image)));
+    Image& kept = known[((u64(v) * SET_SALT >> 32) + permutation) % CACHE_SIZE];
     if (same(kept.of, v) && kept.permutation == permutation) return kept.image;
     V image = intern(permuted_object(object_of(v), permutation));
     kept = Image{v, image, permutation};
@@ -143,7 +147,7 @@ static int compare_strictly(V a, V b) {
     return order;
 }
 
-// The elements of an image of a set, in order. They are sorted only as far as they are read, and no set is interned.
+// The elements of a permuted set in sorted order. They are sorted only as far as they are read, and no set is interned.
 struct SortedImage {
     V* items;
     u32 size, sorted, permutation;
@@ -169,12 +173,14 @@ struct SortedImage {
     }
 };
 
-// Compares two images of one component. Those of a set of messages, or of a bag, mostly differ in their first elements.
+// Compares two permutations of one component. For a set or bag of messages, the first elements usually decide.
 struct ImageOrder {
     SortedImage one, other;
 
     int compare_images(V v, u32 permutation, u32 least) {
-        const Object* keys = is_kind(v, FUNCTION) ? object_of(v)->domain->set : is_kind(v, SET) ? object_of(v) : nullptr;
+        const Object* keys = is_kind(v, FUNCTION) ? object_of(v)->domain->set
+                             : is_kind(v, SET)    ? object_of(v)
+                                                  : nullptr;
         if (keys != nullptr && keys->size > 1 && is_pointer(keys->items()[0])) {
             if (one.permutation == least) std::swap(one, other);
             one.load(keys, permutation);
@@ -186,7 +192,7 @@ struct ImageOrder {
     }
 };
 
-// The least, in TLC's order, of a state and its images. Only the components up to the first difference are permuted.
+// Return the least permutation of a state in TLC's order. Each candidate is permuted only up to the first difference.
 static const V* least_image(const V* state) {
     auto* orders = static_cast<ImageOrder*>(allocate(SPECIFICATION.words * sizeof(ImageOrder)));
     std::fill_n(orders, SPECIFICATION.words, ImageOrder{});
@@ -208,48 +214,48 @@ static V view_of(const V* state) {
     return SPECIFICATION.view(SPECIFICATION.permutation_count > 1 ? least_image(state) : state);
 }
 
-// --- sums ------------------------------------------------------------------------------------------------------------
+// --- hash sums -------------------------------------------------------------------------------------------------------
 
-// For each permutation a sum over the components; the fingerprint is made of the sum of what is made of them. (The least
-// of them tells states apart too, but least hashes crowd at the front of a table, and have fewer bits to differ in.)
+// One sum of component hashes per permutation. The fingerprint adds up the mixed sums. Taking their minimum would also
+// identify the orbit, but minima cluster at the front of a table and have fewer effective bits.
 struct Sums {
-    u64* of_state;      // by permutation
-    u64* terms;         // of each component, by permutation
-    u64* of_successor;  // of the state at hand
-    u64* known_terms;   // under symmetry: rows of a variable, a component, and its terms
-    u64* components;    // under symmetry: the words that `terms` belong to
-    u64* recent;        // under symmetry: rows of a fingerprint and the words of its state
+    u64* of_state;      // the state's sum under each permutation
+    u64* terms;         // each component's term under each permutation
+    u64* of_successor;  // the current successor's sum under each permutation
+    u64* known_terms;   // SYMMETRY: a cache with rows of (variable, component, terms)
+    u64* components;    // SYMMETRY: the state words from which `terms` was computed
+    u64* recent;        // SYMMETRY: a cache with rows of (fingerprint, state words)
     u64 known_rows;
 };
 
 static __thread Sums sums;
-static __thread const V* before;  // the state whose sums are known, or null
+static __thread const V* before;  // the state that `sums` describes, or null
 
 constexpr u64 RECENT_ROWS = 1 << 12;
 constexpr u64 KNOWN_TERMS = 1 << 17;
 
-// A word that a step sets. Hashing has a long latency, so the words of a whole batch are hashed in one loop.
+// A state word that a step assigns. Hashing has a long latency, so the words of a whole batch are hashed in one loop.
 struct Change {
-    u64 seed;  // of the hash of the new value
+    u64 seed;  // the hash of the new value, before mixing
     u32 word, successor;
 };
 
-constexpr u32 MOST_CHANGES = 1024;
-static __thread Change* changes;  // with room for one more step
+constexpr u32 MAX_CHANGES = 1024;
+static __thread Change* changes;  // has room for MAX_CHANGES entries plus one more step
 static __thread u32 change_count;
 
 static void make_sums() {
     u64 count = SPECIFICATION.permutation_count, words = SPECIFICATION.words;
     auto row = [](u64 size) { return static_cast<u64*>(zeroed((size + 1) * sizeof(u64))); };
     sums = Sums{row(count), row(count * words), row(count), nullptr, row(words), nullptr, 0};
-    changes = static_cast<Change*>(zeroed((MOST_CHANGES + words) * sizeof(Change)));
+    changes = static_cast<Change*>(zeroed((MAX_CHANGES + words) * sizeof(Change)));
     if (count == 1) return;
     sums.recent = row(RECENT_ROWS * (words + 1));
     sums.known_rows = std::clamp<u64>(KNOWN_TERMS / count, 16, 1024);
     sums.known_terms = row(sums.known_rows * (count + 2));
 }
 
-// What a component adds, for each permutation.
+// Write a component's hash term under each permutation.
 static void write_terms(u32 variable, V v, u64* terms) {
     u32 count = SPECIFICATION.permutation_count;
     const u64* hashes = hashes_of(v);
@@ -259,7 +265,8 @@ static void write_terms(u32 variable, V v, u64* terms) {
         std::fill(terms, terms + count, variable_term(variable, hash_of(v)));
 }
 
-// The same, valid until the next call. Few components recur in many states, so their terms are cached.
+// Return a component's hash terms, valid until the next call. They are cached, because a few components recur in many
+// states.
 static const u64* terms_of(u32 variable, V v) {
     u64 at = ((u64(v) + variable * VARIABLE_FACTOR) * SET_SALT >> 32) * sums.known_rows >> 32;
     u64* row = sums.known_terms + at * (SPECIFICATION.permutation_count + 2);
@@ -271,7 +278,7 @@ static const u64* terms_of(u32 variable, V v) {
     return row + 2;
 }
 
-// Replaces one component's terms in the sums of all permutations. The two lines of the loop become one vector operation.
+// Replace one component's terms in the sums of all permutations. The two lines of the loop become one vector operation.
 static void replace_terms(u64* __restrict total, const u64* __restrict removed, const u64* __restrict added) {
     u64 count = SPECIFICATION.permutation_count, i = 0;
     for (; i + 1 < count; i += 2) {
@@ -291,7 +298,7 @@ static u64 fingerprint_of(const u64* of_state) {
 
 INLINED static u64 term_of(u32 variable, V v) { return variable_term(variable, hash_of(v)); }
 
-// Without symmetry.
+// Compute the hash sum of a state in a model without SYMMETRY.
 static void add_up_alone(const V* state) {
     u64 sum = 0;
     for (u32 variable = 0; variable < SPECIFICATION.words; variable++)
@@ -309,7 +316,7 @@ NOINLINE static void add_changes() {
 void begin_fingerprint(u64 index, const V* values, const u32* words, u32 count) {
     u64 total = sums.of_state[0];
     const u64* terms = sums.terms;
-    if (UNLIKELY(change_count >= MOST_CHANGES)) add_changes();
+    if (UNLIKELY(change_count >= MAX_CHANGES)) add_changes();
     Change* added = changes + change_count;
     change_count += count;
     for (u32 i = 0; i < count; i++) {
@@ -330,7 +337,8 @@ static void add_up(const V* state) {
     u32 count = SPECIFICATION.permutation_count;
     if (sums.terms == nullptr) make_sums();
     if (count == 1) return add_up_alone(state);
-    // Neighbours in a level share most components. These are interned, and no value is the word 0.
+    // Neighbouring states in a level share most components, so update only those that differ. Components are interned,
+    // and no value is the word 0.
     for (u32 variable = 0; variable < SPECIFICATION.words; variable++) {
         if (sums.components[variable] == u64(state[variable])) continue;
         u64* terms = sums.terms + variable * u64(count);
@@ -352,7 +360,7 @@ void expect_successors() { before = nullptr; }
 u64 fingerprint_of_symmetric_successor(const V* state, const V* successor) {
     u32 count = SPECIFICATION.permutation_count, words = SPECIFICATION.words;
     if (UNLIKELY(sums.terms == nullptr)) make_sums();
-    // Actions that commute produce the very same state again soon.
+    // Commuting actions soon produce the same state again, so check a cache of recent states first.
     u64 hash = 0;
     for (u32 i = 0; i < words; i++) hash = (hash ^ u64(successor[i])) * SET_SALT;
     u64* recent = sums.recent + (hash >> 48) % RECENT_ROWS * (words + 1);
@@ -370,20 +378,21 @@ u64 fingerprint_of_symmetric_successor(const V* state, const V* successor) {
     return recent[0] = fingerprint_of(sums.of_successor);
 }
 
-// --- further words ---------------------------------------------------------------------------------------------------
+// --- extra words -----------------------------------------------------------------------------------------------------
 
 Identity identity = Identity::WORD;
 constexpr u64 SECOND_FACTOR = 0x8ebc6af09c88c6e3u;
 
-u32 further_words() {
+u32 extra_words() {
     if (identity == Identity::WORD) return 0;
     if (identity == Identity::TWO_WORDS || SPECIFICATION.view != nullptr) return 1;
     return SPECIFICATION.words;
 }
 
-// Of all permutations that give the least hash the least words: equal for all states that are one.
+// Write extra words that are the same for all permutations of a state: among the permutations with the least hash, take
+// the least words.
 static void write_least_words(const V* state, u64* words) {
-    u32 width = further_words();
+    u32 width = extra_words();
     u64 least = ~u64(0);
     bool is_first = true;
     u64* other = static_cast<u64*>(allocate(width * sizeof(u64)));
@@ -408,7 +417,7 @@ static void write_least_words(const V* state, u64* words) {
     }
 }
 
-// A second hash of a value that is interned, which has nothing in common with the first but the value.
+// Return a second hash of an interned value, independent of the first.
 static u64 second_hash(V v) {
     if (!is_pointer(v)) return mix((u64(v) + 1) * SECOND_FACTOR);
     const Object* object = object_of(v);
@@ -420,42 +429,44 @@ static u64 second_hash(V v) {
     return hash;
 }
 
-static void write_further_words(const V* state, u64* words) {
+static void write_extra_words(const V* state, u64* words) {
     if (SPECIFICATION.permutation_count > 1) {
         write_least_words(state, words);
     } else if (identity == Identity::EXACT) {
         std::memcpy(words, state, SPECIFICATION.words * sizeof(V));
     } else {
         words[0] = 0;
-        for (u32 i = 0; i < SPECIFICATION.words; i++) words[0] = mix((words[0] ^ second_hash(state[i])) * SECOND_FACTOR + i);
+        for (u32 i = 0; i < SPECIFICATION.words; i++)
+            words[0] = mix((words[0] ^ second_hash(state[i])) * SECOND_FACTOR + i);
     }
 }
 
-static u64* room_for_words() { return static_cast<u64*>(allocate(further_words() * sizeof(u64))); }
+static u64* room_for_words() { return static_cast<u64*>(allocate(extra_words() * sizeof(u64))); }
 
-const u64* further_words_of(const V* state) {
+const u64* extra_words_of(const V* state) {
     if (identity == Identity::WORD) return nullptr;
     u64* words = room_for_words();
-    write_further_words(state, words);
+    write_extra_words(state, words);
     return words;
 }
 
-bool are_further_words_values() {
+bool are_extra_words_values() {
     return identity == Identity::EXACT || (identity == Identity::TWO_WORDS && SPECIFICATION.view != nullptr);
 }
 
-// Under symmetry they are a state, one of those that are equal, and which of them depends on addresses.
-void found_again(u64* words) {
+// Under SYMMETRY with exact identity, the extra words are one permutation of the state. The choice depends on object
+// addresses, so it must be made again in each process.
+void canonicalise_extra_words(u64* words) {
     if (identity != Identity::EXACT || SPECIFICATION.view != nullptr || SPECIFICATION.permutation_count == 1) return;
     reset(arena);
-    const u64* here = further_words_of(reinterpret_cast<const V*>(words));
-    std::copy(here, here + further_words(), words);
+    const u64* here = extra_words_of(reinterpret_cast<const V*>(words));
+    std::copy(here, here + extra_words(), words);
 }
 
-// --- a view that hides variables -------------------------------------------------------------------------------------
+// --- a VIEW that hides variables -------------------------------------------------------------------------------------
 
 bool hashes_orbits = true;
-constexpr V HIDDEN = FALSE_VALUE;  // stands for a variable that the view leaves out
+constexpr V HIDDEN = FALSE_VALUE;  // replaces a variable that the VIEW omits
 
 static const V* visible_part(const V* state) {
     V* part = static_cast<V*>(allocate(SPECIFICATION.words * sizeof(V)));
@@ -463,7 +474,8 @@ static const V* visible_part(const V* state) {
     return part;
 }
 
-// Whether a hidden variable may decide which view the least image has: images are compared variable by variable.
+// Return true if a hidden variable could decide which permutation is the least, and so affect the view. Permutations
+// are compared variable by variable.
 static bool depends_on_hidden(const V* state) {
     bool is_hidden_moved = false;
     for (u32 place = 0; place < SPECIFICATION.words; place++) {
@@ -476,7 +488,7 @@ static bool depends_on_hidden(const V* state) {
     return false;
 }
 
-// The error where TLC finds no least image.
+// Throw if TLC would fail to compare the permutations of a state.
 static void require_comparable_images(const V* state) {
     for (u32 i = 0; i < SPECIFICATION.words; i++) {
         if (!is_moved(state[i]) || compares_with_images(i, state[i])) continue;
@@ -485,8 +497,9 @@ static void require_comparable_images(const V* state) {
     }
 }
 
-// The view of the least image is nearly always the least image of the view. Then it stands for its whole orbit, whose
-// fingerprint needs no images. Any other view is known by its own hash.
+// Return the fingerprint of a state's view under SYMMETRY. The view of the least permutation is nearly always the least
+// permutation of the view. It then represents its whole orbit, which is hashed without permuting anything. Any other
+// view is identified by its own hash.
 static u64 fingerprint_of_orbit(const V* state) {
     if (!depends_on_hidden(state)) {
         require_comparable_images(state);
@@ -497,12 +510,13 @@ static u64 fingerprint_of_orbit(const V* state) {
     return finished(hash_of(SPECIFICATION.view(part)) + SECOND_FACTOR);
 }
 
-Known known_by_view(const V* state) {
-    bool has_orbits = SPECIFICATION.viewed != nullptr && SPECIFICATION.permutation_count > 1 && identity == Identity::WORD;
-    if (has_orbits && hashes_orbits) return Known{fingerprint_of_orbit(state), nullptr};
+StateKey key_of_view(const V* state) {
+    bool has_orbits =
+        SPECIFICATION.viewed != nullptr && SPECIFICATION.permutation_count > 1 && identity == Identity::WORD;
+    if (has_orbits && hashes_orbits) return StateKey{fingerprint_of_orbit(state), nullptr};
     V view = view_of(state);
-    if (identity == Identity::WORD) return Known{finished(hash_of(view)), nullptr};
+    if (identity == Identity::WORD) return StateKey{finished(hash_of(view)), nullptr};
     u64* words = room_for_words();
     words[0] = u64(intern(view));
-    return Known{finished(hash_of(view)), words};
+    return StateKey{finished(hash_of(view)), words};
 }

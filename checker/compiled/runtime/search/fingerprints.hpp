@@ -1,38 +1,41 @@
-// When two states are one: a hash of 64 bits, the least over all permutations of a symmetry group, or that of a VIEW.
+// State identity: a 64-bit fingerprint of the state or of its VIEW. Under SYMMETRY, all permutations of a state share
+// one.
 #pragma once
 
 #include "search.hpp"
 
-// What a state is known by: a hash, which is never 0, and further words, in the memory that is reset for each state, or
-// null where there are none. A VIEW is evaluated once for both.
-struct Known {
+// The key that identifies a state: a non-zero fingerprint, and optional extra words in the scratch arena (or null).
+// Both come from a single evaluation of the VIEW.
+struct StateKey {
     u64 fingerprint;
     const u64* words;
 };
 
-Known known_by_view(const V* state);
-u64 fingerprint(const V* state);  // where there is no VIEW
+StateKey key_of_view(const V* state);
+u64 fingerprint(const V* state);  // only for models without a VIEW
 
-// Whether a VIEW that is a tuple of variables is hashed by its orbit under SYMMETRY. A search that goes on from an older
-// checkpoint hashes it like any other VIEW. The two ways share no fingerprint.
+// If true, a VIEW that is a tuple of variables is hashed by its orbit under SYMMETRY. A search that resumes an older
+// checkpoint hashes it like any other VIEW. The two methods produce unrelated fingerprints.
 extern bool hashes_orbits;
 
-// Without symmetry, for one of `successors` that differs only in these words from the last argument of `fingerprint`.
+// Start the incremental fingerprint of successor `index`. It must differ only in `words` from the state last passed to
+// `fingerprint`. Not for use under SYMMETRY.
 void begin_fingerprint(u64 index, const V* values, const u32* words, u32 count);
-void finish_fingerprints();  // of all `successors`
+void finish_fingerprints();  // Complete the fingerprints of all `successors`.
 
-// Under symmetry. The sums of `state` are reused until `expect_successors` says that its address holds another state.
+// Return a successor's fingerprint under SYMMETRY. The hash sums of `state` are reused until `expect_successors`
+// signals that its address holds another state.
 u64 fingerprint_of_symmetric_successor(const V* state, const V* successor);
 void expect_successors();
 
-// What tells states apart beside that: nothing, a second word, or all that the state is (its components, its VIEW, or the
-// components of the least state over all permutations), in words that are equal for equal values. A second word is a
-// hash, but for that of a VIEW.
+// The extra words that identify a state besides its fingerprint: none, a second word, or the whole state. The whole
+// state means its components, its VIEW, or its least permutation, in canonical words. The second word is another hash,
+// or the interned value of the VIEW if there is one.
 enum class Identity : u8 { WORD, TWO_WORDS, EXACT };
 extern Identity identity;
-u32 further_words();
-const u64* further_words_of(const V* state);  // where there is no VIEW
-bool are_further_words_values();
+u32 extra_words();
+const u64* extra_words_of(const V* state);  // only for models without a VIEW
+bool are_extra_words_values();
 
-// Words that are values, and were found by another process, as this one would have them.
-void found_again(u64* words);
+// Convert extra words loaded from a checkpoint to the form that this process would compute.
+void canonicalise_extra_words(u64* words);

@@ -1,4 +1,4 @@
-// The queue of states.
+// The state queue: per-worker logs, spilling to disk, and ordering a finished level.
 #include "frontier.hpp"
 
 #include <pthread.h>
@@ -21,32 +21,32 @@ constexpr u64 BLOCK_BYTES = 256 << 10;
 
 constexpr u64 IN_MEMORY = ~u64(0);
 
-// States of a log from the index `first` on.
+// A block of a log, holding the states from index `first` on.
 struct Block {
     u64 first;
     u64 size;
     u64 capacity;
     V* states;
-    u32* origins;  // see `put_origin`
-    u64 offset;  // in the file, of the states, which the origins follow, or IN_MEMORY
+    u32* origins;  // packed by `put_origin`
+    u64 offset;    // the file offset of the states, which the origins follow; or IN_MEMORY
 };
 
 struct Start {
     u64 index;
-    u64 place;
+    u64 rank;
 };
 
-struct alignas(64) Log {  // each is written to by one worker only
+struct alignas(64) Log {  // only one worker writes to a log
     std::vector<Block> blocks;
-    std::vector<Start> starts;  // of stretches
+    std::vector<Start> starts;  // the start of each segment
     bool is_at_start = true;
-    std::vector<u64> forgotten;  // places, of any log
+    std::vector<u64> superseded;  // the ranks of superseded states, which may be in any worker's log
     u64 size = 0;
     int file = -1;
     u64 file_size = 0;
 };
 
-// Those of the level being filled and those of the level being expanded, by worker.
+// The logs of the level being filled and of the level being expanded, indexed by worker.
 static std::vector<Log*> filling_logs, level_logs;
 static u64 most_bytes = ~u64(0), bytes_in_memory;
 
@@ -59,26 +59,26 @@ static u64 row_bytes() { return SPECIFICATION.words * sizeof(V); }
 
 void limit_queue(u64 bytes) { most_bytes = bytes; }
 
-// An origin as it is kept, in words: the place, the label and, where it is asked for, the id.
+// The size of a stored origin in 32-bit words: the rank, the label and, if requested, the id.
 static u32 origin_words;
 
 static u64 bytes_of_origins(u64 count) { return count * origin_words * sizeof(u32); }
 
 static void put_origin(u32* to, const Origin& origin) {
-    std::memcpy(to, &origin.place, sizeof(u64));
+    std::memcpy(to, &origin.rank, sizeof(u64));
     to[2] = origin.label;
     if (origin_words > 3) to[3] = origin.id;
 }
 
 static Origin origin_in(const u32* from) {
     Origin origin{0, from[2], origin_words > 3 ? from[3] : 0};
-    std::memcpy(&origin.place, from, sizeof(u64));
+    std::memcpy(&origin.rank, from, sizeof(u64));
     return origin;
 }
 
 void start_frontier(u32 workers, bool keeps_ids) {
     origin_words = keeps_ids ? 4 : 3;
-    std::signal(SIGXFSZ, SIG_IGN);  // a file that may not grow is an error like a full disk
+    std::signal(SIGXFSZ, SIG_IGN);  // report a file size limit as a write error, like a full disk
     for (u32 i = 0; i < workers; i++) {
         filling_logs.push_back(new Log);
         level_logs.push_back(new Log);
@@ -95,19 +95,19 @@ static std::string folder_of_files() {
     return chosen != nullptr && *chosen != 0 ? chosen : "/tmp";
 }
 
-[[noreturn]] COLD static void give_up_file(const char* what, int error) {
-    std::string message = "the queue of states cannot be " + std::string(what) + " a file in " + folder_of_files() + ": " +
-                          std::strerror(error);
+[[noreturn]] COLD static void exit_with_file_error(const char* what, int error) {
+    std::string message = "the queue of states cannot be " + std::string(what) + " a file in " + folder_of_files() +
+                          ": " + std::strerror(error);
     for (char& letter : message)
-        if (letter == '"' || letter == '\\' || u8(letter) < ' ') letter = '?';  // a line of JSON
-    give_up(Fault{FaultKind::DISK, message.c_str()});
+        if (letter == '"' || letter == '\\' || u8(letter) < ' ') letter = '?';  // the message goes into JSON unescaped
+    exit_with_fault(Fault{FaultKind::DISK, message.c_str()});
 }
 
 static void open_file(Log& log) {
     std::string name = folder_of_files() + "/comitia-queue-XXXXXX";
     log.file = mkstemp(&name[0]);
-    if (log.file < 0) give_up_file("written to", errno);
-    unlink(name.c_str());  // it goes with the process
+    if (log.file < 0) exit_with_file_error("written to", errno);
+    unlink(name.c_str());  // so that the file disappears when the process exits
 }
 
 static void write_all(Log& log, const void* bytes, u64 size) {
@@ -115,7 +115,7 @@ static void write_all(Log& log, const void* bytes, u64 size) {
     while (size > 0) {
         ssize_t written = pwrite(log.file, from, size, off_t(log.file_size));
         if (written < 0 && errno == EINTR) continue;
-        if (written <= 0) give_up_file("written to", written < 0 ? errno : ENOSPC);
+        if (written <= 0) exit_with_file_error("written to", written < 0 ? errno : ENOSPC);
         from += written;
         size -= u64(written);
         log.file_size += u64(written);
@@ -127,7 +127,7 @@ static void read_all(const Log& log, u64 offset, void* bytes, u64 size) {
     while (size > 0) {
         ssize_t got = pread(log.file, to, size, off_t(offset));
         if (got < 0 && errno == EINTR) continue;
-        if (got <= 0) give_up_file("read from", got < 0 ? errno : EIO);
+        if (got <= 0) exit_with_file_error("read from", got < 0 ? errno : EIO);
         to += got;
         offset += u64(got);
         size -= u64(got);
@@ -171,12 +171,12 @@ static void add_block(Log& log) {
     log.blocks.push_back(block);
 }
 
-void begin_stretch() { filling_logs[own_number]->is_at_start = true; }
+void begin_segment() { filling_logs[worker_index]->is_at_start = true; }
 
 void log_state(const Origin& origin, const V* state) {
-    Log& log = *filling_logs[own_number];
+    Log& log = *filling_logs[worker_index];
     if (log.blocks.empty() || log.blocks.back().size == log.blocks.back().capacity) add_block(log);
-    if (log.is_at_start) log.starts.push_back(Start{log.size, origin.place});
+    if (log.is_at_start) log.starts.push_back(Start{log.size, origin.rank});
     log.is_at_start = false;
     Block& block = log.blocks.back();
     put_origin(block.origins + block.size * origin_words, origin);
@@ -185,18 +185,20 @@ void log_state(const Origin& origin, const V* state) {
     log.size++;
 }
 
-void forget_state(u64 place) { filling_logs[own_number]->forgotten.push_back(place); }
+void supersede_state(u64 rank) { filling_logs[worker_index]->superseded.push_back(rank); }
 
-void end_logging() { std::sort(filling_logs[own_number]->forgotten.begin(), filling_logs[own_number]->forgotten.end()); }
+void end_logging() {
+    std::sort(filling_logs[worker_index]->superseded.begin(), filling_logs[worker_index]->superseded.end());
+}
 
 static void clear(Log& log) {
     for (Block& block : log.blocks) free_block(block);
     log.blocks.clear();
     log.starts.clear();
     log.is_at_start = true;
-    log.forgotten.clear();
+    log.superseded.clear();
     log.size = 0;
-    if (log.file_size > 0 && ftruncate(log.file, 0) != 0) give_up_file("written to", errno);
+    if (log.file_size > 0 && ftruncate(log.file, 0) != 0) exit_with_file_error("written to", errno);
     log.file_size = 0;
 }
 
@@ -207,9 +209,9 @@ static u64 block_of(const Log& log, u64 index) {
 
 // --- the level being expanded ----------------------------------------------------------------------------------------
 
-// States that follow each other in the level and in a log.
-struct Run {
-    u64 position;  // of the first of them
+// A run of states that are consecutive both in the level and in one log.
+struct Span {
+    u64 position;  // the position of the first state in the level
     u32 log;
     u64 start;
     u64 count;
@@ -219,21 +221,21 @@ struct Run {
 
 [[noreturn]] COLD static void not_in_order() { throw Fault{FaultKind::CONTRADICTION, "the queue is not in order"}; }
 
-static std::vector<Run> runs;
+static std::vector<Span> spans;
 static u64 logged_count;
 static u64 level_generation;
 
-// What a worker looks at: states at positions that follow each other, within one block.
+// A worker's cached view of consecutive states within one block.
 struct Window {
     u64 generation;
     u64 first, end;
     const V* states;
-    u64 run;  // its number
+    u64 span;  // an index into `spans`
 };
 
 static __thread Window window;
 
-// The block of a log that a worker has read back, of one level.
+// The spilled block that this worker last read back from disk.
 struct ReadBlock {
     u64 generation;
     u32 log;
@@ -260,24 +262,24 @@ static const V* read_states(u32 log, u64 number) {
     return read.states;
 }
 
-// Which run a position is in: the one at hand, the next, or another.
-static u64 run_of(u64 position) {
+// Return the index of the span that contains a position. Try the current and the next span before searching.
+static u64 span_of(u64 position) {
     if (window.generation == level_generation)
-        for (u64 number = window.run; number < runs.size() && number <= window.run + 1; number++)
-            if (runs[number].position <= position && position < runs[number].end()) return number;
-    auto is_behind = [](u64 wanted, const Run& run) { return wanted < run.position; };
-    return u64(std::upper_bound(runs.begin(), runs.end(), position, is_behind) - runs.begin()) - 1;
+        for (u64 number = window.span; number < spans.size() && number <= window.span + 1; number++)
+            if (spans[number].position <= position && position < spans[number].end()) return number;
+    auto is_behind = [](u64 wanted, const Span& span) { return wanted < span.position; };
+    return u64(std::upper_bound(spans.begin(), spans.end(), position, is_behind) - spans.begin()) - 1;
 }
 
 static void move_window(u64 position) {
-    u64 number = run_of(position);
-    const Run& run = runs[number];
-    if (position >= run.end()) not_in_order();
-    const Log& log = *level_logs[run.log];
-    u64 index = run.start + (position - run.position), in = block_of(log, index);
+    u64 number = span_of(position);
+    const Span& span = spans[number];
+    if (position >= span.end()) not_in_order();
+    const Log& log = *level_logs[span.log];
+    u64 index = span.start + (position - span.position), in = block_of(log, index);
     const Block& block = log.blocks[in];
-    const V* states = block.offset == IN_MEMORY ? block.states : read_states(run.log, in);
-    window = Window{level_generation, position, std::min(run.end(), position + (block.first + block.size - index)),
+    const V* states = block.offset == IN_MEMORY ? block.states : read_states(span.log, in);
+    window = Window{level_generation, position, std::min(span.end(), position + (block.first + block.size - index)),
                     states + (index - block.first) * SPECIFICATION.words, number};
 }
 
@@ -289,7 +291,7 @@ const V* state_at(u64 position) {
 
 // --- the end of a level ----------------------------------------------------------------------------------------------
 
-// The origins of states, by log: those of a block that had to be read are kept until another is.
+// Reads the origins of logged states. It caches one block per log, which may have been read from disk.
 struct OriginReader {
     struct Held {
         u64 first = 0, end = 0;
@@ -316,37 +318,37 @@ struct OriginReader {
     }
 };
 
-// Part of a log, in order: no state of another has a place between those of its own.
-struct Stretch {
+// A sorted part of a log. No state of another segment has a rank between its first and its last.
+struct LogSegment {
     u32 log;
     u64 start, end;
-    u64 place;  // of the first of its states
+    u64 rank;  // the rank of its first state
     u64 position;
     u64 count;
-    u64 forgotten;  // the first place among `forgotten` that may be of this one
+    u64 superseded;  // the index of the first entry of `superseded` that can fall into this segment
 };
 
-static std::vector<Stretch> stretches;
-static std::vector<u64> forgotten;
-static u64 next_stretch;
-static pthread_mutex_t runs_lock = PTHREAD_MUTEX_INITIALIZER;
+static std::vector<LogSegment> segments;
+static std::vector<u64> superseded;
+static u64 next_segment;
+static pthread_mutex_t spans_lock = PTHREAD_MUTEX_INITIALIZER;
 
-static void add_stretches(u32 number, u64 last_place) {
+static void add_segments(u32 number, u64 last_rank) {
     const Log& log = *level_logs[number];
     for (u64 i = 0; i < log.starts.size(); i++) {
-        if (log.starts[i].place > last_place) continue;
+        if (log.starts[i].rank > last_rank) continue;
         u64 end = i + 1 < log.starts.size() ? log.starts[i + 1].index : log.size;
-        stretches.push_back(Stretch{number, log.starts[i].index, end, log.starts[i].place, 0, 0, 0});
+        segments.push_back(LogSegment{number, log.starts[i].index, end, log.starts[i].rank, 0, 0, 0});
     }
 }
 
-// Leaves out what lies behind a place.
-static void shorten(Stretch& stretch, u64 last_place) {
+// Drop the states of a segment whose rank is greater than `last_rank`.
+static void shorten(LogSegment& segment, u64 last_rank) {
     OriginReader reader;
-    while (reader.at(stretch.log, stretch.end - 1).place > last_place) stretch.end--;
+    while (reader.at(segment.log, segment.end - 1).rank > last_rank) segment.end--;
 }
 
-// Adds items that are in order to others that are.
+// Merge the sorted vector `more` into the sorted vector `items`.
 template <class T, class Less>
 static void merge_in(std::vector<T>& items, const std::vector<T>& more, Less less) {
     long size = long(items.size());
@@ -354,87 +356,88 @@ static void merge_in(std::vector<T>& items, const std::vector<T>& more, Less les
     std::inplace_merge(items.begin(), items.begin() + size, items.end(), less);
 }
 
-u64 begin_level(u64 last_place) {
+u64 begin_level(u64 last_rank) {
     for (Log* log : level_logs) clear(*log);
     std::swap(filling_logs, level_logs);
     level_generation++;
-    runs.clear();
-    stretches.clear();
-    forgotten.clear();
-    next_stretch = logged_count = 0;
+    spans.clear();
+    segments.clear();
+    superseded.clear();
+    next_segment = logged_count = 0;
     for (u32 log = 0; log < level_logs.size(); log++) {
-        add_stretches(log, last_place);
-        merge_in(forgotten, level_logs[log]->forgotten, std::less<u64>());
+        add_segments(log, last_rank);
+        merge_in(superseded, level_logs[log]->superseded, std::less<u64>());
     }
-    std::sort(stretches.begin(), stretches.end(), [](const Stretch& a, const Stretch& b) { return a.place < b.place; });
-    if (!stretches.empty()) shorten(stretches.back(), last_place);
+    std::sort(segments.begin(), segments.end(),
+              [](const LogSegment& a, const LogSegment& b) { return a.rank < b.rank; });
+    if (!segments.empty()) shorten(segments.back(), last_rank);
     u64 gone = 0;
-    for (u64 i = 0; i < stretches.size(); i++) {
-        Stretch& stretch = stretches[i];
-        u64 behind = i + 1 < stretches.size() ? stretches[i + 1].place : place_behind(last_place);
-        stretch.position = logged_count;
-        stretch.forgotten = gone;
-        while (gone < forgotten.size() && forgotten[gone] < behind) gone++;
-        stretch.count = stretch.end - stretch.start - (gone - stretch.forgotten);
-        logged_count += stretch.count;
+    for (u64 i = 0; i < segments.size(); i++) {
+        LogSegment& segment = segments[i];
+        u64 behind = i + 1 < segments.size() ? segments[i + 1].rank : rank_after(last_rank);
+        segment.position = logged_count;
+        segment.superseded = gone;
+        while (gone < superseded.size() && superseded[gone] < behind) gone++;
+        segment.count = segment.end - segment.start - (gone - segment.superseded);
+        logged_count += segment.count;
     }
     return logged_count;
 }
 
-// Adds a state to the runs that one worker has found. Between two stretches that it takes others may take some: what
-// follows on in a log need not in the level, nor, where some were forgotten, the other way round.
-static void add_to_runs(std::vector<Run>& found, u64 position, u32 log, u64 index) {
-    bool goes_on = !found.empty() && found.back().log == log && found.back().end() == position &&
+// Add a state to this worker's spans. Extend the last span only if the state is adjacent both in the log and in the
+// level. Neither implies the other, because other workers take segments in between and superseded states leave gaps.
+static void add_to_spans(std::vector<Span>& found, u64 position, u32 log, u64 index) {
+    bool extends_last = !found.empty() && found.back().log == log && found.back().end() == position &&
                    found.back().start + found.back().count == index;
-    if (!goes_on) found.push_back(Run{position, log, index, 0});
+    if (!extends_last) found.push_back(Span{position, log, index, 0});
     found.back().count++;
 }
 
-// `behind`: no state of the stretch has that place, or a later one.
-static void take_stretch(const Stretch& stretch, u64 behind, OriginReader& reader, std::vector<Run>& found,
+// Assign positions to the states of a segment and call `each` on them. All their ranks must be less than `behind`.
+static void take_segment(const LogSegment& segment, u64 behind, OriginReader& reader, std::vector<Span>& found,
                          void (*each)(u64 position, const Origin& origin)) {
-    u64 position = stretch.position, end = position + stretch.count, gone = stretch.forgotten, least = stretch.place;
-    for (u64 index = stretch.start; index < stretch.end; index++) {
-        Origin origin = reader.at(stretch.log, index);
-        if (origin.place < least) not_in_order();
-        least = origin.place + 1;
-        if (gone < forgotten.size() && forgotten[gone] == origin.place) {
+    u64 position = segment.position, end = position + segment.count, gone = segment.superseded, least = segment.rank;
+    for (u64 index = segment.start; index < segment.end; index++) {
+        Origin origin = reader.at(segment.log, index);
+        if (origin.rank < least) not_in_order();
+        least = origin.rank + 1;
+        if (gone < superseded.size() && superseded[gone] == origin.rank) {
             gone++;
             continue;
         }
         if (position == end) not_in_order();
-        add_to_runs(found, position, stretch.log, index);
+        add_to_spans(found, position, segment.log, index);
         each(position++, origin);
     }
     if (position != end || least > behind) not_in_order();
 }
 
-void take_stretches(void (*each)(u64 position, const Origin& origin)) {
+void take_segments(void (*each)(u64 position, const Origin& origin)) {
     OriginReader reader;
-    std::vector<Run> found;
+    std::vector<Span> found;
     for (;;) {
-        u64 next = __atomic_fetch_add(&next_stretch, 1, __ATOMIC_RELAXED);
-        if (next >= stretches.size()) break;
-        u64 behind = next + 1 < stretches.size() ? stretches[next + 1].place : ~u64(0);
-        take_stretch(stretches[next], behind, reader, found, each);
+        u64 next = __atomic_fetch_add(&next_segment, 1, __ATOMIC_RELAXED);
+        if (next >= segments.size()) break;
+        u64 behind = next + 1 < segments.size() ? segments[next + 1].rank : ~u64(0);
+        take_segment(segments[next], behind, reader, found, each);
     }
-    pthread_mutex_lock(&runs_lock);
-    merge_in(runs, found, [](const Run& a, const Run& b) { return a.position < b.position; });
-    pthread_mutex_unlock(&runs_lock);
+    pthread_mutex_lock(&spans_lock);
+    merge_in(spans, found, [](const Span& a, const Span& b) { return a.position < b.position; });
+    pthread_mutex_unlock(&spans_lock);
 }
 
-// Every position is in one run.
-static void check_runs() {
+// Check that the spans cover every position exactly once.
+static void check_spans() {
     u64 position = 0;
-    for (const Run& run : runs) {
-        if (run.position != position) not_in_order();
-        position = run.end();
+    for (const Span& span : spans) {
+        if (span.position != position) not_in_order();
+        position = span.end();
     }
     if (position != logged_count) not_in_order();
 }
 
 void end_level() {
-    check_runs();
+    check_spans();
     for (Log* log : level_logs)
         for (Block& block : log->blocks) free_origins(block);
 }

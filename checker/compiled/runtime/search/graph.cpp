@@ -13,11 +13,11 @@ u64 state_count;
 CompressedStates recorded_states, images;
 Labels parent_labels;
 
-static Rows<u32> state_numbers;  // by id
-static Rows<StateId> level_ids;  // by position in the level to expand
+static Rows<u32> state_numbers;  // indexed by state id
+static Rows<StateId> level_ids;  // indexed by position in the level to expand
 static u64 level_start;          // the number of that level's first state
-static u64 expanded_count;       // of the states, from the first on, whose steps are all recorded
-static Rows<u64> lost;           // labels by state, up to the last level with a step that leaves the model
+static u64 expanded_count;       // the states with lower numbers have all their steps recorded
+static Rows<u64> lost;           // `lost_labels` by state, up to the last level with a step that violates a constraint
 
 void start_graph(bool wants_all_steps) {
     is_recorded = true;
@@ -53,26 +53,26 @@ void complete_edges() {
 
 // --- while a level is explored ---------------------------------------------------------------------------------------
 
-constexpr StateId END_OF_STEPS = RESERVED_ID;  // stands for a state's stuttering
+constexpr StateId END_OF_STEPS = RESERVED_ID;  // ends a state's steps in a log, and becomes its stuttering edge
 constexpr u64 SEGMENT_CELLS = 1 << 12;
 
 struct StepLog;
 
-// The steps of consecutive states, as cells of one log.
-struct Segment {
+// The steps of consecutive states, as a range of cells in one worker's log.
+struct StepSegment {
     StepLog* log;
     u64 position, states;
     u64 start, end;
     u64 first_image;
-    u64 edge_count;  // the cells that do not leave the model
+    u64 edge_count;  // the number of cells whose step satisfies the constraints
     u64 first_edge;
 };
 
-// Recognises most steps that have the origin, target and label of an earlier one. Each origin has its own range of numbers
-// for labels, so one word holds all three.
+// Detects most steps that repeat the source, target and label of an earlier one. Each source state gets its own range
+// of label numbers, so all three fit into one word.
 class RecentSteps {
 public:
-    // Returns the first number of the next origin's range.
+    // Start a new source state, and return the first number of its range.
     u32 next_origin() {
         if (UNLIKELY(taken > ~u32(0) - SPECIFICATION.labels)) *this = RecentSteps{};
         return std::exchange(taken, taken + SPECIFICATION.labels);
@@ -89,23 +89,23 @@ private:
     u32 taken = 1;
 };
 
-// What one worker has found in this level.
+// The steps that one worker has found in this level.
 struct alignas(64) StepLog {
     Rows<StateId> targets{};
     Labels labels;
     std::vector<V> images;
-    std::vector<Segment> segments;
+    std::vector<StepSegment> segments;
     RecentSteps recent;
 
-    Segment& segment_for(u64 position) {
-        const Segment* last = segments.empty() ? nullptr : &segments.back();
+    StepSegment& segment_for(u64 position) {
+        const StepSegment* last = segments.empty() ? nullptr : &segments.back();
         if (last == nullptr || last->position + last->states != position || last->end - last->start >= SEGMENT_CELLS)
-            segments.push_back(Segment{this, position, 0, targets.size(), targets.size(), images.size(), 0, 0});
+            segments.push_back(StepSegment{this, position, 0, targets.size(), targets.size(), images.size(), 0, 0});
         return segments.back();
     }
 };
 
-static StepLog* step_logs[MOST_WORKERS];
+static StepLog* step_logs[MAX_WORKERS];
 
 StateId id_at(u64 position) { return level_ids[position]; }
 
@@ -115,9 +115,9 @@ static void log_images(StepLog& log, u64 count, const StateId* targets, const V*
 }
 
 void record_steps(u64 position, u64 count, const StateId* targets, const u32* labels, const V* states) {
-    if (step_logs[own_number] == nullptr) step_logs[own_number] = new StepLog;
-    StepLog& log = *step_logs[own_number];
-    Segment& segment = log.segment_for(position);
+    if (step_logs[worker_index] == nullptr) step_logs[worker_index] = new StepLog;
+    StepLog& log = *step_logs[worker_index];
+    StepSegment& segment = log.segment_for(position);
     log.targets.resize(segment.end + count + 1);
     log.labels.resize(segment.end + count + 1);
     StateId *to = log.targets.data() + segment.end, own = level_ids[position];
@@ -142,10 +142,10 @@ void record_steps(u64 position, u64 count, const StateId* targets, const u32* la
 
 // --- the end of a level ----------------------------------------------------------------------------------------------
 
-static std::vector<Segment> segments;      // of the explored level, in order
-static std::vector<const V*> level_images;  // by step of that level
+static std::vector<StepSegment> segments;   // the segments of the explored level, in order
+static std::vector<const V*> level_images;  // the image of each step of that level
 static u64 next_segment;
-static bool has_lost_steps;  // in that level
+static bool has_lost_steps;  // true if a step of that level violates a constraint
 
 void expect_states(u64 count) {
     state_numbers.resize(id_limit());
@@ -160,8 +160,8 @@ void record_state(u64 position, const Origin& origin) {
     parent_labels.set(state_count + position, origin.label);
 }
 
-// Keeps the states of a segment before a position, and the first steps of the state at that position.
-static void shorten(Segment& segment, u64 position, u64 steps) {
+// Truncate a segment after the first `steps` steps of the state at `position`.
+static void shorten(StepSegment& segment, u64 position, u64 steps) {
     StateId* cells = segment.log->targets.data();
     u64 end = segment.start;
     for (u64 at = segment.position; at < position; end++) at += cells[end] == END_OF_STEPS;
@@ -174,7 +174,7 @@ static void shorten(Segment& segment, u64 position, u64 steps) {
 }
 
 static void plan_lost_labels(u64 end) {
-    auto loses = [](const Segment& segment) { return segment.edge_count != segment.end - segment.start; };
+    auto loses = [](const StepSegment& segment) { return segment.edge_count != segment.end - segment.start; };
     has_lost_steps = std::any_of(segments.begin(), segments.end(), loses);
     if (!has_lost_steps) return;
     u64 known = lost.size();
@@ -182,32 +182,35 @@ static void plan_lost_labels(u64 end) {
     std::fill(lost.data() + known, lost.data() + level_start, 0);
 }
 
-// Puts the steps before a place in order, and makes room for their edges. A violation or an error may cut off the steps of
-// one state. Unless all steps are kept, their ordinals are unknown, and that state counts as not expanded.
-static void plan_edges(u64 place) {
-    const u64 cut = parent_of_place(place);
+// Sort the steps before a rank, and allocate their edges. A violation or an error may cut off one state's steps. Unless
+// all steps are kept, their ordinals are unknown, and that state counts as unexpanded.
+static void plan_edges(u64 rank) {
+    const u64 cut = parent_of_rank(rank);
     segments.clear();
     for (const StepLog* log : step_logs)
         if (log != nullptr)
-            for (const Segment& segment : log->segments)
+            for (const StepSegment& segment : log->segments)
                 if (segment.position <= cut) segments.push_back(segment);
-    std::sort(segments.begin(), segments.end(), [](const Segment& a, const Segment& b) { return a.position < b.position; });
+    std::sort(segments.begin(), segments.end(),
+              [](const StepSegment& a, const StepSegment& b) { return a.position < b.position; });
     u64 position = 0, edge = edges.starts[level_start];
-    for (Segment& segment : segments) {
-        if (segment.position != position) throw Fault{FaultKind::CONTRADICTION, "the steps of a state were not recorded"};
-        if (position + segment.states > cut) shorten(segment, cut, keeps_all_steps ? ordinal_of_place(place) : 0);
+    for (StepSegment& segment : segments) {
+        if (segment.position != position)
+            throw Fault{FaultKind::CONTRADICTION, "the steps of a state were not recorded"};
+        if (position + segment.states > cut) shorten(segment, cut, keeps_all_steps ? ordinal_of_rank(rank) : 0);
         segment.first_edge = edge;
         edge += segment.edge_count;
         position += segment.states;
     }
-    if (position < std::min(cut, state_count - level_start)) throw Fault{FaultKind::CONTRADICTION, "a state was not expanded"};
+    if (position < std::min(cut, state_count - level_start))
+        throw Fault{FaultKind::CONTRADICTION, "a state was not expanded"};
     expanded_count = level_start + std::min(position, cut);
     resize_edges(level_start + position, edge);
     plan_lost_labels(level_start + position);
     if (keeps_images) level_images.resize(edge - level_start - position - images.size());
 }
 
-static void add_edges(const Segment& segment) {
+static void add_edges(const StepSegment& segment) {
     const StateId* cells = segment.log->targets.data();
     const Labels::Cursor from_labels = segment.log->labels.from(0), labels = edges.labels.from(0);
     const u32* numbers = state_numbers.data();
@@ -223,7 +226,7 @@ static void add_edges(const Segment& segment) {
     }
 }
 
-static void add_lost_labels(const Segment& segment) {
+static void add_lost_labels(const StepSegment& segment) {
     u64 state = level_start + segment.position, labels = 0;
     for (u64 cell = segment.start; cell < segment.end; cell++) {
         StateId id = segment.log->targets[cell];
@@ -234,7 +237,7 @@ static void add_lost_labels(const Segment& segment) {
     }
 }
 
-static void list_images(const Segment& segment) {
+static void list_images(const StepSegment& segment) {
     const V** to = level_images.data() + (segment.first_edge - level_start - segment.position - images.size());
     const V* image = segment.log->images.data() + segment.first_image;
     for (u64 i = 0; i < segment.edge_count - segment.states; i++) to[i] = image + i * SPECIFICATION.words;
@@ -242,7 +245,7 @@ static void list_images(const Segment& segment) {
 
 static void add_level(u32) {
     for (u64 number; (number = __atomic_fetch_add(&next_segment, 1, __ATOMIC_RELAXED)) < segments.size();) {
-        const Segment& segment = segments[number];
+        const StepSegment& segment = segments[number];
         add_edges(segment);
         if (has_lost_steps) add_lost_labels(segment);
         if (keeps_images) list_images(segment);
@@ -250,7 +253,7 @@ static void add_level(u32) {
     recorded_states.fill(state_at);
 }
 
-// If the next level is much smaller, other tables may reuse the memory.
+// Empty a log. Free its memory if the next level is much smaller, so that other tables can use it.
 static void clear(StepLog& log, bool is_too_large) {
     log.targets.resize(0);
     log.segments.clear();
@@ -261,9 +264,9 @@ static void clear(StepLog& log, bool is_too_large) {
     log.images.shrink_to_fit();
 }
 
-void record_level(u64 last_place, u32 workers) {
+void record_level(u64 last_rank, u32 workers) {
     const u64 explored = state_count - level_start, found = level_ids.size();
-    plan_edges(place_behind(last_place));
+    plan_edges(rank_after(last_rank));
     recorded_states.grow(found);
     next_segment = 0;
     run_on(workers, add_level);
@@ -277,7 +280,7 @@ void record_level(u64 last_place, u32 workers) {
         if (log != nullptr) clear(*log, found < explored / 2);
 }
 
-// --- as tables -------------------------------------------------------------------------------------------------------
+// --- export as columns -----------------------------------------------------------------------------------------------
 
 template <class Of>
 static std::vector<u32> by_step(Of of) {
@@ -315,7 +318,7 @@ void save_graph(Saver& saver) {
     saver.put(state_count);
     std::vector<const u64*> known(state_count);
     for_earlier_states([&](const u64* words, StateId id) { known[state_numbers[id]] = words; });
-    for (const u64* words : known) save_known(saver, words);
+    for (const u64* words : known) save_key(saver, words);
     for (u32 word = 0; word < SPECIFICATION.words; word++) {
         Components components(word, 1);
         saver.put(components.values.count);
@@ -324,7 +327,8 @@ void save_graph(Saver& saver) {
         saver.put_items(components.of_images);
     }
     if (saver.numbers_values) return;
-    for (auto column : {step_origins, step_targets, step_labels, state_parents, state_labels}) saver.put_items(column());
+    for (auto column : {step_origins, step_targets, step_labels, state_parents, state_labels})
+        saver.put_items(column());
 }
 
 static std::vector<u32> loaded_column(Loader& loader) {
@@ -340,11 +344,11 @@ static std::vector<u32> loaded_labels(Loader& loader) {
 }
 
 static void restore_ids(Loader& loader) {
-    std::vector<u64> known(1 + further_words());
+    std::vector<u64> known(1 + extra_words());
     level_ids.resize(state_count - level_start);
     for (u64 state = 0; state < state_count; state++) {
-        load_known(loader, known.data());
-        StateId id = give_id(Known{known[0], known.data() + 1});
+        load_key(loader, known.data());
+        StateId id = give_id(StateKey{known[0], known.data() + 1});
         state_numbers.resize(id_limit());
         state_numbers[id] = u32(state);
         if (state >= level_start) level_ids[state - level_start] = id;
@@ -374,7 +378,8 @@ static void restore_states(Loader& loader) {
 }
 
 static void restore_edges(Loader& loader) {
-    const std::vector<u32> origins = loaded_column(loader), targets = loaded_column(loader), labels = loaded_labels(loader);
+    const std::vector<u32> origins = loaded_column(loader), targets = loaded_column(loader),
+                           labels = loaded_labels(loader);
     resize_edges(level_start, origins.size() + level_start);
     for (u64 state = 0, step = 0; state < level_start; state++) {
         u32 loop_label = no_label();
@@ -387,7 +392,7 @@ static void restore_edges(Loader& loader) {
         edges.labels.set(step + state, loop_label);
     }
     if (edges.starts[level_start] != edges.size())
-        throw Fault{FaultKind::CONTRADICTION, "steps are not in the order of their states"};
+        throw Fault{FaultKind::CONTRADICTION, "the stored steps are not sorted by source state"};
     expanded_count = level_start;
     lost.resize(level_start);
     std::fill_n(lost.data(), lost.size(), OTHER_LABELS);
@@ -399,7 +404,7 @@ void restore_graph(Loader& loader) {
     restore_ids(loader);
     restore_states(loader);
     restore_edges(loader);
-    loaded_column(loader);  // the parents, which `links` has too
+    loaded_column(loader);  // skip the parents, which `links` already holds
     const std::vector<u32> labels = loaded_labels(loader);
     parent_labels.resize(labels.size());
     for (u64 state = 0; state < labels.size(); state++) parent_labels.set(state, labels[state]);

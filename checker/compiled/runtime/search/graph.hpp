@@ -1,6 +1,6 @@
-// The behaviour graph of a search: its states and the steps between them, in the order of a search by one worker.
+// The behaviour graph: the states of a search and the steps between them, in single-worker order.
 //
-// While a level is explored, a step is known by the id of its target (see states.hpp). Once the level is complete, every
+// While a level is explored, a step refers to its target by id (see states.hpp). Once the level is complete, every
 // state has its number, and the steps become edges.
 #pragma once
 
@@ -8,15 +8,16 @@
 #include "states.hpp"
 
 extern bool is_recorded;
-extern bool keeps_images;     // states that count as one may differ (SYMMETRY, VIEW), so each step keeps what it leads to
-extern bool keeps_all_steps;  // also those that repeat another step, and those from a state to itself
+// With SYMMETRY or VIEW, a step's real successor (its "image") may differ from the stored state, so it is recorded too.
+extern bool keeps_images;
+extern bool keeps_all_steps;  // if true, duplicate steps and self-loops are recorded too
 
 void start_graph(bool wants_all_steps);
 
-// Labels of steps, in one byte each where that is enough.
+// An array of action labels. It uses one byte per label if the model has few enough actions.
 class Labels {
 public:
-    // A pointer to labels, which a loop keeps in registers.
+    // A pointer into the array that a loop can keep in registers.
     struct Cursor {
         u8* bytes;
         bool is_wide;
@@ -46,35 +47,36 @@ inline u32 no_label() { return SPECIFICATION.labels; }
 
 // --- recording -------------------------------------------------------------------------------------------------------
 
-// All steps from the state at a position of the level. A target is NO_ID where the step leaves the model.
+// Record all steps from the state at a position of the level. A target is NO_ID if the step violates a constraint.
 void record_steps(u64 position, u64 count, const StateId* targets, const u32* labels, const V* images);
 StateId id_at(u64 position);
 
-// At the end of a level: `expect_states`, then workers call `record_state` for each new state, then `record_level` makes
-// edges of the steps up to a place.
+// To finish a level, call `expect_states`, then `record_state` for each new state from any worker, and then
+// `record_level`, which turns the steps up to `last_rank` into edges.
 void expect_states(u64 count);
 void record_state(u64 position, const Origin& origin);
-void record_level(u64 last_place, u32 workers);
+void record_level(u64 last_rank, u32 workers);
 
 void save_graph(Saver& saver);
 void restore_graph(Loader& loader);
-// Compares the restored steps of a state with these, in which NO_ID stands for the state itself. With `relabels`, it
-// replaces their labels instead of comparing them.
+// Return true if a state's restored steps equal the given ones, in which NO_ID means the state itself. With `relabels`,
+// overwrite the restored labels instead of comparing them.
 bool matches_steps(u64 state, const std::vector<StateId>& targets, const std::vector<u32>& labels, bool relabels);
 
-// --- what was recorded -----------------------------------------------------------------------------------------------
+// --- the recorded graph ----------------------------------------------------------------------------------------------
 
-// The edges of a state are its steps and, last, its stuttering. Without images, that last edge has the label of the first
-// step from the state to itself, if there is one.
+// The edges in compressed sparse row form. A state's edges are its steps, followed by one stuttering edge. Without
+// images, that last edge carries the label of the state's first self-loop, if it has one.
 struct Edges {
-    Rows<u64> starts;  // by state, then how many edges there are
+    Rows<u64> starts;  // the first edge of each state, followed by the total number of edges
     Rows<u32> targets;
     Labels labels;
 
     u64 size() const { return targets.size(); }
     u64 stuttering(u64 state) const { return starts[state + 1] - 1; }
     bool is_step(u64 edge) const { return labels[edge] != no_label(); }
-    u64 first_loop(u64 state) const { return keeps_all_steps ? starts[state] : stuttering(state); }  // none comes earlier
+    // The first edge that can be a self-loop.
+    u64 first_loop(u64 state) const { return keeps_all_steps ? starts[state] : stuttering(state); }
     u64 state_of(u64 edge) const;
     u64 end_of(u64 state, u64 edge) const;
 };
@@ -82,11 +84,11 @@ struct Edges {
 extern Edges edges;
 extern u64 state_count;
 extern CompressedStates recorded_states, images;
-extern Labels parent_labels;  // by state: the action that found it
+extern Labels parent_labels;  // for each state, the action that first reached it
 
-void complete_edges();  // gives the states that were not expanded their stuttering, until the next `record_level`
+void complete_edges();  // Give each unexpanded state its stuttering edge. The next `record_level` undoes this.
 
-// Calls `take` with the origin and the edge of each step.
+// Call `take` with the source state and the edge of each step.
 template <class Take>
 void for_steps(Take take) {
     for (u64 state = 0; state + 1 < edges.starts.size(); state++)
@@ -94,14 +96,16 @@ void for_steps(Take take) {
             if (edge != edges.stuttering(state) || (!keeps_all_steps && edges.is_step(edge))) take(state, edge);
 }
 
-// The columns of a table of all steps, and of all states.
+// Return the graph as columns, with one row per step or per state.
 std::vector<u32> step_origins(), step_targets(), step_labels(), state_parents(), state_labels();
 
-constexpr u64 OTHER_LABELS = u64(1) << 63;  // later ones, and unknown ones: those of a state that was not expanded
+// The shared bit for labels from 63 on, and for the unknown labels of an unexpanded state.
+constexpr u64 OTHER_LABELS = u64(1) << 63;
 inline u64 bit_of_label(u32 label) { return label < 63 ? u64(1) << label : OTHER_LABELS; }
-u64 lost_labels(u64 state);  // of its steps that are not in the graph
+u64 lost_labels(u64 state);  // Return a bit set of the labels of a state's steps that are missing from the graph.
 
-// An end is what an edge leads to: the number of a state, or `state_count` plus the number of the step whose image it is.
+// Return the "end" of an edge: its target's state number or, if the step has an image, `state_count` plus the step's
+// number.
 inline u64 Edges::end_of(u64 state, u64 edge) const {
     return keeps_images && edge != stuttering(state) ? state_count + edge - state : targets[edge];
 }
@@ -110,7 +114,7 @@ inline V word_at(u64 end, u32 word) {
     return end < state_count ? recorded_states.at(end, word) : images.at(end - state_count, word);
 }
 
-// Whether some words differ between a state and an end.
+// Return true if a state and an edge's end differ in any of the given words.
 inline bool differs_at(u64 state, u64 end, const std::vector<u32>& words) {
     if (end == state) return false;
     if (!keeps_images && words.size() == SPECIFICATION.words) return true;
@@ -119,7 +123,7 @@ inline bool differs_at(u64 state, u64 end, const std::vector<u32>& words) {
     return false;
 }
 
-// The distinct values of some consecutive words, and which of them each state and each image has.
+// Numbers the distinct values of a range of state words, and records that number for each state and each image.
 struct Components {
     Numbering values;
     std::vector<u32> of_states, of_images;

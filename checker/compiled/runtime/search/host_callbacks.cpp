@@ -1,4 +1,4 @@
-// Asks the process that started this one for values.
+// Sends requests to the Python host process and reads its replies.
 #include "host_callbacks.hpp"
 
 #include <pthread.h>
@@ -10,34 +10,34 @@
 #include "answer.hpp"
 
 __thread u64 level_of_state;
-__thread bool is_examining;
+__thread bool is_checking_successor;
 __thread bool in_step;
 
-static Asking run_at_hand;
+static RunAccess current_run;
 static bool is_exit_asked_for;
-static pthread_mutex_t asking = PTHREAD_MUTEX_INITIALIZER;
+static pthread_mutex_t host_lock = PTHREAD_MUTEX_INITIALIZER;
 
-void start_asking(const Asking& run, bool is_ending) {
-    run_at_hand = run;
+void start_host_callbacks(const RunAccess& run, bool is_ending) {
+    current_run = run;
     is_exit_asked_for = is_ending;
 }
 bool is_exiting() { return is_exit_asked_for; }
 
-static void add_place(Text& text, bool tells_behaviour) {
-    Figures now = run_at_hand.figures();
-    add_figure(text, "level", level_of_state);
-    add_figure(text, "examining", is_examining);
-    add_figure(text, "in_step", in_step);
-    add_figure(text, "generated", now.generated);
-    add_figure(text, "distinct", now.distinct);
-    add_figure(text, "waiting", now.waiting);
-    add_figure(text, "filling", now.is_filling);
-    add_figure(text, "initial", now.initial);
-    add_figure(text, "behaviours", now.behaviours);
-    add_figure(text, "longest", now.longest);
-    if (!tells_behaviour) return;
+static void add_search_position(Text& text, bool sends_trace) {
+    Statistics now = current_run.statistics();
+    add_number_field(text, "level", level_of_state);
+    add_number_field(text, "examining", is_checking_successor);
+    add_number_field(text, "in_step", in_step);
+    add_number_field(text, "generated", now.generated);
+    add_number_field(text, "distinct", now.distinct);
+    add_number_field(text, "waiting", now.waiting);
+    add_number_field(text, "filling", now.is_filling);
+    add_number_field(text, "initial", now.initial);
+    add_number_field(text, "behaviours", now.behaviours);
+    add_number_field(text, "longest", now.longest);
+    if (!sends_trace) return;
     text.add(",\"path\":[");
-    run_at_hand.write_behaviour(text);
+    current_run.write_behaviour(text);
     text.add("]");
 }
 
@@ -51,35 +51,35 @@ void report_new_strings() {
     std::fwrite(line.bytes, 1, line.size, stdout);
 }
 
-// The line that answers. Whoever is not listened to, or not answered, has nothing left to do.
-static const char* answered(const Text& question) {
+// Send a request and return the reply line. Exit if the host has gone away.
+static const char* request_line(const Text& question) {
     static __thread char* line;
     static __thread size_t capacity;
-    pthread_mutex_lock(&asking);
+    pthread_mutex_lock(&host_lock);
     report_new_strings();
     std::fwrite(question.bytes, 1, question.size, stdout);
     if (std::fflush(stdout) != 0 || getline(&line, &capacity, stdin) <= 0) _exit(1);
-    pthread_mutex_unlock(&asking);
+    pthread_mutex_unlock(&host_lock);
     return line;
 }
 
-static const char* answered_about_registers(const char* kept, u64 size) {
+static const char* request_registers(const char* kept, u64 size) {
     Text question;
     question.add("{\"registers\":\"");
     question.add(kept, size);
     question.add("\"}\n");
-    return answered(question);
+    return request_line(question);
 }
 
-Registers registers_at_hand() {
-    const char* answer = answered_about_registers("", 0);
+Registers fetch_registers() {
+    const char* answer = request_registers("", 0);
     const char *text = answer + 1, *end = text + std::strcspn(text, "\n");
     if (*answer == '!') return Registers{{}, std::string(text, end)};
     return Registers{std::vector<char>(text, end), ""};
 }
 
 void restore_registers(const std::vector<char>& kept) {
-    if (!kept.empty()) answered_about_registers(kept.data(), kept.size());
+    if (!kept.empty()) request_registers(kept.data(), kept.size());
 }
 
 [[noreturn]] static void failed(const char* kind) {
@@ -91,19 +91,19 @@ void restore_registers(const std::vector<char>& kept) {
     _exit(1);
 }
 
-V ask(u32 site, const V* arguments, u32 count, bool tells_behaviour) {
+V call_host(u32 site, const V* arguments, u32 count, bool sends_trace) {
     Text question;
     question.add("{\"foreign\":");
     question.add(u64(site));
     question.add(",\"given\":\"");
-    for (u32 i = 0; i < count; i++) write_by_rule(question, arguments[i]);
+    for (u32 i = 0; i < count; i++) write_unexpanded(question, arguments[i]);
     question.add("\"");
-    if (is_ordered()) add_place(question, tells_behaviour);
+    if (is_ordered()) add_search_position(question, sends_trace);
     question.add("}\n");
-    const char* answer = answered(question);
+    const char* answer = request_line(question);
     if (*answer == '!') failed(answer + 1);
     if (*answer == '*') is_exit_asked_for = true;
     const char* text = answer + 1;
-    read_value(text, false);  // the strings that the evaluation created, in their order
+    read_value(text, false);  // first, the strings that the evaluation created, in order
     return read_value(text, is_permanent);
 }

@@ -1,7 +1,7 @@
-// Operators that have no C++: the process that started this one evaluates them (`compiled/foreign.py`).
+// Host callbacks: the parent Python process evaluates the operators that have no C++ implementation.
 //
-// A line of JSON asks, and says where the search is. A line answers: `=` and a value, `*` and a value where the run is to
-// end before another state is expanded, `!` and the kind of a fault.
+// A request is one line of JSON, which includes the search's position if the search is ordered. The reply is one line:
+// `=` and a value; `*` and a value if the run must end before the next state is expanded; or `!` and a fault kind.
 #pragma once
 
 #include <string>
@@ -10,30 +10,30 @@
 #include "../values/text.hpp"
 #include "search.hpp"
 
-// Sends the strings created since the last call to the parent process, which ranks them in the same order.
+// Send the strings created since the last call to the host, which must order them in the same way.
 void report_new_strings();
 
-// What TLCGet tells of the run. It is exact where the search is one of states in order.
-struct Figures {
+// The run statistics that TLCGet reports. They are exact in an ordered search.
+struct Statistics {
     u64 generated, distinct, waiting;
     bool is_filling;
     u64 initial, behaviours, longest;
 };
 
-// The run at hand: its figures, and the behaviour to the state at hand, steps in brackets (`write_step`).
-struct Asking {
-    Figures (*figures)();
+// Accessors for the current run: its statistics, and the trace to the current state in the format of `write_step`.
+struct RunAccess {
+    Statistics (*statistics)();
     void (*write_behaviour)(Text& text);
 };
 
-void start_asking(const Asking& run, bool is_ending);
-bool is_exiting();  // whether the run is to end
+void start_host_callbacks(const RunAccess& run, bool is_ending);
+bool is_exiting();  // true once the specification has asked to end the run
 
-// What evaluations depend on beside the state, for a checkpoint.
+// The host's serialised TLCSet registers, which a checkpoint must save along with the states.
 struct Registers {
     std::vector<char> kept;
-    std::string refusal;  // why they cannot be kept, or ""
+    std::string refusal;  // the reason why the registers cannot be saved, or ""
 };
 
-Registers registers_at_hand();
-void restore_registers(const std::vector<char>& kept);  // where any were kept
+Registers fetch_registers();
+void restore_registers(const std::vector<char>& kept);  // does nothing if no registers were saved

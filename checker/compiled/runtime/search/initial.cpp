@@ -1,8 +1,8 @@
-// The initial states, enumerated by all workers.
+// Parallel enumeration of the initial states.
 //
-// Each worker enumerates them, but passes over what is not its own. What is divided is the loop at some nesting of Init:
-// the rounds of all loops at that nesting, in the order in which they come, and states found outside of them, are
-// items, and chunks of items are claimed. What encloses that loop is evaluated by everyone.
+// Every worker runs Init, but skips the work of the others. The work is split at one loop depth. Each iteration of a
+// loop at that depth is an item, and so is each state generated outside such loops. Workers claim chunks of consecutive
+// items. The code around those loops is evaluated by every worker.
 #include "initial.hpp"
 
 #include <algorithm>
@@ -12,40 +12,40 @@
 
 __thread InitialPass initial_pass;
 
-struct Enough {};
+struct StopEnumeration {};
 
-static u32 divided_nesting;  // 0: nothing is divided
+static u32 divided_nesting;  // 0 if Init is not split
 static u64 items_per_chunk;
-static __thread const InitialWork* work_at_hand;
+static __thread const InitialWork* current_work;
 
-constexpr u32 MOST_NESTING = 16;
+constexpr u32 MAX_NESTING = 16;
 constexpr u64 CHUNKS_PER_WORKER = 16;
-constexpr u64 MOST_ITEMS = 64;  // of a chunk
+constexpr u64 MAX_ITEMS = 64;  // per chunk
 constexpr u64 FOUND_TOGETHER = 64;
 
 bool is_initial_divided() { return divided_nesting != 0; }
 
-// --- what is passed over ---------------------------------------------------------------------------------------------
+// --- skipping the items of other workers -----------------------------------------------------------------------------
 
-static void examine_found() {
+static void check_generated() {
     InitialPass& pass = initial_pass;
     u64 count = successors.size;
     if (count == 0) return;
     u32 was_depth = depth;
-    work_at_hand->examine(pass.chunk, pass.found);
+    current_work->examine(pass.chunk, pass.found);
     depth = was_depth;
     pass.found += count;
 }
 
 static void end_chunk() {
-    examine_found();
-    work_at_hand->finish(initial_pass.chunk, initial_pass.found);
+    check_generated();
+    current_work->finish(initial_pass.chunk, initial_pass.found);
     initial_pass.found = 0;
 }
 
 static void claim() {
-    initial_pass.chunk = work_at_hand->claim();
-    if (initial_pass.chunk == NO_CHUNK) throw Enough{};
+    initial_pass.chunk = current_work->claim();
+    if (initial_pass.chunk == NO_CHUNK) throw StopEnumeration{};
 }
 
 static bool is_others_item() {
@@ -58,48 +58,50 @@ static bool is_others_item() {
     return chunk != pass.chunk;
 }
 
-bool passes_over_item() {
+bool skips_item() {
     if (initial_pass.mode == InitialMode::SHARED) return is_others_item();
-    if (++initial_pass.items >= initial_pass.wanted) throw Enough{};
+    if (++initial_pass.items >= initial_pass.wanted) throw StopEnumeration{};
     return true;
 }
 
-bool passes_over_items(Each& each) {
-    if (!passes_over_item()) return false;
+bool skips_items(Each& each) {
+    if (!skips_item()) return false;
     InitialPass& pass = initial_pass;
     u64 first = pass.mode == InitialMode::SHARED ? pass.chunk * items_per_chunk : pass.wanted;
     pass.items += each.pass(first - pass.items);
     return true;
 }
 
-bool passes_over_state() {
+bool skips_state() {
     InitialPass& pass = initial_pass;
     if (pass.mode == InitialMode::SEEKING) {
-        if (pass.items > pass.wanted) throw Enough{};
+        if (pass.items > pass.wanted) throw StopEnumeration{};
         return pass.items++ != pass.wanted;
     }
-    // Short chunks end before they have so many states: the limit may have been reached at the end of an earlier one.
-    if (pass.mode == InitialMode::SHARED && !is_ordered() && (successors.size >= FOUND_TOGETHER || work_at_hand->is_enough())) {
-        examine_found();
-        if (is_interrupted()) throw Enough{};
-        if (work_at_hand->is_enough()) {
-            work_at_hand->finish(pass.chunk, pass.found);
-            throw Enough{};
+    // A short chunk ends before it fills a batch, so the state limit may have been reached at the end of an earlier
+    // chunk.
+    if (pass.mode == InitialMode::SHARED && !is_ordered() &&
+        (successors.size >= FOUND_TOGETHER || current_work->is_enough())) {
+        check_generated();
+        if (is_interrupted()) throw StopEnumeration{};
+        if (current_work->is_enough()) {
+            current_work->finish(pass.chunk, pass.found);
+            throw StopEnumeration{};
         }
     }
-    return pass.nesting < pass.divided && passes_over_item();
+    return pass.nesting < pass.divided && skips_item();
 }
 
 // --- passes ----------------------------------------------------------------------------------------------------------
 
-// Whether Init was enumerated to its end.
+// Run Init in the given mode. Return true if it ran to its end.
 static bool pass_through(InitialMode mode, u32 divided, u64 wanted) {
     initial_pass = InitialPass{mode, 0, divided, 0, wanted, 0, 0, 0};
     try {
         enumerate(nullptr);
         initial_pass.mode = InitialMode::WHOLE;
         return true;
-    } catch (const Enough&) {
+    } catch (const StopEnumeration&) {
         initial_pass.mode = InitialMode::WHOLE;
         return false;
     }
@@ -111,21 +113,21 @@ void divide_initial(u32 workers) {
     if (SPECIFICATION.counts_all) return;
     u64 enough = workers * CHUNKS_PER_WORKER;
     try {
-        for (u32 nesting = 1; nesting <= MOST_NESTING; nesting++) {
-            pass_through(InitialMode::COUNTING, nesting, enough * MOST_ITEMS);
+        for (u32 nesting = 1; nesting <= MAX_NESTING; nesting++) {
+            pass_through(InitialMode::COUNTING, nesting, enough * MAX_ITEMS);
             if (initial_pass.deepest < nesting) return;
             if (initial_pass.items < enough) continue;
             divided_nesting = nesting;
-            items_per_chunk = std::min(MOST_ITEMS, initial_pass.items / enough);
+            items_per_chunk = std::min(MAX_ITEMS, initial_pass.items / enough);
             return;
         }
     } catch (const Fault&) {
-        initial_pass.mode = InitialMode::WHOLE;  // it will be met again
+        initial_pass.mode = InitialMode::WHOLE;  // the real enumeration will throw this fault again
     }
 }
 
 bool share_initial(const InitialWork& work) {
-    work_at_hand = &work;
+    current_work = &work;
     u64 chunk = work.claim();
     if (chunk == NO_CHUNK) return false;
     if (!is_initial_divided() && chunk > 0) return true;
@@ -133,17 +135,17 @@ bool share_initial(const InitialWork& work) {
     try {
         initial_pass = InitialPass{InitialMode::SHARED, 0, divided_nesting, 0, 0, chunk, 0, 0};
         enumerate(nullptr);
-    } catch (const Enough&) {
+    } catch (const StopEnumeration&) {
         initial_pass.mode = InitialMode::WHOLE;
         return false;
     } catch (const Fault& fault) {
         met = fault;
     }
     initial_pass.mode = InitialMode::WHOLE;
-    // What was found, or met, last belongs to whoever claimed the last chunk there is.
+    // The last states, and any fault, belong to the worker that claimed the last chunk.
     u64 last = initial_pass.items == 0 ? 0 : (initial_pass.items - 1) / items_per_chunk;
     if (initial_pass.chunk != last) return true;
-    examine_found();
+    check_generated();
     if (met.what != nullptr) work.fail(last, initial_pass.found, met);
     work.finish(last, initial_pass.found);
     return true;
@@ -153,7 +155,7 @@ const V* initial_state(u64 number) {
     try {
         pass_through(InitialMode::SEEKING, 0, number);
     } catch (const Fault&) {
-        initial_pass.mode = InitialMode::WHOLE;  // behind it
+        initial_pass.mode = InitialMode::WHOLE;  // the fault comes after the wanted state
     }
     return successors.states;
 }

@@ -1,20 +1,21 @@
-// The initial states, enumerated by all workers; see initial.cpp.
+// Parallel enumeration of the initial states; see initial.cpp.
 #pragma once
 
 #include "search.hpp"
 
 constexpr u64 NO_CHUNK = ~u64(0);
 
-// What a worker does with its share. Chunks have numbers in the order of the initial states.
+// The callbacks through which a worker processes its share of Init. Chunks are numbered in enumeration order.
 struct InitialWork {
-    u64 (*claim)();                            // the next chunk that nobody has, or NO_CHUNK
-    void (*examine)(u64 chunk, u64 ordinal);   // `successors`, of which the first is the one of that ordinal in the chunk
-    void (*fail)(u64 chunk, u64 ordinal, const Fault& fault);  // the enumeration ends there
+    u64 (*claim)();  // returns the next unclaimed chunk, or NO_CHUNK
+    void (*examine)(u64 chunk, u64 ordinal);  // checks `successors`; the first of them has this ordinal in the chunk
+    void (*fail)(u64 chunk, u64 ordinal, const Fault& fault);  // records a fault that ended the enumeration
     void (*finish)(u64 chunk, u64 found);
-    bool (*is_enough)();  // asked where there is a further state: whether to end there
+    bool (*is_enough)();  // called before each further state; true stops the enumeration
 };
 
 void divide_initial(u32 workers);
 bool is_initial_divided();
-bool share_initial(const InitialWork& work);  // by a worker; whether it came to the end of Init
-const V* initial_state(u64 number);           // in the order in which they are found
+// Enumerate this worker's share. Return true if it reached the end of Init.
+bool share_initial(const InitialWork& work);
+const V* initial_state(u64 number);  // Regenerate the initial state with this index in enumeration order.

@@ -1,6 +1,6 @@
-// Each variable has a tree with a node for each group of parts that a comparison can bring together, such as the elements
-// of a set. A node takes the kind of the first part that it meets. A value fits if all its parts have the kinds of their
-// nodes; then its images fit too, and no comparison of two of them meets different kinds.
+// Each variable has a tree with one node per group of parts that a comparison can bring together, such as the elements
+// of a set. A node takes the kind of the first part that it sees. A value fits if all its parts have the kinds of their
+// nodes. Then its permutations fit too, so comparing any two of them never mixes kinds.
 #include "kinds.hpp"
 
 #include <unordered_map>
@@ -40,8 +40,10 @@ bool parts_fit(KindNode& node, const Object* object) {
     KindNode& keys = group_of(node, KEYS_BY_SIZE, size);
     if (!(is_sequence ? fits(keys, integer(1)) : all_fit(keys, object->domain->keys, size))) return false;
     // A permutation may exchange any two values of a function, but none of a sequence or a record.
-    if (!is_sequence && tag_of(object->domain->keys[0]) != STRING) return all_fit(group_of(node, VALUES), object->items(), size);
-    KindNode& items = is_sequence ? group_of(node, ITEMS_BY_SIZE, size) : group_of(node, FIELDS_BY_DOMAIN, object->domain->number);
+    if (!is_sequence && tag_of(object->domain->keys[0]) != STRING)
+        return all_fit(group_of(node, VALUES), object->items(), size);
+    KindNode& items =
+        is_sequence ? group_of(node, ITEMS_BY_SIZE, size) : group_of(node, FIELDS_BY_DOMAIN, object->domain->number);
     for (u32 i = 0; i < size; i++)
         if (!fits(items.child(i), object->items()[i])) return false;
     return true;
@@ -53,9 +55,9 @@ bool fits(KindNode& node, V v) {
         const KindNode* node;
         V value;
     };
-    constexpr int KEPT_BITS = 12;
-    static __thread Fitting known[1 << KEPT_BITS];
-    Fitting& kept = known[(u64(v) ^ u64(&node) << 20) * SET_SALT >> (64 - KEPT_BITS)];
+    constexpr int CACHE_BITS = 12;
+    static __thread Fitting known[1 << CACHE_BITS];
+    Fitting& kept = known[(u64(v) ^ u64(&node) << 20) * SET_SALT >> (64 - CACHE_BITS)];
     if (kept.node == &node && same(kept.value, v)) return true;
     u32 kind = u32(1 + tag_of(v) + ((is_pointer(v) ? is_function(v) : u8(model_type(v))) << 4));
     if (node.kind == 0) node.kind = kind;

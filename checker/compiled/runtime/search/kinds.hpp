@@ -1,7 +1,8 @@
-// Proves that comparing a value with its images under a permutation is no error in TLC, without making the images.
+// Proves that TLC can compare a value with all its permutations, without building them.
 #pragma once
 
 #include "../values/value.hpp"
 
-// Whether an interned value surely compares with all its images. False says nothing. One worker's.
+// Return true if an interned value is certainly comparable with all its permutations. False means unknown. The state
+// behind this is per worker.
 bool compares_with_images(u32 variable, V value);

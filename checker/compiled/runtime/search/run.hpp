@@ -1,4 +1,4 @@
-// A search: what it is asked, what it has found so far, and its result.
+// The options, the shared state and the result of a breadth-first search.
 #pragma once
 
 #include <vector>
@@ -9,56 +9,57 @@
 
 struct Options {
     u32 workers;
-    u64 max_states;  // 0: no bound
+    u64 max_states;  // 0 means no limit
     u64 max_depth;
     bool check_deadlock;
-    u64 pause_at;  // at so many states; 0: never
+    u64 pause_at;  // pause for an early liveness check at this many states; 0 means never
 };
 
 extern Options options;
 
-// Where a state was found first.
+// The step by which a state was first reached.
 struct Link {
-    u32 parent;  // its number, or NO_STATE
+    u32 parent;  // the parent's state number, or NO_STATE
     u32 ordinal;
 };
 
 extern u64 level_base;    // the number of the first state of the level being expanded
-extern u64 level_number;  // of that level: 1 for initial states, 0 while there are none
+extern u64 level_number;  // the level being expanded: 1 for the initial states, 0 before they exist
 extern u64 distinct;
-extern u64 initial;                             // of them, initial states
-extern std::vector<u64> generated_by, found_by;  // by label
-extern Rows<Link> links;                         // by number; where states are taken in order, with labels for ordinals
-extern std::vector<V> kept_states;               // where states are taken in order: all of them, by number
-extern u64 position_at_hand;                     // in the level, where states are taken in order: one worker's
+extern u64 initial;  // the number of distinct initial states
+extern std::vector<u64> generated_by, found_by;  // generated and new states, by action label
+extern Rows<Link> links;  // Indexed by state number. In an ordered search, `ordinal` holds the action label.
+extern std::vector<V> kept_states;  // ordered search only: all states, by number
+extern u64 current_position;  // ordered search only: the position of the state being expanded
 
-u32 initial_ordinal(u64 place);  // the number, in the order in which they are found, of the initial state at a place
+u32 initial_ordinal(u64 rank);  // Return the index, in enumeration order, of the initial state with this rank.
 
-// For the thread that tells how far the search is: what is known at the beginning of a level, and what was done before
-// this process; then what each worker has done.
-struct Shown {
+// Counters for the progress thread: the totals at the start of the level, and the work done before this process
+// resumed. WorkerProgress adds each worker's share.
+struct ProgressBase {
     u64 level, distinct;
     u64 generated_before, expanded_before;
 };
 
-struct alignas(64) Done {
+struct alignas(64) WorkerProgress {
     u64 generated, expanded;
 };
 
-extern Shown shown;
-extern Done done[MOST_WORKERS];
+extern ProgressBase progress_base;
+extern WorkerProgress done[MAX_WORKERS];
 
 struct Result {
     const char* verdict;
     Finding finding;
-    u64 parent;  // the number of the state before the one found, or NO_STATE
+    u64 parent;  // the number of the offending state's parent, or NO_STATE
     u64 generated;
     u64 depth;
     u64 queue;
 };
 
-// Whenever a level has been expanded: whether the search is to go on. The caller may ask about the graph meanwhile.
-bool goes_on();
+// Called between levels. Pause if an early liveness check is due, answer the host's graph queries, and return true if
+// the search should continue.
+bool should_continue();
 
 void restore_search(Loader& loader);
 Result search();

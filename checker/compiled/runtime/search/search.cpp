@@ -1,8 +1,8 @@
-// Level-synchronous breadth-first search by several workers, with the figures of `interpreted/search.py`: those of one
-// worker that takes states in the order in which they were found, whatever the number of workers.
+// Level-synchronous, parallel breadth-first search. For any number of workers, it reports the same counts as the
+// interpreter, which expands states one by one in the order in which they were found.
 //
-// Workers take states of a level in chunks, in order. Where something is wrong, what lies behind it in that order need
-// not be looked at; the first such place counts, once it is certain that no earlier one finds the same state.
+// Workers claim the states of a level in chunks, in order. After a violation or an error, later states need not be
+// expanded. The earliest such finding is reported, once it is certain that its state was not also found earlier.
 #include "run.hpp"
 
 #include <algorithm>
@@ -21,11 +21,11 @@
 
 __thread Successors successors;
 __thread u32 composed;
-static __thread bool is_hashing;  // whether successors get their fingerprints as they are found
+static __thread bool is_hashing;  // true if successors are hashed as they are generated
 
 COLD static void grow_successors() {
     u64 capacity = successors.capacity == 0 ? 256 : successors.capacity * 2;
-    if (capacity > ORDINALS) throw Fault{FaultKind::MEMORY, "more successors of a state than a search can tell apart"};
+    if (capacity > ORDINALS) throw Fault{FaultKind::MEMORY, "a state has too many successors"};
     u64 row = SPECIFICATION.words * sizeof(V);
     successors.states = static_cast<V*>(std::realloc(successors.states, capacity * row));
     successors.labels = static_cast<u32*>(std::realloc(successors.labels, capacity * sizeof(u32)));
@@ -41,7 +41,7 @@ FLATTENED void found(const V* state, const u32* step, V* values) {
     u64 index = successors.size;
     V* successor = successors.states + index * SPECIFICATION.words;
     if (state != nullptr) copy_values(successor, state, SPECIFICATION.words);
-    for (u32 i = 0; i < count; i++) successor[words[i]] = values[i] = interned_later(values[i]);
+    for (u32 i = 0; i < count; i++) successor[words[i]] = values[i] = intern_or_defer(values[i]);
     if (hit != NO_HIT && UNLIKELY(hits[hit] == 0))
         for (u32 i = 0; i < count; i++) hits[hit] |= !equal_values(successor[words[i]], state[words[i]]);
     if (is_hashing) begin_fingerprint(index, values, words, count);
@@ -49,23 +49,23 @@ FLATTENED void found(const V* state, const u32* step, V* values) {
     successors.size = index + 1;
 }
 
-// --- the search so far -----------------------------------------------------------------------------------------------
+// --- search state ----------------------------------------------------------------------------------------------------
 
 Options options;
 u64 level_base, level_number, distinct, initial;
 std::vector<u64> generated_by, found_by;
 Rows<Link> links;
 std::vector<V> kept_states;
-u64 position_at_hand;
-Shown shown;
-Done done[MOST_WORKERS];
+u64 current_position;
+ProgressBase progress_base;
+WorkerProgress done[MAX_WORKERS];
 
-static u64 next_position;  // in the level, that no worker has taken in this round
-static u64 taken_before;   // in earlier rounds, what lies before that
-static u64 level_count;    // states of the level being expanded
+static u64 next_position;  // the first position of the level that no worker has claimed in this round
+static u64 taken_before;   // the positions before this one were claimed in earlier rounds
+static u64 level_count;    // the number of states in the level being expanded
 static u64 generated_before;
-static Rows<u32> generated_from;  // by position in the level
-static Rows<u32> chunk_labels;    // what each chunk generated, by label
+static Rows<u32> generated_from;  // the number of successors of each position in the level
+static Rows<u32> chunk_labels;    // the number of successors per chunk and label
 static u64 chunk_size;
 constexpr u32 NOT_EXPANDED = ~u32(0);
 
@@ -86,21 +86,21 @@ void enumerate(const V* state) {
     enumerate_more(state);
 }
 
-// Adds the successors of a state to the batch; returns how many were generated.
+// Add the successors of a state to the batch, and return how many states were generated.
 static u32 expand(u64 position) {
     V* state = room_for_pending();
     copy_values(state, state_at(position), SPECIFICATION.words);
     u64 first = successors.size;
     Fault met{FaultKind::EVALUATION, nullptr};
-    interns_later = interns_new_states_only || spares_outsiders;
+    defers_interning = interns_new_states_only || tests_constraints_first;
     is_hashing = hashes_steps;
-    if (is_hashing) note_known(position, fingerprint(state));
+    if (is_hashing) note_expanded(position, fingerprint(state));
     try {
         enumerate_more(state);
     } catch (const Fault& fault) {
         met = fault;
     }
-    interns_later = is_hashing = false;
+    defers_interning = is_hashing = false;
     add_pending(Expanded{state, position, 0, first, successors.size});
     u64 count = successors.size - first;
     if (met.what != nullptr)
@@ -110,8 +110,8 @@ static u32 expand(u64 position) {
     return u32(count) + composed;
 }
 
-static void have_done(u64 generated, u64 expanded) {
-    Done& own = done[own_number];
+static void add_progress(u64 generated, u64 expanded) {
+    WorkerProgress& own = done[worker_index];
     __atomic_store_n(&own.generated, own.generated + generated, __ATOMIC_RELAXED);
     __atomic_store_n(&own.expanded, own.expanded + expanded, __ATOMIC_RELAXED);
 }
@@ -119,41 +119,42 @@ static void have_done(u64 generated, u64 expanded) {
 static void expand_chunk(u64 start) {
     u64 end = std::min(start + chunk_size, level_count);
     u64 most = SPECIFICATION.counts_all ? 1 : BATCH;
-    static __thread u32* labels;  // of this chunk
+    static __thread u32* labels;  // the number of successors per label in this chunk
     if (labels == nullptr) labels = static_cast<u32*>(new_rows(nullptr, SPECIFICATION.labels, sizeof(u32)));
     u64 generated = 0, expanded = 0;
     for (u64 position = start; position < end; position++) {
         if (position > __atomic_load_n(&stop_position, __ATOMIC_RELAXED) || is_interrupted()) break;
         if (generated_from[position] != NOT_EXPANDED) continue;
-        if (is_ordered()) position_at_hand = position;
+        if (is_ordered()) current_position = position;
         u64 before = successors.size;
         generated_from[position] = expand(position);
         generated += successors.size - before;
         expanded++;
         for (u64 i = before; i < successors.size; i++) labels[successors.labels[i]]++;
-        if (pending_count() == most || successors.size >= 2 * BATCH) examine_pending();
+        if (pending_count() == most || successors.size >= 2 * BATCH) check_pending();
     }
-    examine_pending();
+    check_pending();
     if (is_ordered()) in_order.generated += composed;
     u32* of_chunk = &chunk_labels[start / chunk_size * SPECIFICATION.labels];
     for (u32 label = 0; label < SPECIFICATION.labels; label++) {
         of_chunk[label] += labels[label];
         labels[label] = 0;
     }
-    have_done(generated, expanded);
+    add_progress(generated, expanded);
 }
 
-// What is found from states near each other is often the same, and a worker remembers what it has found lately.
-constexpr u64 MOST_TOGETHER = 1 << 14, LEAST_TOGETHER = 32;
-constexpr u64 PARTS_OF_REST = 4;  // for each worker
+// Workers claim large ranges, because neighbouring states often share successors and each worker filters recent ones.
+constexpr u64 MAX_TOGETHER = 1 << 14, MIN_TOGETHER = 32;
+constexpr u64 PARTS_OF_REST = 4;  // a claim takes at most 1 / (PARTS_OF_REST * workers) of the remaining positions
 
-// Positions for this worker to expand, whole chunks: fewer to the end of the level, where workers wait for each other. In
-// each round they are claimed in the same pieces: what was expanded before is the beginning of one, by one worker.
+// Claim a range of whole chunks for this worker. Ranges shrink towards the end of the level, where workers wait for
+// each other. Every round uses the same ranges, so the part that an earlier round expanded is a prefix of a range, done
+// by one worker.
 static std::pair<u64, u64> claimed() {
     u64 start = __atomic_load_n(&next_position, __ATOMIC_RELAXED), end;
     do {
         u64 left = start < level_count ? level_count - start : 0;
-        u64 size = std::min(is_ordered() ? 1 : MOST_TOGETHER, left / (u64(options.workers) * PARTS_OF_REST));
+        u64 size = std::min(is_ordered() ? 1 : MAX_TOGETHER, left / (u64(options.workers) * PARTS_OF_REST));
         end = start + std::max<u64>(1, size / chunk_size) * chunk_size;
     } while (!__atomic_compare_exchange_n(&next_position, &start, end, true, __ATOMIC_RELAXED, __ATOMIC_RELAXED));
     return {start, end};
@@ -166,16 +167,17 @@ static void expand_level() {
     level_of_state = level_number;
     for (;;) {
         auto [start, end] = claimed();
-        if (start >= level_count || start > __atomic_load_n(&stop_position, __ATOMIC_RELAXED) || is_interrupted()) return;
-        begin_stretch();
+        if (start >= level_count || start > __atomic_load_n(&stop_position, __ATOMIC_RELAXED) || is_interrupted())
+            return;
+        begin_segment();
         for (; start < end && start < level_count; start += chunk_size) expand_chunk(start);
-        // Once there are as many states as are wanted, what is taken for the first time from here on adds none.
-        if (is_limit_reached()) stop_behind(std::max(taken_before, __atomic_load_n(&next_position, __ATOMIC_RELAXED)));
+        // Once the state limit is reached, positions that have never been claimed cannot contribute any state.
+        if (is_limit_reached()) stop_after(std::max(taken_before, __atomic_load_n(&next_position, __ATOMIC_RELAXED)));
         if (is_ordered() && (is_limit_reached() || is_exiting())) return;
     }
 }
 
-// All workers expand what is left of the level.
+// Expand the rest of the level on all workers.
 static void expand_together() {
     run_on(options.workers, [](u32) {
         expand_level();
@@ -190,7 +192,7 @@ constexpr u64 WORTH_SHARING = 4096;
 
 static u32 workers_for(u64 states) { return states < WORTH_SHARING ? 1 : options.workers; }
 
-// What several workers do with all rows: each fills some, so that pages are cleared by all of them.
+// Fill this worker's share of the rows, so that all workers share the cost of the page faults.
 template <class T>
 static void fill_share(Rows<T>& rows, T value, u32 worker, u32 workers) {
     std::fill(rows.data() + rows.size() * worker / workers, rows.data() + rows.size() * (worker + 1) / workers, value);
@@ -200,7 +202,7 @@ static u64 chunk_count() { return level_count / chunk_size + 1; }
 
 static void begin_exploring() {
     u64 share = level_count / (u64(options.workers) * 16);
-    chunk_size = is_ordered() ? 1 : std::max<u64>(1, std::min(LEAST_TOGETHER, share));
+    chunk_size = is_ordered() ? 1 : std::max<u64>(1, std::min(MIN_TOGETHER, share));
     generated_from.resize(level_count);
     chunk_labels.resize(chunk_count() * SPECIFICATION.labels);
     run_on(workers_for(level_count), [](u32 worker) {
@@ -209,26 +211,26 @@ static void begin_exploring() {
     });
 }
 
-// The place of the last state that `max_states` allows for.
-static u64 last_place_wanted() {
+// Return the rank of the last state that `max_states` allows.
+static u64 last_rank_wanted() {
     u64 wanted = options.max_states - distinct;
-    std::vector<u64> places;
-    collect_places(places);
-    std::nth_element(places.begin(), places.begin() + long(wanted - 1), places.end());
-    return places[wanted - 1];
+    std::vector<u64> ranks;
+    collect_ranks(ranks);
+    std::nth_element(ranks.begin(), ranks.begin() + long(wanted - 1), ranks.end());
+    return ranks[wanted - 1];
 }
 
-// Where `max_states` ends the search: the position of the first state that is not expanded.
-static u64 limit_position() { return parent_of_place(last_place_wanted()) + 1; }
+// Return the position of the first state that `max_states` leaves unexpanded.
+static u64 limit_position() { return parent_of_rank(last_rank_wanted()) + 1; }
 
-// The position of the first state that has not been expanded.
+// Return the position of the first state that has not been expanded.
 static u64 expanded_until() {
     u64 position = 0;
     while (position < level_count && generated_from[position] != NOT_EXPANDED) position++;
     return position;
 }
 
-// How many states were generated from those before a position.
+// Return the number of states generated from all positions before `position`.
 static u64 generated_before_position(u64 position) {
     u64 total = 0;
     bool is_complete = true;
@@ -250,11 +252,11 @@ static bool are_expanded_before(u64 end) {
     return true;
 }
 
-// Whether all states were expanded before the place where the level is left: a finding, a limit, or its end. Others may
-// have stopped before a finding, at one that does not stand.
+// Return true if every state was expanded up to where the level ends: at a finding, at the state limit, or at its last
+// state. There can be gaps if workers stopped at an earlier finding that turned out not to count.
 static bool is_explored(const Finding& finding) {
     u64 end = is_limit_reached() ? std::min(limit_position(), level_count) : level_count;
-    return are_expanded_before(finding.what == Found::NONE ? end : std::min(end, parent_of_place(finding.place)));
+    return are_expanded_before(finding.what == Found::NONE ? end : std::min(end, parent_of_rank(finding.rank)));
 }
 
 static Finding explore_level() {
@@ -266,74 +268,76 @@ static Finding explore_level() {
         if (is_interrupted()) return NOTHING_FOUND;
         Finding finding = first_finding(false);
         if (is_exiting() || is_explored(finding)) return finding;
-        // What stopped the workers does not stand: the positions behind it are expanded after all.
+        // The finding that stopped the workers does not count, so expand the remaining positions in another round.
     }
 }
 
 // --- the first level -------------------------------------------------------------------------------------------------
 
-// Chunks of initial states that one worker enumerates.
+// The chunks of initial states that one worker enumerates.
 struct alignas(64) InitialShare {
-    u64 next, end;                              // those that it has claimed, and not begun
-    std::vector<std::pair<u64, u64>> finished;  // number, how many were generated
+    u64 next, end;                              // the range of chunks that it has claimed but not started
+    std::vector<std::pair<u64, u64>> finished;  // pairs of a chunk number and its count of generated states
 };
 
-static InitialShare initial_shares[MOST_WORKERS];
-static std::vector<u64> initial_before;  // by chunk: how many initial states were generated before it
-static bool was_cut;                     // whether some may not have been generated
+static InitialShare initial_shares[MAX_WORKERS];
+static std::vector<u64> initial_before;  // for each chunk, the number of initial states generated before it
+static bool was_cut;                     // true if the enumeration may have stopped early
 
-constexpr u64 MOST_CHUNKS_TOGETHER = 256;
-constexpr u64 PARTS_OF_CLAIMED = 256;  // for each worker
-constexpr u64 MOST_CHUNKS = ~u32(0);  // have places
-static const Fault TOO_MANY_INITIAL{FaultKind::MEMORY, "more initial states than a search can tell apart"};
+constexpr u64 MAX_CHUNKS_TOGETHER = 256;
+constexpr u64 PARTS_OF_CLAIMED = 256;  // a claim is 1 / (PARTS_OF_CLAIMED * workers) of the chunks claimed so far
+constexpr u64 MAX_CHUNKS = ~u32(0);    // a chunk number must fit into the position bits of a rank
+static const Fault TOO_MANY_INITIAL{FaultKind::MEMORY, "too many initial states"};
 
-// More at a time the more there were: how many there are is not known. In each round in the same pieces, as positions.
+// Claim the next chunks. The total is unknown, so claims grow with the number already claimed. As with positions, every
+// round uses the same ranges.
 static void claim_chunks(InitialShare& own) {
     u64 start = __atomic_load_n(&next_position, __ATOMIC_RELAXED), size;
     do {
-        size = std::max<u64>(1, std::min(MOST_CHUNKS_TOGETHER, start / (u64(options.workers) * PARTS_OF_CLAIMED)));
-    } while (!__atomic_compare_exchange_n(&next_position, &start, start + size, true, __ATOMIC_RELAXED, __ATOMIC_RELAXED));
+        size = std::max<u64>(1, std::min(MAX_CHUNKS_TOGETHER, start / (u64(options.workers) * PARTS_OF_CLAIMED)));
+    } while (
+        !__atomic_compare_exchange_n(&next_position, &start, start + size, true, __ATOMIC_RELAXED, __ATOMIC_RELAXED));
     own.next = start;
     own.end = start + size;
-    begin_stretch();
+    begin_segment();
 }
 
 static u64 claim_initial() {
-    InitialShare& own = initial_shares[own_number];
+    InitialShare& own = initial_shares[worker_index];
     for (;;) {
         if (own.next == own.end) claim_chunks(own);
         u64 chunk = own.next++;
-        if (chunk >= MOST_CHUNKS) give_up(TOO_MANY_INITIAL);
+        if (chunk >= MAX_CHUNKS) exit_with_fault(TOO_MANY_INITIAL);
         if (chunk > __atomic_load_n(&stop_position, __ATOMIC_RELAXED) || is_interrupted()) return NO_CHUNK;
         if (!is_expanded(chunk)) return chunk;
     }
 }
 
-// What is evaluated for states leaves nothing behind in the memory of the enumeration that goes on.
-static void examine_initial(u64 chunk, u64 ordinal) {
-    if (ordinal + successors.size > ORDINALS) give_up(TOO_MANY_INITIAL);
+// Check a batch of initial states. This uses a separate arena, because the running enumeration still needs its own.
+static void check_initial(u64 chunk, u64 ordinal) {
+    if (ordinal + successors.size > ORDINALS) exit_with_fault(TOO_MANY_INITIAL);
     static __thread Arena scratch;
     std::swap(arena, scratch);
     reset(arena);
     add_pending(Expanded{nullptr, chunk, ordinal, 0, successors.size});
-    or_give_up(examine_pending);  // a fault that comes from there is none of Init
+    run_or_exit(check_pending);  // a fault from here must not be mistaken for a fault of Init
     std::swap(arena, scratch);
     epoch++;
 }
 
 static void finish_initial(u64 chunk, u64 found) {
-    initial_shares[own_number].finished.push_back({chunk, found});
-    have_done(found, 0);
+    initial_shares[worker_index].finished.push_back({chunk, found});
+    add_progress(found, 0);
 }
 
 static void expand_initial(u32) {
-    static const InitialWork work{claim_initial, examine_initial,
+    static const InitialWork work{claim_initial, check_initial,
                                   [](u64 chunk, u64 ordinal, const Fault& fault) {
                                       note_enumeration(Found::ENUMERATION_FAULT, chunk, ordinal, fault);
                                   },
                                   finish_initial, is_limit_reached};
     join_round();
-    initial_shares[own_number].next = initial_shares[own_number].end = 0;
+    initial_shares[worker_index].next = initial_shares[worker_index].end = 0;
     if (!share_initial(work)) __atomic_store_n(&was_cut, true, __ATOMIC_RELAXED);
     end_logging();
     merge_hits();
@@ -354,7 +358,7 @@ static void count_initial() {
         initial_before.push_back(initial_before.back() + (is_expanded(chunk) ? generated_from[chunk] : 0));
 }
 
-// Those beyond `max_states` are not wanted: one worker finds them in order, and stops.
+// With `max_states`, use one worker, which finds the initial states in order and stops at the limit.
 static u32 initial_workers() { return options.max_states == 0 && is_initial_divided() ? options.workers : 1; }
 
 static Finding explore_initial() {
@@ -368,21 +372,21 @@ static Finding explore_initial() {
         count_initial();
         Finding finding = first_finding(true);
         bool is_complete = finding.what == Found::NONE ? !was_cut || is_limit_reached()
-                                                       : are_expanded_before(parent_of_place(finding.place));
+                                                       : are_expanded_before(parent_of_rank(finding.rank));
         if (is_complete) return finding;
-        // What stopped the workers does not stand: what lies behind it is enumerated after all.
+        // The finding that stopped the workers does not count, so enumerate the rest in another round.
     }
 }
 
-u32 initial_ordinal(u64 place) { return u32(initial_before[parent_of_place(place)] + ordinal_of_place(place)); }
+u32 initial_ordinal(u64 rank) { return u32(initial_before[parent_of_rank(rank)] + ordinal_of_rank(rank)); }
 
 // --- results ---------------------------------------------------------------------------------------------------------
 
-// How many states were generated up to a finding.
+// Return the number of states generated up to a finding.
 static u64 generated_until(const Finding& finding) {
-    u64 total = generated_before + generated_before_position(parent_of_place(finding.place));
+    u64 total = generated_before + generated_before_position(parent_of_rank(finding.rank));
     bool is_of_parent = finding.what == Found::DEADLOCK || finding.what == Found::ENUMERATION_FAULT;
-    return total + ordinal_of_place(finding.place) + (is_of_parent ? 0 : 1);
+    return total + ordinal_of_rank(finding.rank) + (is_of_parent ? 0 : 1);
 }
 
 static void count_labels(u64 chunks) {
@@ -391,12 +395,12 @@ static void count_labels(u64 chunks) {
             generated_by[label] += chunk_labels[chunk * SPECIFICATION.labels + label];
 }
 
-// The labels of what was generated before a place, of a level that is left before its end.
-static void count_labels_until(u64 place, bool is_inclusive) {
-    u64 position = parent_of_place(place), first = position / chunk_size * chunk_size;
+// Count, per label, the states generated before a rank, for a level that ends early.
+static void count_labels_until(u64 rank, bool is_inclusive) {
+    u64 position = parent_of_rank(rank), first = position / chunk_size * chunk_size;
     count_labels(position / chunk_size);
-    if (is_ordered()) {  // nothing is enumerated again, and what was last is still there
-        for (u64 i = 0; i < ordinal_of_place(place) + is_inclusive; i++) generated_by[successors.labels[i]]++;
+    if (is_ordered()) {  // an ordered search must not evaluate twice, and `successors` still holds the last expansion
+        for (u64 i = 0; i < ordinal_of_rank(rank) + is_inclusive; i++) generated_by[successors.labels[i]]++;
         return;
     }
     for (u64 at = first; at <= position && at < level_count; at++) {
@@ -404,37 +408,37 @@ static void count_labels_until(u64 place, bool is_inclusive) {
             enumerate(state_at(at));
         } catch (const Fault&) {
         }
-        u64 most = at < position ? successors.size : ordinal_of_place(place) + is_inclusive;
+        u64 most = at < position ? successors.size : ordinal_of_rank(rank) + is_inclusive;
         for (u64 i = 0; i < successors.size && i < most; i++) generated_by[successors.labels[i]]++;
     }
 }
 
-static u64 first_taken;  // the number of the first state of the level that has been filled
-static u64 last_taken;   // the place of its last state
+static u64 first_taken;  // the number of the first state of the newly filled level
+static u64 last_taken;   // the rank of that level's last state
 static __thread u64* found_labels;
 
 static void take_state(u64 position, const Origin& origin) {
     Link& link = links[first_taken + position];
-    if (first_taken + position + 1 == links.size()) last_taken = origin.place;
+    if (first_taken + position + 1 == links.size()) last_taken = origin.rank;
     if (level_number == 0) {
-        link = Link{NO_STATE, initial_ordinal(origin.place)};
+        link = Link{NO_STATE, initial_ordinal(origin.rank)};
     } else {
-        u32 ordinal = is_ordered() ? origin.label : u32(ordinal_of_place(origin.place));
-        link = Link{u32(level_base + parent_of_place(origin.place)), ordinal};
+        u32 ordinal = is_ordered() ? origin.label : u32(ordinal_of_rank(origin.rank));
+        link = Link{u32(level_base + parent_of_rank(origin.rank)), ordinal};
         found_labels[origin.label]++;
     }
     if (is_recorded) record_state(position, origin);
 }
 
-// What each worker does at the end of a level.
+// Do one worker's share of finishing a level: link the new states, and merge them into the seen set.
 static void take_states(u32) {
     if (found_labels == nullptr) found_labels = static_cast<u64*>(new_rows(nullptr, SPECIFICATION.labels, sizeof(u64)));
-    take_stretches(take_state);
+    take_segments(take_state);
     for (u32 label = 0; label < SPECIFICATION.labels; label++) {
         if (found_labels[label] > 0) __atomic_fetch_add(&found_by[label], found_labels[label], __ATOMIC_RELAXED);
         found_labels[label] = 0;
     }
-    see_level();
+    merge_level();
 }
 
 static void keep_states(u64 count) {
@@ -444,22 +448,22 @@ static void keep_states(u64 count) {
     }
 }
 
-// The states of the level that has been filled, up to a place, are those to expand next.
-static void advance(u64 last_place) {
-    settle_violations(last_place, level_number, level_base);
-    u64 size = level_size(), taken = begin_level(last_place);
+// Make the states of the filled level, up to `last_rank`, the next level to expand.
+static void advance(u64 last_rank) {
+    settle_violations(last_rank, level_number, level_base);
+    u64 size = level_size(), taken = begin_level(last_rank);
     first_taken = links.size();
     links.resize(first_taken + taken);
-    begin_seeing(last_place);
+    begin_merging_level(last_rank);
     if (is_recorded) expect_states(taken);
     run_on(workers_for(size), take_states);
     end_level();
     if (is_ordered()) keep_states(taken);
-    if (is_recorded) record_level(last_place, workers_for(std::max(size, level_count)));
+    if (is_recorded) record_level(last_rank, workers_for(std::max(size, level_count)));
     if (level_number == 0) initial += taken;
     level_base += level_count;
     distinct += taken;
-    if (distinct >= NO_STATE) throw Fault{FaultKind::MEMORY, "more states than a search can tell apart: 4,294,967,295"};
+    if (distinct >= NO_STATE) throw Fault{FaultKind::MEMORY, "too many states: the limit is 4,294,967,295"};
     level_count = taken;
 }
 
@@ -471,15 +475,15 @@ static Result result_of(const Finding& finding) {
     Result result{"violation", finding, NO_STATE, generated_until(finding), 0, 0};
     u64 expanded = 0;
     if (level_number > 0) {
-        u64 position = parent_of_place(finding.place);
+        u64 position = parent_of_rank(finding.rank);
         result.parent = level_base + position;
         expanded = result.parent + 1;
-        count_labels_until(finding.place, is_enumerated_again(finding));
+        count_labels_until(finding.rank, is_enumerated_again(finding));
     }
-    advance(finding.place);
+    advance(finding.rank);
     result.depth = std::max<u64>(result.generated > 0, level_number + (level_count > 0));
-    // A successor is put on the queue once its predicates hold.
-    bool is_held = level_number > 0 && is_enumerated_again(finding) && level_count > 0 && last_taken == finding.place;
+    // A successor counts as queued only once its predicates hold.
+    bool is_held = level_number > 0 && is_enumerated_again(finding) && level_count > 0 && last_taken == finding.rank;
     result.queue = distinct - expanded - is_held;
     return result;
 }
@@ -494,49 +498,51 @@ static bool is_beyond_limit() {
     return options.max_depth != 0 && level_number + 1 >= options.max_depth;
 }
 
-// The result of a search that expands no state from a position on.
+// Return the result of a search that stops before expanding `position`.
 static Result cut_short(const char* verdict, u64 position) {
-    count_labels_until(place_of_state(position, 0), false);
+    count_labels_until(rank_of_state(position, 0), false);
     u64 generated = generated_before + generated_before_position(position);
     u64 expanded = level_base + position;
-    advance(place_of_state(position, 0) - 1);
+    advance(rank_of_state(position, 0) - 1);
     return stopped(verdict, generated, expanded);
 }
 
-// Whether `max_states` ends the search before all initial states are found, and before anything is wrong with one.
+// Return true if `max_states` ends the search before Init is exhausted and before any finding.
 static bool is_initial_cut(const Finding& finding) {
     if (!is_limit_reached() || is_exiting()) return false;
-    u64 generated = initial_ordinal(last_place_wanted()) + 1;
+    u64 generated = initial_ordinal(last_rank_wanted()) + 1;
     if (finding.what != Found::NONE) return generated_until(finding) > generated;
     return was_cut || initial_before.back() > generated;
 }
 
 // --- checkpoints -----------------------------------------------------------------------------------------------------
 
-// At the end of a level. Until the next one is complete, of all that is saved only this changes.
+// A snapshot taken between two levels. It holds the only checkpoint data that changes while a level is explored.
 struct Boundary {
     u64 level;
     std::vector<u64> hits;
-    Registers registers;  // where evaluations depend on each other
+    Registers registers;  // used only in an ordered search
 };
 
 static Boundary boundary;
 
 static void save(Saver& saver) {
-    for (u64 figure : {boundary.level, level_base, level_count, generated_before, distinct, initial}) saver.put(figure);
-    for (const std::vector<u64>* figures : {&boundary.hits, &generated_by, &found_by, &initial_before})
-        saver.put_items(*figures);
+    for (u64 statistic : {boundary.level, level_base, level_count, generated_before, distinct, initial})
+        saver.put(statistic);
+    for (const std::vector<u64>* statistics : {&boundary.hits, &generated_by, &found_by, &initial_before})
+        saver.put_items(*statistics);
     saver.put_items(boundary.registers.kept);
     saver.put_items(links);
     saver.put(kept_states.size());
     saver.put_values(kept_states.data(), kept_states.size());
-    for (u64 position = 0; position < level_count; position++) saver.put_values(state_at(position), SPECIFICATION.words);
+    for (u64 position = 0; position < level_count; position++)
+        saver.put_values(state_at(position), SPECIFICATION.words);
     save_seen(saver);
     save_violations(saver);
     if (is_recorded) save_graph(saver);
 }
 
-// Moves the stored counts to the current numbers of their labels and coverage points, unless the audit recomputes them.
+// Map the stored counts to the current numbers of their labels, unless the audit recomputes them.
 static void renumber_counts() {
     const bool lacks_points = renumbering.has_hits && boundary.hits.size() != SPECIFICATION.points * 2;
     renumbering.recomputes |= lacks_points || generated_by.size() != SPECIFICATION.labels;
@@ -554,20 +560,21 @@ static void restore_hits() {
 }
 
 void restore_search(Loader& loader) {
-    for (u64* figure : {&level_number, &level_base, &level_count, &generated_before, &distinct, &initial})
-        *figure = loader.get();
-    __atomic_store_n(&shown.generated_before, generated_before, __ATOMIC_RELAXED);
-    __atomic_store_n(&shown.expanded_before, level_base, __ATOMIC_RELAXED);
-    for (std::vector<u64>* figures : {&boundary.hits, &generated_by, &found_by, &initial_before})
-        loader.get_items(*figures);
+    for (u64* statistic : {&level_number, &level_base, &level_count, &generated_before, &distinct, &initial})
+        *statistic = loader.get();
+    __atomic_store_n(&progress_base.generated_before, generated_before, __ATOMIC_RELAXED);
+    __atomic_store_n(&progress_base.expanded_before, level_base, __ATOMIC_RELAXED);
+    for (std::vector<u64>* statistics : {&boundary.hits, &generated_by, &found_by, &initial_before})
+        loader.get_items(*statistics);
     renumber_counts();
     loader.get_items(boundary.registers.kept);
     in_order.generated = generated_before;
     loader.get_items(links);
     kept_states.resize(loader.get());
     // An ordered search cannot be audited, because each evaluation has effects.
-    if (is_ordered() ? renumbering.recomputes || kept_states.size() != distinct * SPECIFICATION.words : !kept_states.empty())
-        give_up_numbers();
+    if (is_ordered() ? renumbering.recomputes || kept_states.size() != distinct * SPECIFICATION.words
+                     : !kept_states.empty())
+        reject_checkpoint();
     restore_registers(boundary.registers.kept);
     if (is_ordered())
         for (u64 state = initial; state < distinct; state++) links[state].ordinal = current_label(links[state].ordinal);
@@ -578,7 +585,7 @@ void restore_search(Loader& loader) {
         log_state(Origin{position, 0, 0}, state.data());
     }
     begin_level(~u64(0));
-    take_stretches([](u64, const Origin&) {});
+    take_segments([](u64, const Origin&) {});
     end_level();
     restore_seen(loader);
     restore_violations(loader);
@@ -590,7 +597,7 @@ void restore_search(Loader& loader) {
 static void take_boundary() {
     boundary.level = level_number;
     boundary.hits.assign(all_hits, all_hits + SPECIFICATION.points * 2);
-    if (is_ordered()) boundary.registers = registers_at_hand();
+    if (is_ordered()) boundary.registers = fetch_registers();
 }
 
 static void save_now() { save_checkpoint(save, boundary.registers.refusal.c_str()); }
@@ -606,7 +613,7 @@ static void save_last() {
     if (is_saved) save_now();
 }
 
-// The end of the level before counts: what has been found since then is not complete.
+// Save a checkpoint and report the counts as of the last complete level, discarding the partial one.
 static Result interrupted_result() {
     save_now();
     merge_hits();
@@ -615,24 +622,24 @@ static Result interrupted_result() {
     return stopped("incomplete", generated_before, level_base);
 }
 
-// What is saved is a search that has not begun.
+// Stop at `max_states` within Init. The checkpoint then holds a search that has not started.
 static Result initial_cut_short() {
     save_last();
-    u64 last = last_place_wanted(), generated = initial_ordinal(last) + 1;
+    u64 last = last_rank_wanted(), generated = initial_ordinal(last) + 1;
     advance(last);
     return stopped("incomplete", generated, 0);
 }
 
-// --- the whole -------------------------------------------------------------------------------------------------------
+// --- the main loop ---------------------------------------------------------------------------------------------------
 
-static void show_level() {
-    __atomic_store_n(&shown.level, level_number, __ATOMIC_RELAXED);
-    __atomic_store_n(&shown.distinct, distinct, __ATOMIC_RELAXED);
+static void publish_level() {
+    __atomic_store_n(&progress_base.level, level_number, __ATOMIC_RELAXED);
+    __atomic_store_n(&progress_base.distinct, distinct, __ATOMIC_RELAXED);
 }
 
 Result search() {
-    start_examining();
-    show_level();
+    start_successor_checks();
+    publish_level();
     Finding finding = NOTHING_FOUND;
     if (distinct == 0) {
         if (is_saved) take_boundary();
@@ -651,16 +658,16 @@ Result search() {
             save_last();
             return stopped("incomplete", generated_before, level_base);
         }
-        if (level_number > 0 && !goes_on()) return stopped("incomplete", generated_before, level_base);
+        if (level_number > 0 && !should_continue()) return stopped("incomplete", generated_before, level_base);
         level_number++;
-        show_level();
+        publish_level();
         finding = explore_level();
         if (is_interrupted()) return interrupted_result();
         if (is_exiting() && finding.what == Found::NONE && expanded_until() < level_count)
             return cut_short("pass", expanded_until());
         if (is_limit_reached() && !is_exiting()) {
             u64 position = limit_position();
-            if (position < level_count && (finding.what == Found::NONE || parent_of_place(finding.place) >= position)) {
+            if (position < level_count && (finding.what == Found::NONE || parent_of_rank(finding.rank) >= position)) {
                 save_last();
                 return cut_short("incomplete", position);
             }

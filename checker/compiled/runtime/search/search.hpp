@@ -1,4 +1,4 @@
-// What generated code gives to the search, and what it calls while it runs.
+// The search services that generated code calls: successor buffers, host callbacks and the splitting of Init.
 #pragma once
 
 #include "../values/interning.hpp"
@@ -7,77 +7,78 @@
 #include "../values/sets.hpp"
 #include "../values/specification.hpp"
 
-constexpr u32 NO_STATE = ~u32(0);  // in place of the number of a state
+constexpr u32 NO_STATE = ~u32(0);  // a state number that refers to no state
 
 // --- successors ------------------------------------------------------------------------------------------------------
 
-// The states found from one state, in order.
+// A buffer of generated states, in generation order.
 struct Successors {
     V* states;
     u32* labels;
-    u64* fingerprints;  // where they are computed at once: see `hashes_steps`
+    u64* fingerprints;  // filled in only if `hashes_steps` is set
     u64 size;
     u64 capacity;
 };
 
 extern __thread Successors successors;
-extern __thread u32 composed;  // states between the parts of composed actions, that count as generated
+extern __thread u32 composed;  // the intermediate states of composed actions, which count as generated
 
-// Adds `state` (null in Init) with new values in some words. `step` holds the label, the counter of coverage to mark if
-// anything changes, the number of these words, and their indices.
+// Add a successor: a copy of `state` (null in Init) with `values` stored in some of its words. `step` holds the action
+// label, the coverage counter to set if anything changes, the number of assigned words, and their indices.
 void found(const V* state, const u32* step, V* values);
-inline void relabel(V label) { successors.labels[successors.size - 1] = u32(int_of(label)); }  // the last one
+// Replace the action label of the most recent successor.
+inline void relabel(V label) { successors.labels[successors.size - 1] = u32(int_of(label)); }
 
-// --- beyond the state ------------------------------------------------------------------------------------------------
+// --- search context and host callbacks -------------------------------------------------------------------------------
 
-extern __thread u64 level_of_state;  // that of the state being expanded; 0 where there is none
-extern __thread bool is_examining;   // whether it is states found from there that are looked at
-extern __thread bool in_step;        // whether a step is: what is said of a state is then about its first one
-inline i64 level_now() { return i64(level_of_state + (is_examining && !in_step)); }
+extern __thread u64 level_of_state;  // the level of the state being expanded, or 0
+extern __thread bool is_checking_successor;  // true while predicates are evaluated on a successor
+extern __thread bool in_step;  // true while an action predicate is evaluated; TLCGet then refers to the source state
+inline i64 level_now() { return i64(level_of_state + (is_checking_successor && !in_step)); }
 
-// The values of operators that have no C++; see foreign.hpp.
-V ask(u32 site, const V* arguments, u32 count, bool tells_behaviour);
+// Evaluate an operator without a C++ implementation in the Python host process; see host_callbacks.hpp.
+V call_host(u32 site, const V* arguments, u32 count, bool sends_trace);
 
 template <class... Arguments>
 inline V host_callback(u32 site, Arguments... arguments) {
     const V given[] = {arguments..., UNSET};
-    return ask(site, given, sizeof...(arguments), false);
+    return call_host(site, given, sizeof...(arguments), false);
 }
 
 template <class... Arguments>
 inline V host_callback_with_trace(u32 site, Arguments... arguments) {
     const V given[] = {arguments..., UNSET};
-    return ask(site, given, sizeof...(arguments), true);
+    return call_host(site, given, sizeof...(arguments), true);
 }
 
 // --- workers ---------------------------------------------------------------------------------------------------------
 
-constexpr u32 MOST_WORKERS = 256;
-extern __thread u32 own_number;  // of the worker that asks
-// Runs `body` on the first `workers` of all workers, or on the first alone; each is told its number. For the first to call.
+constexpr u32 MAX_WORKERS = 256;
+extern __thread u32 worker_index;  // the index of the calling worker thread
+// Run `body` on the first `workers` workers, passing each its index, and wait for them. Only worker 0 may call this.
 void run_on(u32 workers, void (*body)(u32 worker));
 
-// --- initial states ---------------------------------------------------------------------------------------------------
+// --- initial states --------------------------------------------------------------------------------------------------
 
 enum class InitialMode : u8 { WHOLE, COUNTING, SHARED, SEEKING };
 
-// How a worker goes through Init; see initial.cpp.
+// The state of one worker's pass through Init; see initial.cpp.
 struct InitialPass {
     InitialMode mode;
-    u32 nesting;  // of loops that give values
-    u32 divided;  // the nesting at which these are divided, 0 for none
+    u32 nesting;  // the current depth of loops that assign variables
+    u32 divided;  // the loop depth at which work is split among workers, or 0
     u64 items;
-    u64 wanted;  // COUNTING: so many items are enough; SEEKING: the number of a state
-    u64 chunk;   // SHARED: the one at hand
-    u64 found;   // in it, and examined
+    u64 wanted;  // COUNTING: stop after this many items. SEEKING: the index of the wanted state.
+    u64 chunk;   // SHARED: the current chunk
+    u64 found;   // the number of states of this chunk that were checked
     u32 deepest;
 };
 extern __thread InitialPass initial_pass;
-bool passes_over_item();
-bool passes_over_items(Each& each);
-bool passes_over_state();
+bool skips_item();
+bool skips_items(Each& each);
+bool skips_state();
 
-// A round of a loop of Init that gives values.
+// Tracks one iteration of a loop in Init that assigns variables.
 struct InitialLoop {
     bool is_divided;
     InitialLoop() {
@@ -86,33 +87,34 @@ struct InitialLoop {
         is_divided = pass.nesting == pass.divided && pass.mode >= InitialMode::COUNTING;
     }
     ~InitialLoop() { initial_pass.nesting--; }
-    bool skips() { return is_divided && passes_over_item(); }
-    bool skips(Each& each) { return is_divided && passes_over_items(each); }
+    bool skips() { return is_divided && skips_item(); }
+    bool skips(Each& each) { return is_divided && skips_items(each); }
 };
 
-// Whether a state that is about to be found is none of this worker's.
-inline bool skips_initial_state() { return initial_pass.mode != InitialMode::WHOLE && passes_over_state(); }
+// Return true if the next initial state belongs to another worker.
+inline bool skips_initial_state() { return initial_pass.mode != InitialMode::WHOLE && skips_state(); }
 
-// --- workers ---------------------------------------------------------------------------------------------------------
+// --- start-up and enumeration ----------------------------------------------------------------------------------------
 
-extern u64* all_hits;  // of all workers, as they come to the end of a level
-u64* no_hits();  // to begin with
+extern u64* all_hits;  // the coverage counters of all workers, merged at the end of each level
+u64* no_hits();        // Allocate zeroed coverage counters.
 
 void start_constants();
-void enumerate(const V* state);  // the initial states, or the successors of a state
-void merge_hits();                // of the calling worker into those of all
-void start_helpers(u32 workers);  // all but the first
+// Fill `successors` with the successors of `state`, or the initial states if it is null.
+void enumerate(const V* state);
+void merge_hits();                // Add the calling worker's coverage counters to `all_hits`.
+void start_helpers(u32 workers);  // Start all worker threads except worker 0.
 const char* name_of_fault(FaultKind kind);
 
 // --- predicates ------------------------------------------------------------------------------------------------------
 
-// Bit i is set if word i is as in the state before, in which all invariants and constraints hold. A conjunct that reads
-// only such words is not evaluated. The last bit stands for all further words, and is never set.
+// Bit i is set if word i equals that of the predecessor state, which satisfies all invariants and constraints. A
+// conjunct that reads only unchanged words is skipped. The top bit represents all later words and is never set.
 extern __thread u64 unchanged_words;
 
-// --- small things of generated code ----------------------------------------------------------------------------------
+// --- helpers for generated code --------------------------------------------------------------------------------------
 
-// An array of components that outlives the function that makes it.
+// Copy the components into an arena-allocated state that outlives the calling function.
 template <class... Components>
 inline const V* state_of(Components... components) {
     V* state = static_cast<V*>(allocate(sizeof...(components) * sizeof(V)));
@@ -121,7 +123,8 @@ inline const V* state_of(Components... components) {
     return state;
 }
 
-// A test of components on the caller's stack. Cached lazy values may refer to them, so these expire afterwards.
+// Evaluate a test on a state that lives on the caller's stack. Memoised lazy values may point into that state, so
+// expire them afterwards.
 inline bool holds_on_stack(bool (*test)(const V*), const V* state) {
     struct Expiring {
         ~Expiring() { epoch++; }

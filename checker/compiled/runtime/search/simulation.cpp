@@ -1,8 +1,10 @@
-// Random behaviours by several workers.
+// Parallel random simulation.
 //
-// The choices of a behaviour depend on the seed and on its number alone. Workers take numbers in rounds; the first
-// behaviour in which something is wrong counts, and figures are those up to it. Values stay for as long as the process
-// lives: where they take too much memory the simulation ends between two rounds, and another process goes on.
+// A behaviour's choices depend only on the seed and its number. Workers claim numbers in rounds. The lowest-numbered
+// behaviour with a finding is reported, and the statistics cover the behaviours up to it.
+//
+// Interned values are never freed. If they take too much memory, the simulation ends between two rounds and the host
+// continues it in a new process.
 #include "simulation.hpp"
 
 #include <unistd.h>
@@ -22,13 +24,13 @@
 #include "violations.hpp"
 
 static u64 behaviours_of_round() { return is_ordered() ? 1 : 256; }
-constexpr u64 MOST_BYTES = u64(1) << 30;  // of values that stay, for each worker
+constexpr u64 MAX_BYTES = u64(1) << 30;  // the limit on permanent memory per worker
 
-// SplitMix64 (Steele, Lea & Flood): the same as in `interpreted/simulation.py`.
-struct Chance {
+// The SplitMix64 random number generator (Steele, Lea & Flood), identical to the interpreter's.
+struct SplitMix64 {
     u64 state;
 
-    Chance(u64 seed, u64 behaviour) : state(seed) {
+    SplitMix64(u64 seed, u64 behaviour) : state(seed) {
         state = next() + behaviour;
         state = next();
     }
@@ -43,7 +45,7 @@ struct Chance {
 };
 
 struct Visit {
-    u64 ordinal;  // among the states found; where evaluations depend on their order, the label of the step
+    u64 ordinal;  // the index among the successors; in an ordered run, the action label
     std::vector<V> state;
 };
 
@@ -53,13 +55,13 @@ struct Behaviour {
     Found found;
     int index;
     Fault fault;
-    std::vector<Visit> path;  // where something was found
+    std::vector<Visit> path;  // kept only if the behaviour has a finding
 };
 
 static u64 worker_count, first_behaviour, behaviour_count, most_steps, seed;
 static bool checks_deadlock;
 static std::vector<Visit> initial_states;
-static std::vector<Behaviour> behaviours;  // of the round
+static std::vector<Behaviour> behaviours;  // the behaviours of the current round
 static u64 round_start, next_in_round, stop_in_round;
 static u64 kept_bytes;
 static Barrier barrier_of_rounds;
@@ -79,7 +81,7 @@ struct Verdict {
     int index;
 };
 
-// What is wrong with a state found from another one, or with an initial state.
+// Check a successor, or an initial state if `before` is null, and return the first violated predicate.
 static Verdict examine(const V* before, const V* state, bool& is_inside) {
     is_inside = SPECIFICATION.constraints(state, skipped_predicates(CONSTRAINTS, 0)) < 0;
     if (is_inside && before != nullptr) {
@@ -99,7 +101,7 @@ static Verdict examine(const V* before, const V* state, bool& is_inside) {
     return {broken >= 0 ? Found::ACTION : Found::NONE, broken};
 }
 
-// Ends a behaviour with what is found at the state of that ordinal among those found last; with none, before any.
+// End a behaviour with a finding. With `has_state`, append the successor with this ordinal to its path.
 static void end_with(Behaviour& behaviour, Verdict verdict, const Fault& fault, u64 ordinal, bool has_state) {
     behaviour.found = verdict.found;
     behaviour.index = verdict.index;
@@ -107,18 +109,19 @@ static void end_with(Behaviour& behaviour, Verdict verdict, const Fault& fault, 
     if (has_state) behaviour.path.push_back(visit_of(ordinal));
 }
 
-static u64 ordinal_at_hand;  // where evaluations depend on their order: of the state that is looked at
+static u64 current_ordinal;  // ordered runs only: the ordinal of the successor being checked
 
-// While it lives a state that was found is looked at.
-struct Examining {
-    explicit Examining(u64 ordinal) {
-        is_examining = true;
-        if (is_ordered()) ordinal_at_hand = ordinal;
+// Marks a successor as being checked, for the lifetime of this object.
+struct CheckingScope {
+    explicit CheckingScope(u64 ordinal) {
+        is_checking_successor = true;
+        if (is_ordered()) current_ordinal = ordinal;
     }
-    ~Examining() { is_examining = in_step = false; }
+    ~CheckingScope() { is_checking_successor = in_step = false; }
 };
 
-// All that is found from a state is checked; whether nothing is wrong. `inside`: the ordinals of what is in the model.
+// Generate and check all successors of a state. Return true if there is no finding. `inside` receives the ordinals of
+// the successors that satisfy the constraints.
 static bool check_found(Behaviour& behaviour, const V* before, std::vector<u64>& inside) {
     Fault met{FaultKind::EVALUATION, nullptr};
     level_of_state = behaviour.path.size();
@@ -133,7 +136,7 @@ static bool check_found(Behaviour& behaviour, const V* before, std::vector<u64>&
         if (before != nullptr) behaviour.length = std::max<u64>(behaviour.length, behaviour.path.size() + 1);
         try {
             bool is_inside;
-            Examining examining(i);
+            CheckingScope checking(i);
             Verdict verdict = examine(before, found_state(i), is_inside);
             if (is_inside) inside.push_back(i);
             if (verdict.found == Found::NONE) continue;
@@ -152,49 +155,49 @@ static bool check_found(Behaviour& behaviour, const V* before, std::vector<u64>&
 
 // --- one behaviour ---------------------------------------------------------------------------------------------------
 
-// Of the ordinals one of an action that is drawn first; actions are in the order of their first successor.
-static u64 drawn(Chance& chance, const std::vector<u64>& inside) {
+// Draw an action uniformly, then one of its successors. Actions are ordered by their first successor.
+static u64 draw_successor(SplitMix64& generator, const std::vector<u64>& inside) {
     std::vector<u32> labels;
     for (u64 ordinal : inside) {
         u32 label = successors.labels[ordinal];
         if (std::find(labels.begin(), labels.end(), label) == labels.end()) labels.push_back(label);
     }
-    u32 label = labels[chance.below(labels.size())];
+    u32 label = labels[generator.below(labels.size())];
     std::vector<u64> of_label;
     for (u64 ordinal : inside)
         if (successors.labels[ordinal] == label) of_label.push_back(ordinal);
-    return of_label[chance.below(of_label.size())];
+    return of_label[generator.below(of_label.size())];
 }
 
 static Behaviour nothing_yet() {
     return Behaviour{0, 0, Found::NONE, 0, Fault{FaultKind::EVALUATION, ""}, {}};
 }
 
-static Behaviour* behaviour_at_hand;  // where evaluations depend on their order
+static Behaviour* current_behaviour;  // used only in ordered runs
 
 static Behaviour simulate(u64 number) {
     Behaviour behaviour = nothing_yet();
-    if (is_ordered()) behaviour_at_hand = &behaviour;
-    Chance chance(seed, number);
+    if (is_ordered()) current_behaviour = &behaviour;
+    SplitMix64 generator(seed, number);
     behaviour.length = 1;
-    behaviour.path.push_back(initial_states[chance.below(initial_states.size())]);
+    behaviour.path.push_back(initial_states[generator.below(initial_states.size())]);
     std::vector<u64> inside;
     for (u64 step = 0; step < most_steps; step++) {
         std::vector<V> before = behaviour.path.back().state;
         inside.clear();
         if (!check_found(behaviour, before.data(), inside)) return behaviour;
         if (inside.empty()) break;
-        u64 ordinal = drawn(chance, inside);
+        u64 ordinal = draw_successor(generator, inside);
         behaviour.path.push_back(visit_of(ordinal));
     }
     behaviour.path.clear();
     return behaviour;
 }
 
-// The initial states of the model, each once.
+// Check the initial states, and collect the distinct ones that satisfy the constraints.
 static Behaviour find_initial_states() {
     Behaviour behaviour = nothing_yet();
-    if (is_ordered()) behaviour_at_hand = &behaviour;
+    if (is_ordered()) current_behaviour = &behaviour;
     std::vector<u64> inside;
     check_found(behaviour, nullptr, inside);
     Numbering known(SPECIFICATION.words);
@@ -213,8 +216,8 @@ static void simulate_next() {
         behaviours[index] = simulate(round_start + index);
         if (behaviours[index].found == Found::NONE) continue;
         u64 stop = __atomic_load_n(&stop_in_round, __ATOMIC_RELAXED);
-        while (index < stop && !__atomic_compare_exchange_n(&stop_in_round, &stop, index, false, __ATOMIC_RELAXED,
-                                                            __ATOMIC_RELAXED)) {
+        while (index < stop &&
+               !__atomic_compare_exchange_n(&stop_in_round, &stop, index, false, __ATOMIC_RELAXED, __ATOMIC_RELAXED)) {
         }
     }
     __atomic_fetch_add(&kept_bytes, permanent.reserved, __ATOMIC_RELAXED);
@@ -244,25 +247,25 @@ struct Total {
     u64 begun;
     u64 longest;
 };
-static Total figures;
+static Total statistics;
 
-static void tell() {
+static void print_simulation_progress() {
     static timespec last;
     timespec now;
     clock_gettime(CLOCK_MONOTONIC, &now);
     if (now.tv_sec == last.tv_sec) return;
     last = now;
-    std::printf("{\"progress\":[%llu,%llu,%llu,0]}\n", (unsigned long long)figures.generated,
-                (unsigned long long)figures.begun, (unsigned long long)figures.longest);
-    if (std::fflush(stdout) != 0) _exit(1);  // nobody listens
+    std::printf("{\"progress\":[%llu,%llu,%llu,0]}\n", (unsigned long long)statistics.generated,
+                (unsigned long long)statistics.begun, (unsigned long long)statistics.longest);
+    if (std::fflush(stdout) != 0) _exit(1);  // the host has gone away
 }
 
 static void take(const Behaviour& behaviour) {
-    figures.generated += behaviour.generated;
-    figures.longest = std::max(figures.longest, behaviour.length);
+    statistics.generated += behaviour.generated;
+    statistics.longest = std::max(statistics.longest, behaviour.length);
 }
 
-// Simulates to the end, to the first finding, or until there is too much to be kept in memory.
+// Simulate until all behaviours are done, one has a finding, or the memory limit is reached.
 static Behaviour simulate_all() {
     Behaviour initial = find_initial_states();
     if (first_behaviour == 0) take(initial);
@@ -272,34 +275,34 @@ static Behaviour simulate_all() {
         if (is_exiting()) break;
         simulate_round();
         for (Behaviour& behaviour : behaviours) {
-            figures.begun++;
+            statistics.begun++;
             take(behaviour);
             if (behaviour.found != Found::NONE) return std::move(behaviour);
         }
-        behaviour_at_hand = nullptr;
-        tell();
-        // What evaluating Init does is not to be done again.
-        if (kept_bytes > MOST_BYTES * worker_count && !is_ordered()) break;
+        current_behaviour = nullptr;
+        print_simulation_progress();
+        // An ordered run cannot restart, because that would repeat the side effects of Init.
+        if (kept_bytes > MAX_BYTES * worker_count && !is_ordered()) break;
     }
     return nothing_yet();
 }
 
-// --- what is asked about the run -------------------------------------------------------------------------------------
+// --- statistics and traces for TLCGet --------------------------------------------------------------------------------
 
-static Figures figures_of_simulation() {
-    const Behaviour* now = behaviour_at_hand;
+static Statistics simulation_statistics() {
+    const Behaviour* now = current_behaviour;
     u64 generated = now == nullptr ? 0 : now->generated, length = now == nullptr ? 0 : now->length;
     bool is_behaviour = now != nullptr && !now->path.empty();
-    return Figures{figures.generated + generated,       0, 0, false, 0, figures.begun + is_behaviour,
-                   std::max(figures.longest, length)};
+    return Statistics{statistics.generated + generated,       0, 0, false, 0, statistics.begun + is_behaviour,
+                   std::max(statistics.longest, length)};
 }
 
 static void write_behaviour_of_simulation(Text& text) {
-    for (const Visit& visit : behaviour_at_hand->path) write_step(text, visit.ordinal, visit.state.data());
-    if (is_examining) write_step(text, successors.labels[ordinal_at_hand], found_state(ordinal_at_hand));
+    for (const Visit& visit : current_behaviour->path) write_step(text, visit.ordinal, visit.state.data());
+    if (is_checking_successor) write_step(text, successors.labels[current_ordinal], found_state(current_ordinal));
 }
 
-// --- the answer ------------------------------------------------------------------------------------------------------
+// --- the result ------------------------------------------------------------------------------------------------------
 
 static Text simulation_answer;
 
@@ -308,15 +311,15 @@ static void write_simulation(Text& text, const Behaviour& last) {
     text.add("{\"verdict\":\"");
     text.add(is_nothing ? "nothing" : last.found == Found::NONE ? "incomplete" : "violation");
     text.add("\"");
-    add_figure(text, "generated", figures.generated);
-    add_figure(text, "behaviours", figures.begun);
-    add_figure(text, "depth", figures.longest);
+    add_number_field(text, "generated", statistics.generated);
+    add_number_field(text, "behaviours", statistics.begun);
+    add_number_field(text, "depth", statistics.longest);
     write_hits(text);
     if (last.found != Found::NONE) {
-        add_word(text, "found", name_of_finding(last.found));
-        add_figure(text, "index", u64(last.index));
-        add_word(text, "fault", name_of_fault(last.fault.kind));
-        add_word(text, "what", last.fault.what);
+        add_string_field(text, "found", name_of_finding(last.found));
+        add_number_field(text, "index", u64(last.index));
+        add_string_field(text, "fault", name_of_fault(last.fault.kind));
+        add_string_field(text, "what", last.fault.what);
         text.add(",\"path\":[");
         for (const Visit& visit : last.path) write_step(text, visit.ordinal, visit.state.data());
         text.add("]");
@@ -325,7 +328,7 @@ static void write_simulation(Text& text, const Behaviour& last) {
 }
 
 static void* first_simulator(void*) {
-    or_give_up([&] {
+    run_or_exit([&] {
         start_constants();
         Behaviour last = simulate_all();
         merge_hits();
@@ -340,7 +343,7 @@ int simulation_main(int count, char** arguments) {
     for (u32 i = 0; i < 5; i++) *numbers[i] = std::strtoull(arguments[i + 2], nullptr, 10);
     checks_deadlock = std::atoi(arguments[7]) != 0;
     start_names(SPECIFICATION.names, SPECIFICATION.name_count, SPECIFICATION.types);
-    start_asking(Asking{figures_of_simulation, write_behaviour_of_simulation}, std::atoi(arguments[8]) != 0);
+    start_host_callbacks(RunAccess{simulation_statistics, write_behaviour_of_simulation}, std::atoi(arguments[8]) != 0);
     all_hits = no_hits();
     for (u64 i = 1; i < worker_count; i++) start_thread(simulation_helper, nullptr);
     pthread_join(start_thread(first_simulator, nullptr), nullptr);

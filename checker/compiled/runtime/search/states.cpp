@@ -1,4 +1,4 @@
-// The states found so far.
+// The seen set: the hash tables of earlier levels and of the level being filled.
 #include "states.hpp"
 
 #include <algorithm>
@@ -7,22 +7,23 @@
 #include "../values/locks.hpp"
 #include "fingerprints.hpp"
 
-// Both tables are split into parts by the first bits of the fingerprint, and within a part slots are in the order of
-// fingerprints, but for what gives way to others: so that one is added to the other from front to back.
-// More parts than workers, who take them in turn; not many more, so that each is large enough for huge pages.
-constexpr int LEAST_PART_BITS = 6, MOST_PART_BITS = 10;
-constexpr u64 MOST_PARTS = u64(1) << MOST_PART_BITS;
-static int part_bits = LEAST_PART_BITS;
+// Both tables are split into parts by the top bits of the fingerprint. Within a part, slots are in fingerprint order
+// except for collisions, so merging one table into the other accesses memory sequentially.
+//
+// There are more parts than workers, to balance the load, but few enough that each part can use huge pages.
+constexpr int MIN_PART_BITS = 6, MAX_PART_BITS = 10;
+constexpr u64 MAX_PARTS = u64(1) << MAX_PART_BITS;
+static int part_bits = MIN_PART_BITS;
 
 static u64 part_count() { return u64(1) << part_bits; }
 
 constexpr u64 FIRST_SLOTS = 64, SOME_SLOTS = 1 << 14;
 
-// What is known of a state in the tables: its fingerprint, then what `write_further_words` gives.
-static u32 further;
-static u32 kept;  // words behind the fingerprint: those, and the id if states have one
+// A table slot starts with the fingerprint, followed by this many extra words (see `write_extra_words`).
+static u32 extra;
+static u32 payload_words;  // the words after the fingerprint: the extra words, plus the id if states have one
 
-static StateId id_in(const u64* slot) { return kept == further ? RESERVED_ID : StateId(slot[kept]); }
+static StateId id_in(const u64* slot) { return payload_words == extra ? RESERVED_ID : StateId(slot[payload_words]); }
 
 // Each worker takes a range of ids at a time.
 struct IdRange {
@@ -34,13 +35,13 @@ static __thread IdRange own_ids;
 
 u64 id_limit() { return ids_taken; }
 
-// The id for this worker's next new state.
+// Return the id for this worker's next new state, without consuming it.
 static StateId spare_id() {
     constexpr u64 TOGETHER = 256;
-    if (kept == further) return RESERVED_ID;
+    if (payload_words == extra) return RESERVED_ID;
     if (UNLIKELY(own_ids.next == own_ids.end)) {
         u64 first = __atomic_fetch_add(&ids_taken, TOGETHER, __ATOMIC_RELAXED);
-        if (first + TOGETHER >= ~StateId(0)) throw Fault{FaultKind::MEMORY, "more states than a behaviour graph can hold"};
+        if (first + TOGETHER >= ~StateId(0)) throw Fault{FaultKind::MEMORY, "too many states for the behaviour graph"};
         own_ids = IdRange{first, first + TOGETHER};
     }
     return StateId(own_ids.next);
@@ -54,7 +55,7 @@ static bool is_equal(const u64* a, const u64* b, u32 words) {
 
 static u64 next_part;
 
-// What one worker does of what several do with all parts: it takes one after another.
+// Claim parts one at a time and call `body` on each. Several workers can call this together to share the parts.
 template <class F>
 static void for_parts(F body) {
     u64 part;
@@ -67,28 +68,28 @@ static u64 slot_in(u64 capacity, u64 fingerprint) {
     return u64((unsigned __int128)(fingerprint << part_bits) * capacity >> 64);
 }
 
-// The slot of a state, or the empty one that it would take; each is `width` words. `is_known`: which of the two it was
-// when it was seen, since another worker may fill an empty one at any time, and with another state.
+// Return the slot of a state, or the empty slot where it belongs. A slot has `width` words. Rely on `is_known` instead
+// of reading the slot again: another worker may fill an empty slot with a different state at any time.
 INLINED static u64* find_slot(u64* slots, u64 capacity, u64 width, u64 fingerprint, const u64* words, bool& is_known) {
     u64 *slot = slots + slot_in(capacity, fingerprint) * width, *end = slots + capacity * width;
     for (;; slot = slots) {
         for (; LIKELY(slot != end); slot += width) {
             u64 found = __atomic_load_n(slot, __ATOMIC_ACQUIRE);
             is_known = found != 0;
-            if (!is_known || (found == fingerprint && is_equal(slot + 1, words, further))) return slot;
+            if (!is_known || (found == fingerprint && is_equal(slot + 1, words, extra))) return slot;
         }
     }
 }
 
 static bool is_full(u64 size, u64 capacity) { return size * 4 >= capacity * 3; }
 
-static u64 grown(u64 size, u64 capacity) {
+static u64 capacity_for(u64 size, u64 capacity) {
     while (is_full(size, capacity)) capacity = capacity == 0 ? FIRST_SLOTS : capacity + capacity / 2;
     return capacity;
 }
 
-// While a part of the level grows others wait for it: it grows seldom.
-static u64 larger_places(u64 capacity) {
+// Return the next capacity of a level table. It grows in large steps, because other workers wait while it grows.
+static u64 next_level_capacity(u64 capacity) {
     return capacity == 0 ? FIRST_SLOTS : capacity < SOME_SLOTS ? capacity * 4 : capacity * 2;
 }
 
@@ -100,11 +101,11 @@ struct Seen {
     u64 capacity;
 };
 
-static Seen seen[MOST_PARTS];
+static Seen seen[MAX_PARTS];
 
-static u64 seen_width() { return 1 + kept; }
+static u64 seen_width() { return 1 + payload_words; }
 
-INLINED static u64* find_seen(const Known& known) {
+INLINED static u64* find_seen(const StateKey& known) {
     const Seen& part = seen[part_of(known.fingerprint)];
     if (part.capacity == 0) return nullptr;
     bool is_known;
@@ -112,61 +113,61 @@ INLINED static u64* find_seen(const Known& known) {
     return is_known ? slot : nullptr;
 }
 
-StateId of_earlier_level(const Known& known) {
+StateId of_earlier_level(const StateKey& known) {
     const u64* slot = find_seen(known);
     return slot == nullptr ? NO_ID : id_in(slot);
 }
 
-StateId give_id(const Known& known) {
+StateId give_id(const StateKey& known) {
     u64* slot = find_seen(known);
-    if (slot == nullptr) throw Fault{FaultKind::CONTRADICTION, "a state of the graph is not known"};
-    slot[kept] = spare_id();
+    if (slot == nullptr) throw Fault{FaultKind::CONTRADICTION, "a state of the graph is missing from the seen set"};
+    slot[payload_words] = spare_id();
     own_ids.next++;
     return id_in(slot);
 }
 
-// Most often there is no word to copy, or one.
-INLINED static void copy_kept(u64* to, const u64* from) {
+// Copy a slot. The common cases, with no word or one word after the fingerprint, need no memcpy.
+INLINED static void copy_slot(u64* to, const u64* from) {
     to[0] = from[0];
-    to[kept] = from[kept];
-    if (kept > 1) std::memcpy(to + 1, from + 1, (kept - 1) * sizeof(u64));
+    to[payload_words] = from[payload_words];
+    if (payload_words > 1) std::memcpy(to + 1, from + 1, (payload_words - 1) * sizeof(u64));
 }
 
-static void see(Seen& part, const u64* known) {
+static void insert_seen(Seen& part, const u64* known) {
     bool is_known;
     u64* slot = find_slot(part.slots, part.capacity, seen_width(), known[0], known + 1, is_known);
-    copy_kept(slot, known);
+    copy_slot(slot, known);
 }
 
 static void prefetch_seen(const Seen& part, u64 fingerprint) {
-    fetch(part.slots + slot_in(part.capacity, fingerprint) * seen_width());
+    prefetch_line(part.slots + slot_in(part.capacity, fingerprint) * seen_width());
 }
 
 static void make_room(Seen& part, u64 more) {
-    u64 capacity = grown(part.size + more, part.capacity);
+    u64 capacity = capacity_for(part.size + more, part.capacity);
     if (capacity == part.capacity) return;
     Seen larger{static_cast<u64*>(zeroed(capacity * seen_width() * sizeof(u64))), part.size, capacity};
     for (u64* slot = part.slots; slot != part.slots + part.capacity * seen_width(); slot += seen_width())
-        if (*slot != 0) see(larger, slot);
+        if (*slot != 0) insert_seen(larger, slot);
     std::free(part.slots);
     part = larger;
 }
 
-void save_known(Saver& saver, const u64* known) {
+void save_key(Saver& saver, const u64* known) {
     saver.put(known[0]);
-    if (are_further_words_values())
-        saver.put_values(reinterpret_cast<const V*>(known + 1), further_words());
+    if (are_extra_words_values())
+        saver.put_values(reinterpret_cast<const V*>(known + 1), extra_words());
     else
-        for (u32 i = 0; i < further_words(); i++) saver.put(known[i + 1]);
+        for (u32 i = 0; i < extra_words(); i++) saver.put(known[i + 1]);
 }
 
-void load_known(Loader& loader, u64* known) {
+void load_key(Loader& loader, u64* known) {
     known[0] = loader.get();
-    if (are_further_words_values())
-        loader.get_values(reinterpret_cast<V*>(known + 1), further_words());
+    if (are_extra_words_values())
+        loader.get_values(reinterpret_cast<V*>(known + 1), extra_words());
     else
-        for (u32 i = 0; i < further_words(); i++) known[i + 1] = loader.get();
-    found_again(known + 1);
+        for (u32 i = 0; i < extra_words(); i++) known[i + 1] = loader.get();
+    canonicalise_extra_words(known + 1);
 }
 
 template <class F>
@@ -180,35 +181,35 @@ void for_earlier_states(const std::function<void(const u64* known, StateId id)>&
     for_seen([&](const u64* known) { take(known, id_in(known)); });
 }
 
-// Another process may have more parts, or fewer: how many states there are is saved as of the greatest number of parts.
+// The resuming process may use a different number of parts, so save the state counts for the finest partition.
 void save_seen(Saver& saver) {
-    if (saver.numbers_values && !are_further_words_values()) return;
-    std::vector<u64> counts(MOST_PARTS);
-    for_seen([&](const u64* known) { counts[known[0] >> (64 - MOST_PART_BITS)]++; });
+    if (saver.numbers_values && !are_extra_words_values()) return;
+    std::vector<u64> counts(MAX_PARTS);
+    for_seen([&](const u64* known) { counts[known[0] >> (64 - MAX_PART_BITS)]++; });
     saver.put_items(counts);
-    for_seen([&](const u64* known) { save_known(saver, known); });
+    for_seen([&](const u64* known) { save_key(saver, known); });
 }
 
-// There is room for all from the first one on: into a table that is small, states in order go to one end of it.
+// Size each part fully before inserting. The states arrive sorted, so they would pile up at one end of a small table.
 void restore_seen(Loader& loader) {
-    std::vector<u64> counts, known(seen_width(), RESERVED_ID);  // until `give_id`
+    std::vector<u64> counts, known(seen_width(), RESERVED_ID);  // `give_id` assigns the real ids later
     loader.get_items(counts);
-    if (counts.size() != MOST_PARTS) give_up_numbers();
+    if (counts.size() != MAX_PARTS) reject_checkpoint();
     u64 total = 0;
-    for (u64 i = 0; i < MOST_PARTS; i++) seen[i >> (MOST_PART_BITS - part_bits)].size += counts[i];
+    for (u64 i = 0; i < MAX_PARTS; i++) seen[i >> (MAX_PART_BITS - part_bits)].size += counts[i];
     for (u64 part = 0; part < part_count(); part++) {
         if (seen[part].size > 0) make_room(seen[part], 0);
         total += seen[part].size;
     }
     for (; total > 0; total--) {
-        load_known(loader, known.data());
-        see(seen[part_of(known[0])], known.data());
+        load_key(loader, known.data());
+        insert_seen(seen[part_of(known[0])], known.data());
     }
 }
 
-// The fingerprints of a part of the table, of which 0 is none.
-struct Nearness {
-    u64 first, last, least;  // the least distance between two that follow one another
+// Tracks the smallest gap in an ascending sequence of fingerprints. 0 means that none was added yet.
+struct Distances {
+    u64 first, last, least;  // `least` is the smallest gap between neighbours
 
     void add(u64 fingerprint) {
         if (last != 0)
@@ -219,20 +220,20 @@ struct Nearness {
     }
 };
 
-static Nearness nearness_of(const Seen& part) {
-    Nearness found{0, 0, ~u64(0)};
-    std::vector<u64> run;  // in order
+static Distances distances_of(const Seen& part) {
+    Distances found{0, 0, ~u64(0)};
+    std::vector<u64> run;  // kept sorted
     auto flush = [&] {
         for (u64 fingerprint : run) found.add(fingerprint);
         run.clear();
     };
-    auto add = [&](u64 fingerprint) {  // most often the greatest
+    auto add = [&](u64 fingerprint) {  // an insertion sort; the new fingerprint is usually the greatest
         u64 at = run.size();
         run.push_back(fingerprint);
         for (; at > 0 && run[at - 1] > fingerprint; at--) run[at] = run[at - 1];
         run[at] = fingerprint;
     };
-    // What lies near lies in one run of slots, but for what goes on at the front of the table.
+    // Sorting each run of occupied slots sorts the whole part, except for entries that wrapped around to the front.
     u64 wrapped = 0;
     while (wrapped < part.capacity && part.slots[wrapped * seen_width()] != 0 &&
            slot_in(part.capacity, part.slots[wrapped * seen_width()]) > wrapped + part.capacity / 2)
@@ -248,17 +249,17 @@ static Nearness nearness_of(const Seen& part) {
     return found;
 }
 
-static Nearness nearness[MOST_PARTS];
+static Distances distances[MAX_PARTS];
 
 u64 least_distance(u32 workers) {
     next_part = 0;
-    run_on(workers, [](u32) { for_parts([](u64 part) { nearness[part] = nearness_of(seen[part]); }); });
-    Nearness all{0, 0, ~u64(0)};
+    run_on(workers, [](u32) { for_parts([](u64 part) { distances[part] = distances_of(seen[part]); }); });
+    Distances all{0, 0, ~u64(0)};
     for (u64 part = 0; part < part_count(); part++) {
-        if (nearness[part].last == 0) continue;
-        all.add(nearness[part].first);
-        all.least = std::min(all.least, nearness[part].least);
-        all.last = nearness[part].last;
+        if (distances[part].last == 0) continue;
+        all.add(distances[part].first);
+        all.least = std::min(all.least, distances[part].least);
+        all.last = distances[part].last;
     }
     return all.least;
 }
@@ -271,26 +272,29 @@ u64 table_bytes() {
 
 // --- the level being filled ------------------------------------------------------------------------------------------
 
-// Slots: as in the table of earlier levels, then one more than the place, 0 in an empty slot. A slot is claimed by its
-// place, which only becomes less from then on, and the fingerprint is written last, so nobody takes a lock. A table that
-// has become too small has all its slots moved, one after another: what finds one of them goes to the larger one. It stays
-// for those who look into it.
-struct Places {
+// A lock-free hash table for one part of the level being filled.
+//
+// A slot is laid out as in the table of earlier levels, followed by the rank plus one (0 if empty). A worker claims a
+// slot by writing the rank, and writes the fingerprint last. The rank can only decrease afterwards.
+//
+// When a table is outgrown, its slots are marked MOVED one by one. A worker that meets such a slot retries in the
+// larger table. The old table stays allocated for threads that may still be reading it.
+struct LevelTable {
     u64 capacity;
-    u64 serial;  // no other table has had it
-    Places* smaller;
-    alignas(64) u64 reserved;  // slots
+    u64 serial;  // identifies this table and level, to invalidate old allowances
+    LevelTable* smaller;
+    alignas(64) u64 reserved;  // the number of slots promised to workers
     alignas(64) u64 slots[8];
 };
 
-constexpr u64 MOVED = u64(1) << 63;  // beside a place
+constexpr u64 MOVED = u64(1) << 63;  // a flag in the rank word of a slot
 
-// What one worker adds.
+// A per-worker counter on its own cache line.
 struct alignas(64) Added {
-    u64 states;  // of this level
+    u64 states;  // the number of states that the worker added to this level
 };
 
-// Slots of a table that only this worker fills.
+// The number of free slots of a table that are reserved for this worker.
 struct Allowance {
     u64 serial;
     u64 left;
@@ -300,90 +304,91 @@ struct alignas(64) GrowthLock {
     SpinLock lock;
 };
 
-static Places* places[MOST_PARTS];
-static GrowthLock growing[MOST_PARTS];
-static Added added[MOST_WORKERS];
-static __thread Allowance allowances[MOST_PARTS];
+static LevelTable* level_tables[MAX_PARTS];
+static GrowthLock growing[MAX_PARTS];
+static Added added[MAX_WORKERS];
+static __thread Allowance allowances[MAX_PARTS];
 static u64 serials;
-static u32 adders;  // the progress thread may ask for `level_size` before this is set
+static u32 adders;  // the number of workers; the progress thread may call `level_size` before this is set
 
 void start_states(u32 workers, bool gives_ids) {
-    further = further_words();
-    kept = further + gives_ids;
+    extra = extra_words();
+    payload_words = extra + gives_ids;
     __atomic_store_n(&adders, workers, __ATOMIC_RELAXED);
-    while (part_count() < u64(workers) * 8 && part_bits < MOST_PART_BITS) part_bits++;
+    while (part_count() < u64(workers) * 8 && part_bits < MAX_PART_BITS) part_bits++;
     start_frontier(workers, gives_ids);
 }
 
-static u64 place_width() { return 2 + kept; }
-static u64* place_in(u64* slot) { return slot + 1 + kept; }
-static u64 place_of(u64* slot) { return (__atomic_load_n(place_in(slot), __ATOMIC_RELAXED) & ~MOVED) - 1; }
+static u64 level_slot_width() { return 2 + payload_words; }
+static u64* rank_in(u64* slot) { return slot + 1 + payload_words; }
+static u64 rank_of(u64* slot) { return (__atomic_load_n(rank_in(slot), __ATOMIC_RELAXED) & ~MOVED) - 1; }
 
-static Places* new_places(u64 capacity) {
-    auto* made = static_cast<Places*>(zeroed(sizeof(Places) + capacity * place_width() * sizeof(u64)));
+static LevelTable* new_level_table(u64 capacity) {
+    auto* made = static_cast<LevelTable*>(zeroed(sizeof(LevelTable) + capacity * level_slot_width() * sizeof(u64)));
     made->capacity = capacity;
     made->serial = __atomic_add_fetch(&serials, 1, __ATOMIC_RELAXED);
     return made;
 }
 
-static u64* find_place(Places* table, u64 fingerprint, const u64* words, bool& is_known) {
-    return find_slot(table->slots, table->capacity, place_width(), fingerprint, words, is_known);
+static u64* find_level_slot(LevelTable* table, u64 fingerprint, const u64* words, bool& is_known) {
+    return find_slot(table->slots, table->capacity, level_slot_width(), fingerprint, words, is_known);
 }
 
-// Moves a slot, unless it is empty, to a larger table; whoever has claimed it is waited for.
-static bool move_slot(u64* slot, Places* larger) {
-    u64 place = __atomic_fetch_or(place_in(slot), MOVED, __ATOMIC_RELAXED);
-    if (place == 0) return false;
-    for (Patience patience; __atomic_load_n(slot, __ATOMIC_ACQUIRE) == 0;) patience.wait();
+// Mark a slot as moved and copy it to a larger table. Wait if a worker is still writing it. Return false if it is
+// empty.
+static bool move_slot(u64* slot, LevelTable* larger) {
+    u64 rank = __atomic_fetch_or(rank_in(slot), MOVED, __ATOMIC_RELAXED);
+    if (rank == 0) return false;
+    for (Backoff backoff; __atomic_load_n(slot, __ATOMIC_ACQUIRE) == 0;) backoff.wait();
     bool is_known;
-    u64* moved = find_place(larger, slot[0], slot + 1, is_known);
-    copy_kept(moved, slot);
-    *place_in(moved) = place;
+    u64* moved = find_level_slot(larger, slot[0], slot + 1, is_known);
+    copy_slot(moved, slot);
+    *rank_in(moved) = rank;
     return true;
 }
 
-// Makes a larger table in place of one that is too small, unless another worker does so, or has done so; whether it did.
-static bool grow_places(u64 part, Places* table) {
+// Replace a full table by a larger one. Return false if another worker is doing so or has already done so.
+static bool grow_level_table(u64 part, LevelTable* table) {
     if (!growing[part].lock.try_lock()) return false;
-    Holding held(growing[part].lock, TAKEN);
-    if (places[part] != table) return false;
+    SpinGuard held(growing[part].lock, TAKEN);
+    if (level_tables[part] != table) return false;
     u64 size = 0, capacity = table == nullptr ? 0 : table->capacity;
-    Places* made = new_places(larger_places(capacity));
-    for (u64 i = 0; i < capacity; i++) size += move_slot(table->slots + i * place_width(), made);
+    LevelTable* made = new_level_table(next_level_capacity(capacity));
+    for (u64 i = 0; i < capacity; i++) size += move_slot(table->slots + i * level_slot_width(), made);
     made->reserved = size;
     made->smaller = table;
-    __atomic_store_n(&places[part], made, __ATOMIC_RELEASE);
+    __atomic_store_n(&level_tables[part], made, __ATOMIC_RELEASE);
     return true;
 }
 
-static bool is_almost_full(const Places* table) {
+static bool is_almost_full(const LevelTable* table) {
     u64 reserved = __atomic_load_n(&table->reserved, __ATOMIC_RELAXED);
     return table->capacity >= SOME_SLOTS && is_full(reserved + table->capacity / 32, table->capacity);
 }
 
-// What a worker does that would wait for another who makes a table larger: others will soon be too small as well.
+// Grow some other nearly full part instead of waiting for part `than`, since all parts fill up at about the same time.
 static bool grow_another(u64 than) {
     for (u64 i = 1; i < part_count(); i++) {
         u64 part = (than + i) % part_count();
-        Places* table = __atomic_load_n(&places[part], __ATOMIC_ACQUIRE);
-        if (table != nullptr && is_almost_full(table) && grow_places(part, table)) return true;
+        LevelTable* table = __atomic_load_n(&level_tables[part], __ATOMIC_ACQUIRE);
+        if (table != nullptr && is_almost_full(table) && grow_level_table(part, table)) return true;
     }
     return false;
 }
 
-// There is a larger table in place of one that is full, in the end.
-static void make_room_for_place(u64 part, Places* full) {
-    for (Patience patience; __atomic_load_n(&places[part], __ATOMIC_ACQUIRE) == full;) {
-        if (grow_places(part, full)) return;
-        bool is_done = patience.waited % 64 == 0 && grow_another(part);
-        if (!is_done) patience.wait();
+// Grow a full table, or wait until another worker has replaced it.
+static void wait_for_larger_table(u64 part, LevelTable* full) {
+    for (Backoff backoff; __atomic_load_n(&level_tables[part], __ATOMIC_ACQUIRE) == full;) {
+        if (grow_level_table(part, full)) return;
+        bool is_done = backoff.waited % 64 == 0 && grow_another(part);
+        if (!is_done) backoff.wait();
     }
 }
 
-// A search often runs on into the next cache line.
+// Prefetch a slot and the next cache line, because probing often continues there.
 static void prefetch_run(const u64* slot) {
-    fetch(slot);
-    fetch(slot + 7);
+    prefetch_line(slot);
+    prefetch_line(slot + 7);
 }
 
 void prefetch_in_earlier_levels(u64 fingerprint) {
@@ -392,20 +397,20 @@ void prefetch_in_earlier_levels(u64 fingerprint) {
 }
 
 void prefetch_in_level(u64 fingerprint) {
-    Places* table = __atomic_load_n(&places[part_of(fingerprint)], __ATOMIC_ACQUIRE);
-    if (table != nullptr) prefetch_run(table->slots + slot_in(table->capacity, fingerprint) * place_width());
+    LevelTable* table = __atomic_load_n(&level_tables[part_of(fingerprint)], __ATOMIC_ACQUIRE);
+    if (table != nullptr) prefetch_run(table->slots + slot_in(table->capacity, fingerprint) * level_slot_width());
 }
 
-StateId found_before(const Known& known, u64 place) {
-    Places* table = __atomic_load_n(&places[part_of(known.fingerprint)], __ATOMIC_ACQUIRE);
+StateId found_before(const StateKey& known, u64 rank) {
+    LevelTable* table = __atomic_load_n(&level_tables[part_of(known.fingerprint)], __ATOMIC_ACQUIRE);
     if (table == nullptr) return NO_ID;
     bool is_known;
-    u64* slot = find_place(table, known.fingerprint, known.words, is_known);
-    return is_known && place_of(slot) <= place ? id_in(slot) : NO_ID;
+    u64* slot = find_level_slot(table, known.fingerprint, known.words, is_known);
+    return is_known && rank_of(slot) <= rank ? id_in(slot) : NO_ID;
 }
 
-// Whether there is a slot in the table that no other worker takes.
-static bool has_allowance(Places* table, u64 part) {
+// Make sure that this worker has a free slot reserved in the table. Return false if the table is full.
+static bool has_allowance(LevelTable* table, u64 part) {
     Allowance& own = allowances[part];
     if (own.serial == table->serial && own.left > 0) return true;
     u64 wanted = std::max<u64>(1, table->capacity / (64 * u64(adders)));
@@ -414,88 +419,88 @@ static bool has_allowance(Places* table, u64 part) {
     return true;
 }
 
-// Of a state that was found before: whoever finds it at an earlier place takes the place of the other. MOVED: it is in
-// a larger table.
-static Novelty lower_place(u64* slot, u64 place, bool& is_moved) {
-    u64 known = __atomic_load_n(place_in(slot), __ATOMIC_RELAXED);
+// Lower the stored rank of a known state if `rank` is earlier. Set `is_moved` if the slot has moved to a larger table.
+static Novelty lower_rank(u64* slot, u64 rank, bool& is_moved) {
+    u64 known = __atomic_load_n(rank_in(slot), __ATOMIC_RELAXED);
     do {
         is_moved = (known & MOVED) != 0;
-        if (is_moved || known <= place + 1) return Novelty::LATER;
-    } while (!__atomic_compare_exchange_n(place_in(slot), &known, place + 1, true, __ATOMIC_RELAXED, __ATOMIC_RELAXED));
-    forget_state(known - 1);
+        if (is_moved || known <= rank + 1) return Novelty::LATER;
+    } while (!__atomic_compare_exchange_n(rank_in(slot), &known, rank + 1, true, __ATOMIC_RELAXED, __ATOMIC_RELAXED));
+    supersede_state(known - 1);
     return Novelty::EARLIER;
 }
 
 #ifndef GIVE_WAY
-#define GIVE_WAY  // in tests, what gives way to other workers
+#define GIVE_WAY  // tests define this to yield to other workers, which provokes races
 #endif
 
-// Whether an empty slot is this worker's now.
-static bool claim_slot(u64* slot, const Known& known, Origin& origin) {
-    u64 none = 0, place = origin.place;
+// Try to claim and fill an empty slot. Return false if another worker got there first or the slot has moved.
+static bool claim_slot(u64* slot, const StateKey& known, Origin& origin) {
+    u64 none = 0, rank = origin.rank;
     origin.id = spare_id();
     GIVE_WAY;
-    if (!__atomic_compare_exchange_n(place_in(slot), &none, place + 1, false, __ATOMIC_RELAXED, __ATOMIC_RELAXED)) return false;
+    if (!__atomic_compare_exchange_n(rank_in(slot), &none, rank + 1, false, __ATOMIC_RELAXED, __ATOMIC_RELAXED))
+        return false;
     GIVE_WAY;
-    for (u32 i = 0; i < further; i++) slot[i + 1] = known.words[i];
-    if (kept != further) slot[kept] = own_ids.next++;
+    for (u32 i = 0; i < extra; i++) slot[i + 1] = known.words[i];
+    if (payload_words != extra) slot[payload_words] = own_ids.next++;
     __atomic_store_n(slot, known.fingerprint, __ATOMIC_RELEASE);
     return true;
 }
 
-// `is_moved`: nothing was put there, for the slot is in a larger table.
-static Novelty put_in(Places* table, const Known& known, Origin& origin, bool& is_moved) {
+// Insert a state or lower its rank. If `is_moved` is set, nothing was changed and the caller must use the larger table.
+static Novelty put_in(LevelTable* table, const StateKey& known, Origin& origin, bool& is_moved) {
     is_moved = false;
     for (;;) {
         bool is_known;
-        u64* slot = find_place(table, known.fingerprint, known.words, is_known);
+        u64* slot = find_level_slot(table, known.fingerprint, known.words, is_known);
         if (is_known) {
             origin.id = id_in(slot);
-            return lower_place(slot, origin.place, is_moved);
+            return lower_rank(slot, origin.rank, is_moved);
         }
         if (claim_slot(slot, known, origin)) return Novelty::NEW;
-        is_moved = __atomic_load_n(place_in(slot), __ATOMIC_RELAXED) == MOVED;
+        is_moved = __atomic_load_n(rank_in(slot), __ATOMIC_RELAXED) == MOVED;
         if (is_moved) return Novelty::LATER;
-        for (Patience patience; __atomic_load_n(slot, __ATOMIC_ACQUIRE) == 0;) patience.wait();
+        for (Backoff backoff; __atomic_load_n(slot, __ATOMIC_ACQUIRE) == 0;) backoff.wait();
     }
 }
 
-static Novelty put_place(u64 part, const Known& known, Origin& origin) {
+static Novelty put_rank(u64 part, const StateKey& known, Origin& origin) {
     for (;;) {
-        Places* table = __atomic_load_n(&places[part], __ATOMIC_ACQUIRE);
+        LevelTable* table = __atomic_load_n(&level_tables[part], __ATOMIC_ACQUIRE);
         if (table != nullptr && has_allowance(table, part)) {
             bool is_moved;
             Novelty novelty = put_in(table, known, origin, is_moved);
             if (novelty == Novelty::NEW) {
                 allowances[part].left--;
-                __atomic_store_n(&added[own_number].states, added[own_number].states + 1, __ATOMIC_RELAXED);
+                __atomic_store_n(&added[worker_index].states, added[worker_index].states + 1, __ATOMIC_RELAXED);
             }
             if (!is_moved) return novelty;
         }
-        make_room_for_place(part, table);
+        wait_for_larger_table(part, table);
     }
 }
 
-Novelty add_state(const Known& known, Origin& origin, const V* state) {
-    Novelty novelty = put_place(part_of(known.fingerprint), known, origin);
+Novelty add_state(const StateKey& known, Origin& origin, const V* state) {
+    Novelty novelty = put_rank(part_of(known.fingerprint), known, origin);
     if (novelty != Novelty::LATER) log_state(origin, state);
     return novelty;
 }
 
-bool is_found_at(u64 fingerprint, u64 place) {
-    Places* table = places[part_of(fingerprint)];
+bool is_found_at(u64 fingerprint, u64 rank) {
+    LevelTable* table = level_tables[part_of(fingerprint)];
     if (table == nullptr) return false;
     u64 at = slot_in(table->capacity, fingerprint);
-    for (u64* slot; *(slot = table->slots + at * place_width()) != 0; at = at + 1 == table->capacity ? 0 : at + 1)
-        if (slot[0] == fingerprint && place_of(slot) == place) return true;
+    for (u64* slot; *(slot = table->slots + at * level_slot_width()) != 0; at = at + 1 == table->capacity ? 0 : at + 1)
+        if (slot[0] == fingerprint && rank_of(slot) == rank) return true;
     return false;
 }
 
-u64 place_found(u64 fingerprint, const u64* words) {
+u64 rank_found(u64 fingerprint, const u64* words) {
     bool is_known;
-    u64* slot = find_place(places[part_of(fingerprint)], fingerprint, words, is_known);
-    if (!is_known) throw Fault{FaultKind::CONTRADICTION, "a state that was found is not known"};
-    return place_of(slot);
+    u64* slot = find_level_slot(level_tables[part_of(fingerprint)], fingerprint, words, is_known);
+    if (!is_known) throw Fault{FaultKind::CONTRADICTION, "a generated state is missing from the seen set"};
+    return rank_of(slot);
 }
 
 u64 level_size() {
@@ -505,13 +510,13 @@ u64 level_size() {
     return size;
 }
 
-// `expect` is told of each slot some time before `body`.
+// Call `body` on each occupied slot. `expect` receives the fingerprint a few slots earlier, so that it can prefetch.
 template <class E, class F>
-static void for_places(u64 part, E expect, F body) {
+static void for_level_slots(u64 part, E expect, F body) {
     constexpr u64 AHEAD = 16;
-    Places* table = places[part];
+    LevelTable* table = level_tables[part];
     if (table == nullptr || table->reserved == 0) return;
-    u64 width = place_width();
+    u64 width = level_slot_width();
     u64* end = table->slots + table->capacity * width;
     for (u64* slot = table->slots; slot != end; slot += width) {
         if (slot + AHEAD * width < end && slot[AHEAD * width] != 0) expect(slot[AHEAD * width]);
@@ -519,25 +524,25 @@ static void for_places(u64 part, E expect, F body) {
     }
 }
 
-void collect_places(std::vector<u64>& found) {
+void collect_ranks(std::vector<u64>& found) {
     for (u64 part = 0; part < part_count(); part++)
-        for_places(part, [](u64) {}, [&](u64* slot) { found.push_back(place_of(slot)); });
+        for_level_slots(part, [](u64) {}, [&](u64* slot) { found.push_back(rank_of(slot)); });
 }
 
 // --- the end of a level ----------------------------------------------------------------------------------------------
 
-static u64 last_seen_place;
+static u64 last_merged_rank;
 constexpr u64 MUCH_LARGER = 8;
 
-// A table for the next level: that of this one, which is empty, unless it was much too large for so many.
-static void renew_places(u64 part, u64 size) {
-    Places* table = places[part];
-    while (Places* smaller = table->smaller) {
+// Prepare a part's table for the next level. Reuse the emptied table, unless it was far too large for `size` states.
+static void renew_level_table(u64 part, u64 size) {
+    LevelTable* table = level_tables[part];
+    while (LevelTable* smaller = table->smaller) {
         table->smaller = smaller->smaller;
         std::free(smaller);
     }
     if (table->capacity > FIRST_SLOTS && size * MUCH_LARGER < table->capacity) {
-        places[part] = new_places(std::max(FIRST_SLOTS, size * 2));
+        level_tables[part] = new_level_table(std::max(FIRST_SLOTS, size * 2));
         std::free(table);
     } else if (table->reserved > 0) {
         table->serial = __atomic_add_fetch(&serials, 1, __ATOMIC_RELAXED);
@@ -545,31 +550,31 @@ static void renew_places(u64 part, u64 size) {
     }
 }
 
-static void see_part(u64 part) {
-    if (places[part] == nullptr) return;
+static void merge_part(u64 part) {
+    if (level_tables[part] == nullptr) return;
     u64 size = 0, count = 0;
-    make_room(seen[part], places[part]->reserved);
+    make_room(seen[part], level_tables[part]->reserved);
     auto expect = [&](u64 fingerprint) { prefetch_seen(seen[part], fingerprint); };
-    for_places(part, expect, [&](u64* slot) {
+    for_level_slots(part, expect, [&](u64* slot) {
         size++;
-        if (place_of(slot) <= last_seen_place) {
-            see(seen[part], slot);
+        if (rank_of(slot) <= last_merged_rank) {
+            insert_seen(seen[part], slot);
             count++;
         }
-        slot[0] = *place_in(slot) = 0;
-        if (further != 0) std::memset(slot + 1, 0, further * sizeof(u64));
+        slot[0] = *rank_in(slot) = 0;
+        if (extra != 0) std::memset(slot + 1, 0, extra * sizeof(u64));
     });
     seen[part].size += count;
-    renew_places(part, size);
+    renew_level_table(part, size);
 }
 
-void begin_seeing(u64 last_place) {
-    last_seen_place = last_place;
+void begin_merging_level(u64 last_rank) {
+    last_merged_rank = last_rank;
     next_part = 0;
     for (u32 worker = 0; worker < adders; worker++)
         __atomic_store_n(&added[worker].states, 0, __ATOMIC_RELAXED);
 }
 
-void see_level() {
-    for_parts(see_part);
+void merge_level() {
+    for_parts(merge_part);
 }

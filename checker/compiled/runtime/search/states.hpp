@@ -1,9 +1,9 @@
-// The states found so far: fingerprints of earlier levels, which are only read while a level is explored, and the states
-// of the level that is being filled, each with the least place at which it was found.
+// The seen set. It consists of a table of earlier levels, which is read-only while a level is explored, and a table of
+// the level being filled, which also stores the least rank at which each state was found.
 //
-// A place is the position of the parent in its level and the ordinal among the states found from it, in one word: the
-// order of a search by one worker. Whoever finds a state first in that order counts, whatever the number of workers and
-// whichever comes first in time; so figures, depth and counterexample do not depend on them.
+// A rank packs the parent's position in its level and the successor's ordinal into one word. Ranks give the order in
+// which a single worker would generate states. The discovery with the least rank wins, whichever worker gets there
+// first. So counts, depth and counterexamples do not depend on the number of workers.
 #pragma once
 
 #include <functional>
@@ -13,38 +13,42 @@
 #include "fingerprints.hpp"
 #include "frontier.hpp"
 
-enum class Novelty : u8 { NEW, LATER, EARLIER };  // LATER, EARLIER: found in this level already, at another place
+// LATER and EARLIER mean that the level already has the state, and say how the new rank compares with the stored one.
+enum class Novelty : u8 { NEW, LATER, EARLIER };
 
-// The behaviour graph needs a name for a state before the state has its number. So the first worker to find it gives it
-// an id. Ids depend on timing and have gaps. In a search without ids, every state has RESERVED_ID.
+// The behaviour graph must refer to a state before its final number is known. So the first worker that finds a state
+// gives it an id. Ids depend on timing and have gaps. In a search without ids, every state has RESERVED_ID.
 constexpr StateId NO_ID = 0, RESERVED_ID = 1;
-u64 id_limit();  // all ids are less
+u64 id_limit();  // an exclusive upper bound on all ids
 
 void start_states(u32 workers, bool gives_ids);
 void prefetch_in_level(u64 fingerprint);
-StateId found_before(const Known& known, u64 place);  // in the level being filled; NO_ID if it was not
+// Return the id of a state that this level has at `rank` or earlier, otherwise NO_ID.
+StateId found_before(const StateKey& known, u64 rank);
 void prefetch_in_earlier_levels(u64 fingerprint);
-Novelty add_state(const Known& known, Origin& origin, const V* state);  // one of no earlier level; sets `origin.id`
-bool is_found_at(u64 fingerprint, u64 place);        // of the level being filled
-u64 place_found(u64 fingerprint, const u64* words);  // of a state of the level being filled
-u64 level_size();                                    // states found so far in the level being filled
+// Add a state that is in no earlier level, and set `origin.id`.
+Novelty add_state(const StateKey& known, Origin& origin, const V* state);
+bool is_found_at(u64 fingerprint, u64 rank);        // Return true if this level has the state at exactly `rank`.
+u64 rank_found(u64 fingerprint, const u64* words);  // Return the rank of a state of the level being filled.
+u64 level_size();                                   // the number of states found so far in the level being filled
 
-void collect_places(std::vector<u64>& places);  // of all states of the level being filled
+void collect_ranks(std::vector<u64>& found);  // Append the ranks of all states of the level being filled.
 
-// What was found up to a place is of an earlier level, once each of some workers has called `see_level`; the level being
-// filled is empty then.
-void begin_seeing(u64 last_place);
-void see_level();
+// Move the states up to `last_rank` into the table of earlier levels, and empty the level being filled. Call
+// `begin_merging_level` once, then `merge_level` on any number of workers.
+void begin_merging_level(u64 last_rank);
+void merge_level();
 
-// What a state is known by: its fingerprint, and further words.
-void save_known(Saver& saver, const u64* known);
-void load_known(Loader& loader, u64* known);
+// Save or load a state's key: its fingerprint followed by its extra words.
+void save_key(Saver& saver, const u64* known);
+void load_key(Loader& loader, u64* known);
 
-void save_seen(Saver& saver);  // states of earlier levels
+void save_seen(Saver& saver);  // Save the states of earlier levels.
 void restore_seen(Loader& loader);
-StateId of_earlier_level(const Known& known);  // NO_ID if it is of none
-StateId give_id(const Known& known);           // to a restored state
+StateId of_earlier_level(const StateKey& known);  // Return the id of a state of an earlier level, otherwise NO_ID.
+StateId give_id(const StateKey& known);           // Assign an id to a state that was restored from a checkpoint.
 void for_earlier_states(const std::function<void(const u64* known, StateId id)>& take);
 
 u64 table_bytes();
-u64 least_distance(u32 workers);  // between two fingerprints in the table, in the order of numbers
+// Return the smallest numeric gap between two stored fingerprints, for estimating the collision probability.
+u64 least_distance(u32 workers);

@@ -1,4 +1,4 @@
-// Looks at states that were found, and keeps what is wrong with them.
+// Checks successors in batches, and records violations and evaluation errors.
 #include "successor_checks.hpp"
 
 #include <pthread.h>
@@ -14,52 +14,53 @@
 #include "violations.hpp"
 
 __thread u64 unchanged_words;
-static bool only_new_states_count;  // no constraint is tested on a state that is not new
+static bool only_new_states_count;  // true if the constraints need testing only on new states
 bool interns_new_states_only, hashes_steps;
 u64 stop_position;
 InOrder in_order;
 
 // --- states outside the model ----------------------------------------------------------------------------------------
 
-// A constraint on a history leaves out many states, each with a value that never recurs. Interning these would take most
-// of the time and memory. A worker that meets many of them therefore tests the constraints first, for a while.
-struct Outsiders {
-    u64 tested, outside, interned_before;  // in this trial
-    u64 sparing;                           // for how many more tests
+// A constraint on a history variable excludes many states, each with a value that never recurs. Interning those values
+// would take most of the time and memory. So a worker that sees many excluded states tests the constraints before
+// interning, for a while.
+struct ConstraintTrial {
+    u64 tested, outside, interned_before;  // counts for the current trial
+    u64 tests_left;                        // the number of tests after which the worker goes back to interning first
 };
 
-static bool may_spare_outsiders;
-static __thread Outsiders outsiders;
-__thread bool spares_outsiders;
+static bool may_test_constraints_first;
+static __thread ConstraintTrial constraint_trial;
+__thread bool tests_constraints_first;
 
 static void count_constraint_test(bool holds) {
-    outsiders.tested++;
-    outsiders.outside += !holds;
+    constraint_trial.tested++;
+    constraint_trial.outside += !holds;
 }
 
-// Between two batches.
-static void judge_outsiders() {
-    Outsiders& own = outsiders;
-    if (own.tested < TRIAL) return;
-    bool are_most = may_spare_outsiders && own.outside > own.tested / 2;
-    if (spares_outsiders)
-        own.sparing = are_most ? own.sparing - std::min(own.sparing, own.tested) : 0;
+// Decide, between two batches, whether this worker should test the constraints before interning.
+static void update_constraint_trial() {
+    ConstraintTrial& own = constraint_trial;
+    if (own.tested < TRIAL_LENGTH) return;
+    bool are_most = may_test_constraints_first && own.outside > own.tested / 2;
+    if (tests_constraints_first)
+        own.tests_left = are_most ? own.tests_left - std::min(own.tests_left, own.tested) : 0;
     else if (are_most && interned_count - own.interned_before > own.tested / 2)
-        own.sparing = REST;
-    spares_outsiders = own.sparing != 0;
-    own = Outsiders{0, 0, interned_count, own.sparing};
+        own.tests_left = BYPASS_LOOKUPS;
+    tests_constraints_first = own.tests_left != 0;
+    own = ConstraintTrial{0, 0, interned_count, own.tests_left};
 }
 
-// Calls `take` with each component that waits to be interned.
+// Call `take` with each component whose interning was deferred.
 template <class F>
-static void for_waiting(const V* state, F take) {
-    V* components = const_cast<V*>(state);  // a row of `successors`
+static void for_deferred(const V* state, F take) {
+    V* components = const_cast<V*>(state);  // the state is a row of `successors`, which is writable
     for (u32 i = 0; i < SPECIFICATION.words; i++)
-        if (!is_word_of_value(components[i])) take(components[i]);
+        if (!is_canonical(components[i])) take(components[i]);
 }
 
-static void intern_waiting(const V* state) {
-    for_waiting(state, [](V& component) { component = intern_slow(component); });
+static void intern_deferred(const V* state) {
+    for_deferred(state, [](V& component) { component = intern_slow(component); });
 }
 
 // --- findings --------------------------------------------------------------------------------------------------------
@@ -67,7 +68,7 @@ static void intern_waiting(const V* state) {
 static pthread_mutex_t findings_lock = PTHREAD_MUTEX_INITIALIZER;
 static std::vector<Finding> findings;
 
-void stop_behind(u64 position) {
+void stop_after(u64 position) {
     pthread_mutex_lock(&findings_lock);
     if (position < stop_position) __atomic_store_n(&stop_position, position, __ATOMIC_RELAXED);
     pthread_mutex_unlock(&findings_lock);
@@ -75,7 +76,7 @@ void stop_behind(u64 position) {
 
 static void note(Finding finding, const V* state) {
     if (state != nullptr) {
-        intern_waiting(state);
+        intern_deferred(state);
         u64 bytes = SPECIFICATION.words * sizeof(V);
         finding.state = static_cast<V*>(std::malloc(bytes));
         std::memcpy(finding.state, state, bytes);
@@ -84,26 +85,26 @@ static void note(Finding finding, const V* state) {
     findings.push_back(finding);
     in_order.noted++;
     pthread_mutex_unlock(&findings_lock);
-    stop_behind(parent_of_place(finding.place));
+    stop_after(parent_of_rank(finding.rank));
 }
 
 void note_enumeration(Found what, u64 position, u64 ordinal, const Fault& fault) {
-    note(Finding{what, place_of_state(position, ordinal), 0, 0, 0, false, 0, nullptr, fault}, nullptr);
+    note(Finding{what, rank_of_state(position, ordinal), 0, 0, 0, false, 0, nullptr, fault}, nullptr);
 }
 
-// --- examining -------------------------------------------------------------------------------------------------------
+// --- checking --------------------------------------------------------------------------------------------------------
 
-// A state under examination: `before` is null for an initial one.
+// A generated state that is being checked. `before` is null for an initial state.
 struct Candidate {
     const V* before;
     const V* state;
-    u64 place;
+    u64 rank;
     u32 label;
     bool is_inside;
-    bool is_known;  // found before, at an earlier place
+    bool is_known;  // already found at an earlier rank
     u64 fingerprint;
-    const u64* words;  // further ones
-    u64 index;         // among `successors`
+    const u64* words;  // the extra words of its key
+    u64 index;         // its index in `successors`
 };
 
 static bool has_any(PredicateKind kind) { return SPECIFICATION.predicate_counts[kind] != 0; }
@@ -118,7 +119,7 @@ static void find_unchanged_words(const Candidate& candidate) {
 
 static bool holds_constraints(const Candidate& candidate) {
     if (!has_any(CONSTRAINTS)) return true;
-    const u8* skipped = skipped_predicates(CONSTRAINTS, candidate.place);
+    const u8* skipped = skipped_predicates(CONSTRAINTS, candidate.rank);
     find_unchanged_words(candidate);
     bool holds = SPECIFICATION.constraints(candidate.state, skipped) < 0;
     unchanged_words = 0;
@@ -129,7 +130,7 @@ static bool holds_constraints(const Candidate& candidate) {
 static bool is_inside(const Candidate& candidate) {
     if (!holds_constraints(candidate)) return false;
     if (candidate.before == nullptr || !has_any(STEP_CONSTRAINTS)) return true;
-    const u8* skipped = skipped_predicates(STEP_CONSTRAINTS, candidate.place);
+    const u8* skipped = skipped_predicates(STEP_CONSTRAINTS, candidate.rank);
     in_step = true;
     bool holds = SPECIFICATION.step_constraints(candidate.before, candidate.state, skipped) < 0;
     in_step = false;
@@ -138,7 +139,7 @@ static bool is_inside(const Candidate& candidate) {
 
 static Finding finding_of(Found what, const Candidate& candidate, u8 phase, int index) {
     return Finding{what,
-                   candidate.place,
+                   candidate.rank,
                    phase,
                    index,
                    candidate.label,
@@ -148,13 +149,14 @@ static Finding finding_of(Found what, const Candidate& candidate, u8 phase, int 
                    Fault{FaultKind::EVALUATION, ""}};
 }
 
-// The first predicate that is violated; none where the search goes on, which keeps the first violation of each.
+// Return the index of the first violated predicate, or -1. If the search continues after violations, record each one
+// and return -1.
 template <class F>
 static int broken_predicate(PredicateKind kind, const Candidate& candidate, F test) {
-    u8* skipped = skipped_predicates(kind, candidate.place);
+    u8* skipped = skipped_predicates(kind, candidate.rank);
     int broken = test(skipped);
     while (keeps_going && broken >= 0) {
-        note_violation(kind, u32(broken), candidate.place, candidate.label, candidate.state);
+        note_violation(kind, u32(broken), candidate.rank, candidate.label, candidate.state);
         skipped[broken] = 1;
         broken = test(skipped);
     }
@@ -191,8 +193,8 @@ bool is_in_model(const V* before, const V* state) {
     return is_inside(Candidate{before, state, 0, 0, false, false, 0, nullptr, 0});
 }
 
-bool satisfies_predicates(const V* before, const V* state, u64 place, u32 label, bool checks_state) {
-    const Candidate candidate{before, state, place, label, false, false, 0, nullptr, 0};
+bool satisfies_predicates(const V* before, const V* state, u64 rank, u32 label, bool checks_state) {
+    const Candidate candidate{before, state, rank, label, false, false, 0, nullptr, 0};
     if (checks_state) check_state(candidate);
     if (before != nullptr) check_step(candidate);
     return findings.empty();
@@ -218,13 +220,13 @@ static bool without_fault(const Candidate& candidate, u8 phase, F examine) {
     }
 }
 
-// Fingerprints that this worker has met lately, which need not be looked for in large tables: it takes places in
-// ascending order, so each has been found at an earlier place.
+// A per-worker filter of recently seen fingerprints, which saves lookups in the large tables. A worker generates states
+// in ascending rank, so a hit means that the state was found at an earlier rank.
 struct Recent {
-    static constexpr u64 SIZE = 1 << 13;  // fits into the nearest cache but one
+    static constexpr u64 SIZE = 1 << 13;  // fits into the L2 cache
     u64 round;
     u64 known[SIZE];
-    StateId ids[SIZE + 1];  // where the graph is recorded, as of the last batch; the last one belongs to no fingerprint
+    StateId ids[SIZE + 1];  // When the graph is recorded: the ids as of the last batch. The last entry is a dummy.
 
     void start(u64 of_search) {
         if (round == of_search) return;
@@ -236,29 +238,30 @@ struct Recent {
 };
 
 static __thread Recent recent;
-static u64 round_of_search;  // places ascend in each
+static u64 round_of_search;  // the number of the current round; ranks ascend only within a round
 
-void note_known(u64 position, u64 fingerprint) {
+void note_expanded(u64 position, u64 fingerprint) {
     recent.add(fingerprint);
     if (is_recorded) recent.ids[fingerprint % Recent::SIZE] = id_at(position);
 }
 
-// States are looked up some at a time, so that the memory they lie in is fetched meanwhile.
+// A batch of successors. They are looked up together, so that their table slots can be prefetched.
 struct Pending {
     V* befores;
     u64 size;
     Expanded states[BATCH];
-    u32 checked[128];  // by a hash: the index of a recent successor whose step was checked
+    u32 checked[128];  // a hash table of the indices of recent successors whose step was checked
     u64 capacity;
     // Each of these has room for all successors.
     Candidate* candidates;
     StateId* ids;
-    u32* recent_slots;  // where each was noted in `recent`, or Recent::SIZE
+    u32* recent_slots;  // each successor's slot in `recent`, or Recent::SIZE
 };
 
 static __thread Pending pending;
 
-// In place of the id of a successor that `recent` has: the step that noted it there may still be in this batch.
+// A placeholder id for a successor that hit in `recent`. Its real id may not be known yet, if the earlier occurrence is
+// in the same batch.
 constexpr StateId AS_RECENT = ~StateId(0);
 
 static bool is_same_state(const V* a, const V* b) {
@@ -267,19 +270,20 @@ static bool is_same_state(const V* a, const V* b) {
     return true;
 }
 
-// Fills in what identifies a state. A VIEW that depends on the level may tell a state from itself.
+// Compute a candidate's key. A stuttering step is a duplicate, unless the VIEW depends on more than the state.
 INLINED static void fingerprint_candidate(Candidate& candidate) {
     if (hashes_steps && candidate.before != nullptr) {
         candidate.fingerprint = successors.fingerprints[candidate.index];
     } else {
         bool is_view_of_more = SPECIFICATION.view != nullptr && SPECIFICATION.dependence != Dependence::STATE;
-        candidate.is_known = candidate.before != nullptr && !is_view_of_more && is_same_state(candidate.before, candidate.state);
+        candidate.is_known =
+            candidate.before != nullptr && !is_view_of_more && is_same_state(candidate.before, candidate.state);
         if (candidate.is_known) {
-            if (is_recorded) pending.ids[candidate.index] = id_at(parent_of_place(candidate.place));
+            if (is_recorded) pending.ids[candidate.index] = id_at(parent_of_rank(candidate.rank));
             return;
         }
         if (SPECIFICATION.view != nullptr) {
-            Known known = known_by_view(candidate.state);
+            StateKey known = key_of_view(candidate.state);
             candidate.fingerprint = known.fingerprint;
             candidate.words = known.words;
         } else if (candidate.before == nullptr) {
@@ -294,12 +298,13 @@ INLINED static void fingerprint_candidate(Candidate& candidate) {
         pending.ids[candidate.index] = AS_RECENT;
         pending.recent_slots[candidate.index] = candidate.fingerprint % Recent::SIZE;
     } else if (candidate.words == nullptr) {
-        candidate.words = further_words_of(candidate.state);
+        candidate.words = extra_words_of(candidate.state);
     }
 }
 
 static void start_pending() {
-    if (pending.befores == nullptr) pending.befores = static_cast<V*>(new_rows(nullptr, BATCH, SPECIFICATION.words * sizeof(V) + 1));
+    if (pending.befores == nullptr)
+        pending.befores = static_cast<V*>(new_rows(nullptr, BATCH, SPECIFICATION.words * sizeof(V) + 1));
     if (pending.capacity >= successors.capacity) return;
     pending.candidates = static_cast<Candidate*>(new_rows(pending.candidates, successors.capacity, sizeof(Candidate)));
     pending.ids = static_cast<StateId*>(new_rows(pending.ids, successors.capacity, sizeof(StateId)));
@@ -307,10 +312,10 @@ static void start_pending() {
     pending.capacity = successors.capacity;
 }
 
-// Where the graph is recorded: what each successor of the batch has unless its examination says otherwise.
+// Set the default id and `recent` slot of each successor in the batch. Used only when the graph is recorded.
 static void expect_ids() {
     const u64 count = successors.size;
-    const bool passes_recent = only_new_states_count && !is_ordered();  // in `filter_recent`
+    const bool passes_recent = only_new_states_count && !is_ordered();  // see `filter_recent`
     std::fill_n(pending.ids, count, passes_recent ? AS_RECENT : NO_ID);
     if (passes_recent)
         std::transform(successors.fingerprints, successors.fingerprints + count, pending.recent_slots,
@@ -319,7 +324,7 @@ static void expect_ids() {
         std::fill_n(pending.recent_slots, count, Recent::SIZE);
 }
 
-// Repeats with ids what `recent` did with the fingerprints of the batch, and records the steps.
+// Resolve the AS_RECENT ids by replaying the batch's updates of `recent`, then record the steps in the graph.
 static void record_pending() {
     StateId *ids = pending.ids, *recent_ids = recent.ids;
     const u32* slots = pending.recent_slots;
@@ -335,17 +340,17 @@ static void record_pending() {
 }
 
 INLINED static Candidate candidate_at(const Expanded& from, u64 i) {
-    u64 place = place_of_state(from.position, from.ordinal + i - from.first);
+    u64 rank = rank_of_state(from.position, from.ordinal + i - from.first);
     const V* state = successors.states + i * SPECIFICATION.words;
-    return Candidate{from.before, state, place, successors.labels[i], false, false, 0, nullptr, i};
+    return Candidate{from.before, state, rank, successors.labels[i], false, false, 0, nullptr, i};
 }
 
-// Tests the constraints, unless only new states need that, and identifies the state. Returns false after a fault.
+// Test the constraints, unless only new states need that, and compute the state's key. Return false after a fault.
 INLINED static bool identify_one(const Expanded& from, u64 i, Candidate& candidate) {
     candidate = candidate_at(from, i);
     try {
         if (only_new_states_count || is_inside(candidate)) {
-            if (spares_outsiders && !only_new_states_count) intern_waiting(candidate.state);
+            if (tests_constraints_first && !only_new_states_count) intern_deferred(candidate.state);
             fingerprint_candidate(candidate);
             candidate.is_inside = true;
         }
@@ -356,102 +361,110 @@ INLINED static bool identify_one(const Expanded& from, u64 i, Candidate& candida
     return true;
 }
 
-// The same as `identify` where nothing is left to evaluate. No branch depends on a fingerprint.
+// A fast path of `identify` for successors whose fingerprints are already known. No branch depends on a fingerprint.
 static Candidate* filter_recent(const Expanded& from, Candidate* end) {
     const Successors all = successors;
-    u64 place = place_of_state(from.position, from.ordinal), words = SPECIFICATION.words;
-    for (u64 i = from.first; i < from.end; i++, place++) {
+    u64 rank = rank_of_state(from.position, from.ordinal), words = SPECIFICATION.words;
+    for (u64 i = from.first; i < from.end; i++, rank++) {
         u64 fingerprint = all.fingerprints[i];
-        *end = Candidate{from.before, all.states + i * words, place, all.labels[i], true, false, fingerprint, nullptr, i};
+        *end =
+            Candidate{from.before, all.states + i * words, rank, all.labels[i], true, false, fingerprint, nullptr, i};
         end += !recent.has(fingerprint);
         recent.add(fingerprint);
     }
     return end;
 }
 
-// Many actions find the same successor for several of their choices. A pure action property says the same each time.
+// Return true if the same step was just checked. Many actions produce one successor for several choices, and a pure
+// action property gives the same result each time.
 static bool repeats_step(const Candidate& candidate) {
     if (!SPECIFICATION.has_pure_predicates || SPECIFICATION.counts_all) return false;
     u64 hash = 0;
     for (u32 i = 0; i < SPECIFICATION.words; i++) hash = (hash ^ u64(candidate.state[i])) * 0x9e3779b97f4a7c15u;
     u32& noted = pending.checked[hash >> 57];
     u64 distance = candidate.index - std::exchange(noted, u32(candidate.index));
-    bool is_of_same_state = distance - 1 < ordinal_of_place(candidate.place);
+    bool is_of_same_state = distance - 1 < ordinal_of_rank(candidate.rank);
     return is_of_same_state && is_same_state(candidate.state - distance * SPECIFICATION.words, candidate.state);
 }
 
-INLINED static void examine_step(const Candidate& candidate) {
+INLINED static void check_step_once(const Candidate& candidate) {
     if (has_any(STEPS) && candidate.before != nullptr && !repeats_step(candidate))
         without_fault(candidate, 1, [&] { check_step(candidate); });
 }
 
-// Checks the steps, and appends the successors that need further work, up to the first fault. Returns the new end.
+// Check the steps from one state, and append the successors that need more work. Stop at the first fault. Return the
+// new end of the candidate list.
 static Candidate* identify(const Expanded from, Candidate* end) {
     if (only_new_states_count && from.before != nullptr) {
         if (has_any(STEPS))
-            for (u64 i = from.first; i < from.end; i++) examine_step(candidate_at(from, i));
+            for (u64 i = from.first; i < from.end; i++) check_step_once(candidate_at(from, i));
         return filter_recent(from, end);
     }
     expect_successors();
     for (u64 i = from.first; i < from.end && identify_one(from, i, *end); i++) {
-        examine_step(*end);
+        check_step_once(*end);
         end += !end->is_known;
     }
     return end;
 }
 
-// Drops the candidates that a table has. Returns the new end.
+// Drop the candidates that are in a table. Return the new end of the candidate list.
 template <class Prefetch, class Find>
 INLINED static Candidate* look_up(Candidate* first, Candidate* end, Prefetch prefetch, Find find) {
     for (Candidate* candidate = first; candidate != end; candidate++)
         if (candidate->is_inside) prefetch(candidate->fingerprint);
     Candidate* kept = first;
     for (Candidate* candidate = first; candidate != end; candidate++) {
-        StateId id = candidate->is_inside ? find(Known{candidate->fingerprint, candidate->words}, candidate->place) : NO_ID;
+        StateId id =
+            candidate->is_inside ? find(StateKey{candidate->fingerprint, candidate->words}, candidate->rank) : NO_ID;
         pending.ids[candidate->index] = id;
         if (id == NO_ID) *kept++ = *candidate;
     }
     return kept;
 }
 
-// Whether a state that is found in two places of a level is looked at in one of them: it is the same state.
-static bool is_examined_once() {
+// Return true if a state that is found at two ranks of a level needs checking only once, because both are identical.
+static bool is_checked_once() {
     return !keeps_going && SPECIFICATION.view == nullptr && SPECIFICATION.permutation_count <= 1;
 }
 
 static Novelty novelty_of(const Candidate& candidate) {
     if (!candidate.is_inside) return Novelty::NEW;
-    Origin origin{candidate.place, candidate.label, NO_ID};
-    Novelty novelty = add_state(Known{candidate.fingerprint, candidate.words}, origin, candidate.state);
+    Origin origin{candidate.rank, candidate.label, NO_ID};
+    Novelty novelty = add_state(StateKey{candidate.fingerprint, candidate.words}, origin, candidate.state);
     pending.ids[candidate.index] = origin.id;
     return novelty;
 }
 
 static void examine(Candidate& candidate) {
     if (only_new_states_count) {
-        if (!spares_outsiders) intern_waiting(candidate.state);
-        candidate.is_inside = false;  // for the finding, if there is a fault
+        if (!tests_constraints_first) intern_deferred(candidate.state);
+        candidate.is_inside = false;  // in case a fault creates a finding
         if (!without_fault(candidate, 0, [&] { candidate.is_inside = holds_constraints(candidate); })) return;
-        if (spares_outsiders && candidate.is_inside) intern_waiting(candidate.state);
+        if (tests_constraints_first && candidate.is_inside) intern_deferred(candidate.state);
     }
     Novelty novelty = novelty_of(candidate);
     if (is_ordered()) in_order.held = novelty == Novelty::NEW && candidate.is_inside && candidate.before != nullptr;
-    if (novelty == Novelty::NEW || (novelty == Novelty::EARLIER && !is_examined_once()))
+    if (novelty == Novelty::NEW || (novelty == Novelty::EARLIER && !is_checked_once()))
         without_fault(candidate, 0, [&] { check_state(candidate); });
 }
 
-// Each stage fetches the memory of all candidates before it reads any. Most duplicates are in the same level.
+// Drop the candidates that were seen before. Each stage prefetches the slots of all candidates before it reads any. The
+// current level comes first, because it holds most duplicates.
 FLATTENED static Candidate* drop_known(Candidate* first, Candidate* end) {
-    end = look_up(first, end, [](u64 hash) { prefetch_in_level(hash); },
-                  [](const Known& known, u64 place) { return found_before(known, place); });
-    return look_up(first, end, [](u64 hash) { prefetch_in_earlier_levels(hash); },
-                   [](const Known& known, u64) { return of_earlier_level(known); });
+    end = look_up(
+        first, end, [](u64 hash) { prefetch_in_level(hash); },
+        [](const StateKey& known, u64 rank) { return found_before(known, rank); });
+    return look_up(
+        first, end, [](u64 hash) { prefetch_in_earlier_levels(hash); },
+        [](const StateKey& known, u64) { return of_earlier_level(known); });
 }
 
-static void examine_all(Candidate* first, Candidate* end) {
+static void check_candidates(Candidate* first, Candidate* end) {
     end = drop_known(first, end);
-    if (interns_new_states_only && !spares_outsiders)
-        for (Candidate* candidate = first; candidate != end; candidate++) for_waiting(candidate->state, prefetch_interned);
+    if (interns_new_states_only && !tests_constraints_first)
+        for (Candidate* candidate = first; candidate != end; candidate++)
+            for_deferred(candidate->state, prefetch_interned);
     for (Candidate* candidate = first; candidate != end; candidate++) examine(*candidate);
 }
 
@@ -463,8 +476,8 @@ V* room_for_pending() {
 void add_pending(const Expanded& expanded) { pending.states[pending.size++] = expanded; }
 u64 pending_count() { return pending.size; }
 
-// Each state is done with before the next is looked at.
-static void examine_in_order(const Expanded& from) {
+// Check each successor completely before starting on the next.
+static void check_in_order(const Expanded& from) {
     expect_successors();
     in_order.noted = 0;
     for (u64 i = from.first; i < from.end && in_order.noted == 0; i++) {
@@ -473,94 +486,96 @@ static void examine_in_order(const Expanded& from) {
         in_order.label = successors.labels[i];
         Candidate* candidate = pending.candidates;
         if (identify_one(from, i, *candidate)) {
-            if (!candidate->is_known) examine_all(candidate, candidate + 1);
-            if (in_order.noted == 0) examine_step(*candidate);
+            if (!candidate->is_known) check_candidates(candidate, candidate + 1);
+            if (in_order.noted == 0) check_step_once(*candidate);
         }
         in_order.state = nullptr;
         in_order.held = 0;
     }
 }
 
-void examine_pending() {
+void check_pending() {
     start_pending();
     bool are_steps = pending.size != 0 && pending.states[0].before != nullptr;
     if (hashes_steps && are_steps) finish_fingerprints();
     if (is_recorded && are_steps) expect_ids();
-    is_examining = true;
+    is_checking_successor = true;
     if (is_ordered()) {
-        for (u64 i = 0; i < pending.size; i++) examine_in_order(pending.states[i]);
+        for (u64 i = 0; i < pending.size; i++) check_in_order(pending.states[i]);
     } else {
         Candidate* end = pending.candidates;
         for (u64 i = 0; i < pending.size; i++) end = identify(pending.states[i], end);
-        examine_all(pending.candidates, end);
+        check_candidates(pending.candidates, end);
     }
-    is_examining = false;
+    is_checking_successor = false;
     if (is_recorded && are_steps) record_pending();
     pending.size = successors.size = 0;
-    stop_waiting();
-    judge_outsiders();
+    release_deferred();
+    update_constraint_trial();
 }
 
 // --- rounds ----------------------------------------------------------------------------------------------------------
 
-void start_examining() {
+void start_successor_checks() {
     hashes_steps = SPECIFICATION.view == nullptr && SPECIFICATION.permutation_count <= 1;
     bool tests_each_step = has_any(STEP_CONSTRAINTS) || SPECIFICATION.counts_all ||
                            (has_any(CONSTRAINTS) && (keeps_going || !SPECIFICATION.has_pure_predicates));
     only_new_states_count = hashes_steps && identity == Identity::WORD && !tests_each_step;
     interns_new_states_only = only_new_states_count && !has_any(STEPS);
-    may_spare_outsiders = !tests_each_step && !has_any(STEPS) && !keeps_images && (only_new_states_count || !hashes_steps);
+    may_test_constraints_first =
+        !tests_each_step && !has_any(STEPS) && !keeps_images && (only_new_states_count || !hashes_steps);
 }
 
 void start_round() {
-    stop_position = findings.empty() ? ~u64(0) : parent_of_place(findings[0].place);
+    stop_position = findings.empty() ? ~u64(0) : parent_of_rank(findings[0].rank);
     round_of_search++;
 }
 
 void join_round() { recent.start(round_of_search); }
 
 static bool is_before(const Finding& a, const Finding& b) {
-    return a.place != b.place ? a.place < b.place : a.phase < b.phase;
+    return a.rank != b.rank ? a.rank < b.rank : a.phase < b.phase;
 }
 
-// Whether a predicate fails that was not violated before: which are is known now.
+// Repeat a failed check, now that the predicates violated at earlier ranks are known and skipped. Return true if it
+// still fails.
 static bool fails_again(const Finding& finding, bool is_initial) {
-    const V* before = is_initial ? nullptr : state_at(parent_of_place(finding.place));
-    Candidate candidate{before, finding.state, finding.place, finding.label, false, false, 0, nullptr, 0};
-    is_examining = true;
+    const V* before = is_initial ? nullptr : state_at(parent_of_rank(finding.rank));
+    Candidate candidate{before, finding.state, finding.rank, finding.label, false, false, 0, nullptr, 0};
+    is_checking_successor = true;
     try {
         if (finding.phase == 1) {
             check_step(candidate);
         } else {
-            if (is_inside(candidate) && SPECIFICATION.view != nullptr) known_by_view(candidate.state);
+            if (is_inside(candidate) && SPECIFICATION.view != nullptr) key_of_view(candidate.state);
             check_state(candidate);
         }
-        is_examining = false;
+        is_checking_successor = false;
         return false;
     } catch (const Fault&) {
         depth = 0;
         unchanged_words = 0;
-        is_examining = in_step = false;
+        is_checking_successor = in_step = false;
         return true;
     }
 }
 
-static bool stands(const Finding& finding, bool is_initial) {
-    if (finding.is_stored && !is_found_at(finding.fingerprint, finding.place)) return false;
+static bool is_confirmed(const Finding& finding, bool is_initial) {
+    if (finding.is_stored && !is_found_at(finding.fingerprint, finding.rank)) return false;
     if (!keeps_going || finding.what != Found::EXAMINATION_FAULT || is_ordered()) return true;
     return fails_again(finding, is_initial);
 }
 
-// What is wrong with a state is so where the state counts, which may have been found there after it was looked at.
+// Move each finding to its state's least rank. Another worker may have lowered that rank after the state was checked.
 static void move_findings() {
     for (Finding& finding : findings)
-        if (finding.is_stored) finding.place = place_found(finding.fingerprint, further_words_of(finding.state));
+        if (finding.is_stored) finding.rank = rank_found(finding.fingerprint, extra_words_of(finding.state));
 }
 
 Finding first_finding(bool is_initial) {
-    if (is_examined_once()) move_findings();
+    if (is_checked_once()) move_findings();
     std::sort(findings.begin(), findings.end(), is_before);
-    while (!findings.empty() && !stands(findings[0], is_initial))
+    while (!findings.empty() && !is_confirmed(findings[0], is_initial))
         findings.erase(findings.begin());
     return findings.empty() ? NOTHING_FOUND : findings[0];
 }

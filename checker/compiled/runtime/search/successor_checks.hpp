@@ -1,7 +1,7 @@
-// Looks at states that were found: whether each is in the model, whether it is known, and whether it is as it should be.
+// Checks each successor against the constraints, the seen set, the invariants and the action properties.
 //
-// What is wrong is a finding. The first in the order of a search by one worker counts, once it is certain that no earlier
-// place finds the same state; what lies behind it need not be looked at.
+// A violation, deadlock or evaluation error is a "finding". The search reports the finding with the least rank, once it
+// is certain that its state was not also found at an earlier rank. States with later ranks need not be checked.
 #pragma once
 
 #include "answer.hpp"
@@ -9,11 +9,11 @@
 
 struct Finding {
     Found what;
-    u64 place;
-    u8 phase;  // orders what is found at one place: the state first, then the step
-    int index;  // of the predicate
-    u32 label;       // where states are taken in order
-    bool is_stored;  // whether the finding stands only if the state was first found here
+    u64 rank;
+    u8 phase;        // orders findings of equal rank: 0 for the state, 1 for the step
+    int index;       // the index of the violated predicate
+    u32 label;       // the action label; used in an ordered search
+    bool is_stored;  // if true, the finding counts only if the state was first found at this rank
     u64 fingerprint;
     V* state;
     Fault fault;
@@ -21,49 +21,52 @@ struct Finding {
 
 constexpr Finding NOTHING_FOUND{Found::NONE, ~u64(0), 0, 0, 0, false, 0, nullptr, Fault{}};
 
-extern bool interns_new_states_only;  // nothing is asked of any other state, so its components need not be interned
-extern __thread bool spares_outsiders;  // whether this worker interns only the states that satisfy the constraints
-extern bool hashes_steps;           // without VIEW and SYMMETRY, a successor is hashed by the words that its action sets
-extern u64 stop_position;           // positions behind it need not be expanded
+extern bool interns_new_states_only;  // true if no predicate reads a duplicate state, so duplicates need no interning
+// True while this worker interns only the states that satisfy the constraints.
+extern __thread bool tests_constraints_first;
+// True without VIEW and SYMMETRY: successors are hashed incrementally from the assigned words.
+extern bool hashes_steps;
+extern u64 stop_position;  // later positions need not be expanded
 
-void start_examining();  // before a search
-void stop_behind(u64 position);
+void start_successor_checks();  // call once before a search
+void stop_after(u64 position);
 void note_enumeration(Found what, u64 position, u64 ordinal, const Fault& fault);
 
-// A round goes over positions in ascending order. The next may begin before the end of the one before: where what stopped
-// that does not stand.
+// A round expands the positions of a level in ascending order. If the finding that ended a round turns out not to
+// count, another round expands the remaining positions.
 void start_round();
-void join_round();                       // each worker
-Finding first_finding(bool is_initial);  // that stands, of the level at hand; those before it that do not are dropped
+void join_round();  // each worker calls this at the start of a round
+// Return the first confirmed finding of this level, and drop the unconfirmed ones before it.
+Finding first_finding(bool is_initial);
 
-// For the audit of a checkpoint, outside of a round. `before` is null for an initial state.
+// These two serve the audit of a checkpoint, outside any round. `before` is null for an initial state.
 bool is_in_model(const V* before, const V* state);
-bool satisfies_predicates(const V* before, const V* state, u64 place, u32 label, bool checks_state);
+bool satisfies_predicates(const V* before, const V* state, u64 rank, u32 label, bool checks_state);
 
-// --- what is to be examined ------------------------------------------------------------------------------------------
+// --- the batch of pending successors ---------------------------------------------------------------------------------
 
-// What was found from one state, or, where `before` is null, some of the initial states.
+// The successors of one state, or a batch of initial states if `before` is null.
 struct Expanded {
     const V* before;
     u64 position;
-    u64 ordinal;     // of the first of them
-    u64 first, end;  // among `successors`
+    u64 ordinal;     // the ordinal of the first of these states
+    u64 first, end;  // their index range in `successors`
 };
 
-constexpr u64 BATCH = 64;  // so many may be pending
+constexpr u64 BATCH = 64;  // the maximum number of expanded states in a batch
 
-void note_known(u64 position, u64 fingerprint);  // of the state that is about to be expanded
-V* room_for_pending();  // for a state that is about to be expanded
+void note_expanded(u64 position, u64 fingerprint);  // Record the fingerprint of the state that is about to be expanded.
+V* room_for_pending();  // Return space for a copy of the state that is about to be expanded.
 void add_pending(const Expanded& expanded);
 u64 pending_count();
-void examine_pending();  // all that was found, in order; nothing is left of it then
+void check_pending();  // Check all pending successors in order, and empty the batch.
 
-// Where states are looked at in order, one after another, to the first that is not as it should be.
+// The progress of an ordered search, which checks successors one at a time and stops at the first finding.
 struct InOrder {
-    u64 generated;   // states looked at
-    const V* state;  // the one that is looked at, or null
+    u64 generated;   // the number of states checked so far
+    const V* state;  // the state being checked, or null
     u32 label;
-    u64 noted;  // findings among the states found from the same one
-    u64 held;   // 1 where it is new and not on the queue yet: a successor is put there once its predicates hold
+    u64 noted;  // the number of findings among the successors of the current state
+    u64 held;   // 1 if the state is new but not queued yet; a successor is queued once its predicates hold
 };
 extern InOrder in_order;

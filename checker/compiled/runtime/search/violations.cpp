@@ -1,4 +1,4 @@
-// The first violation of each predicate.
+// Records the first violation of each predicate, for searches that continue after a violation.
 #include "violations.hpp"
 
 #include <pthread.h>
@@ -12,7 +12,7 @@
 bool keeps_going;
 
 constexpr u64 NOWHERE = ~u64(0);
-static std::vector<Violation> first[PREDICATE_KINDS];  // by index; `place` is NOWHERE where there is none
+static std::vector<Violation> first[PREDICATE_KINDS];  // indexed by predicate; `rank` is NOWHERE if it has no violation
 static std::vector<Violation> settled;
 static pthread_mutex_t first_lock = PTHREAD_MUTEX_INITIALIZER;
 
@@ -23,7 +23,7 @@ void start_violations() {
             first[kind].push_back(Violation{PredicateKind(kind), index, NOWHERE, 0, 0, 0, nullptr, false});
 }
 
-u8* skipped_predicates(PredicateKind kind, u64 place) {
+u8* skipped_predicates(PredicateKind kind, u64 rank) {
     static __thread u8* skipped[PREDICATE_KINDS];
     u32 count = SPECIFICATION.predicate_counts[kind];
     if (skipped[kind] == nullptr) skipped[kind] = static_cast<u8*>(std::calloc(count + 1, 1));
@@ -31,41 +31,41 @@ u8* skipped_predicates(PredicateKind kind, u64 place) {
     if (!keeps_going) return skipped[kind];
     for (u32 index = 0; index < count; index++) {
         const Violation& known = first[kind][index];
-        skipped[kind][index] = known.is_settled || __atomic_load_n(&known.place, __ATOMIC_RELAXED) < place;
+        skipped[kind][index] = known.is_settled || __atomic_load_n(&known.rank, __ATOMIC_RELAXED) < rank;
     }
     return skipped[kind];
 }
 
-void note_violation(PredicateKind kind, u32 index, u64 place, u32 label, const V* state) {
+void note_violation(PredicateKind kind, u32 index, u64 rank, u32 label, const V* state) {
     Violation& known = first[kind][index];
     u64 bytes = SPECIFICATION.words * sizeof(V);
     pthread_mutex_lock(&first_lock);
-    if (place < known.place) {
+    if (rank < known.rank) {
         if (known.state == nullptr) known.state = static_cast<V*>(std::malloc(bytes + 1));
         std::memcpy(known.state, state, bytes);
         known.label = label;
-        __atomic_store_n(&known.place, place, __ATOMIC_RELAXED);
+        __atomic_store_n(&known.rank, rank, __ATOMIC_RELAXED);
     }
     pthread_mutex_unlock(&first_lock);
 }
 
 static bool comes_before(const Violation& a, const Violation& b) {
     if (a.level != b.level) return a.level < b.level;
-    if (a.place != b.place) return a.place < b.place;
+    if (a.rank != b.rank) return a.rank < b.rank;
     return a.kind != b.kind ? a.kind < b.kind : a.index < b.index;
 }
 
-void settle_violations(u64 last_place, u64 level, u64 level_base) {
+void settle_violations(u64 last_rank, u64 level, u64 level_base) {
     for (std::vector<Violation>& of_kind : first) {
         for (Violation& known : of_kind) {
-            if (known.is_settled || known.place == NOWHERE) continue;
-            if (known.place > last_place) {
-                known.place = NOWHERE;
+            if (known.is_settled || known.rank == NOWHERE) continue;
+            if (known.rank > last_rank) {
+                known.rank = NOWHERE;
                 continue;
             }
             known.is_settled = true;
             known.level = level;
-            known.parent = level == 0 ? NO_STATE : level_base + parent_of_place(known.place);
+            known.parent = level == 0 ? NO_STATE : level_base + parent_of_rank(known.rank);
             settled.push_back(known);
         }
     }
@@ -78,7 +78,7 @@ const Violation& violation_at(u64 index) { return settled[index]; }
 void save_violations(Saver& saver) {
     saver.put(settled.size());
     for (const Violation& violation : settled) {
-        for (u64 word : {u64(violation.kind), u64(violation.index), violation.place, violation.parent, violation.level,
+        for (u64 word : {u64(violation.kind), u64(violation.index), violation.rank, violation.parent, violation.level,
                          u64(violation.label)})
             saver.put(word);
         saver.put_values(violation.state, SPECIFICATION.words);
@@ -90,7 +90,7 @@ void restore_violations(Loader& loader) {
         Violation known{};
         known.kind = PredicateKind(loader.get());
         known.index = u32(loader.get());
-        known.place = loader.get();
+        known.rank = loader.get();
         known.parent = loader.get();
         known.level = loader.get();
         known.label = current_label(loader.get());
@@ -99,7 +99,7 @@ void restore_violations(Loader& loader) {
         loader.get_values(known.state, SPECIFICATION.words);
         known.is_settled = true;
         if (renumbering.recomputes) continue;
-        if (known.index >= first[known.kind].size()) give_up_numbers();
+        if (known.index >= first[known.kind].size()) reject_checkpoint();
         settled.push_back(first[known.kind][known.index] = known);
     }
 }

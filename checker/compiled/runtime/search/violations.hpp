@@ -1,5 +1,5 @@
-// Where a search goes on after a violation: the first place at which each predicate is violated. From there on the
-// predicate is not evaluated any more.
+// Supports searches that continue after a violation. The first violation of each predicate is recorded, and that
+// predicate is skipped from then on.
 #pragma once
 
 #include "checkpoint.hpp"
@@ -10,26 +10,26 @@ extern bool keeps_going;
 struct Violation {
     PredicateKind kind;
     u32 index;
-    u64 place;   // in the level in which it was found
-    u64 parent;  // the number of the state before the one that shows it, or NO_STATE
+    u64 rank;    // its rank within its level
+    u64 parent;  // the number of the violating state's parent, or NO_STATE
     u64 level;
-    u32 label;   // of the step to the state
+    u32 label;  // the action that led to the state
     V* state;
     bool is_settled;
 };
 
 void start_violations();
 
-// By index, whether a predicate of that kind is not to be evaluated at a place of the level.
-u8* skipped_predicates(PredicateKind kind, u64 place);
-void note_violation(PredicateKind kind, u32 index, u64 place, u32 label, const V* state);
+// Return a flag for each predicate of a kind, set if the predicate must be skipped at this rank.
+u8* skipped_predicates(PredicateKind kind, u64 rank);
+void note_violation(PredicateKind kind, u32 index, u64 rank, u32 label, const V* state);
 
-// The level is over: of what was found in it, that up to a place counts.
-void settle_violations(u64 last_place, u64 level, u64 level_base);
+// Finish a level: make its violations up to `last_rank` final, and discard the later ones.
+void settle_violations(u64 last_rank, u64 level, u64 level_base);
 
-void save_violations(Saver& saver);  // those that are settled
+void save_violations(Saver& saver);  // saves only the final ones
 void restore_violations(Loader& loader);
 
-// What counts, in order.
+// Access the final violations in search order.
 u64 violation_count();
 const Violation& violation_at(u64 index);

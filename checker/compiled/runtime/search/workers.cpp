@@ -1,4 +1,4 @@
-// The threads of a search: each worker runs what the first one has it run, and waits.
+// The worker threads. Each waits at a barrier until worker 0 hands out a task with `run_on`.
 #include "search.hpp"
 
 #include <unistd.h>
@@ -11,7 +11,7 @@
 
 static Barrier barrier;
 static u32 worker_total;
-__thread u32 own_number;
+__thread u32 worker_index;
 u64* all_hits;
 
 u64* no_hits() { return static_cast<u64*>(std::calloc(SPECIFICATION.points * 2 + 1, sizeof(u64))); }
@@ -35,16 +35,15 @@ void write_hits(Text& text) {
 static void (*work)(u32 worker);
 static u32 working;
 
-// A fault where nothing is evaluated for a state: there is no answer.
-[[noreturn]] void give_up(const Fault& fault) {
+[[noreturn]] void exit_with_fault(const Fault& fault) {
     std::printf("{\"verdict\":\"failed\",\"fault\":\"%s\",\"what\":\"%s\"}\n", name_of_fault(fault.kind), fault.what);
     std::fflush(stdout);
     _exit(1);
 }
 
 static void* helper(void* number) {
-    u32 worker = own_number = u32(reinterpret_cast<u64>(number));
-    or_give_up([&] {
+    u32 worker = worker_index = u32(reinterpret_cast<u64>(number));
+    run_or_exit([&] {
         for (;;) {
             barrier.wait(worker_total);
             if (worker < working) work(worker);
@@ -67,13 +66,13 @@ void run_on(u32 workers, void (*body)(u32 worker)) {
 }
 
 pthread_t start_thread(void* (*body)(void*), void* argument) {
-    constexpr u64 STACK_BYTES = u64(512) << 20;  // reserved, not used: recursive definitions may go deep
+    constexpr u64 STACK_BYTES = u64(512) << 20;  // reserved but mostly untouched; recursive definitions can go deep
     pthread_attr_t attributes;
     pthread_attr_init(&attributes);
     pthread_attr_setstacksize(&attributes, STACK_BYTES);
     pthread_t thread;
     if (pthread_create(&thread, &attributes, body, argument) != 0) {
-        give_up(Fault{FaultKind::MEMORY, "no thread can be started"});
+        exit_with_fault(Fault{FaultKind::MEMORY, "cannot start a thread"});
     }
     return thread;
 }

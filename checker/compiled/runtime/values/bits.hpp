@@ -1,14 +1,12 @@
-// Masks of elements that have codes: a bit for each, in one word or in some words of WORD_BITS side by side.
+// Bit sets over encoded elements: one bit per code, in one word or in several words of WORD_BITS bits each.
 #pragma once
 
 #include "value.hpp"
 
-#define SMALL inline __attribute__((always_inline))
+constexpr u64 WORD_BITS = 60;  // the number of payload bits in a packed state word
+constexpr u32 MAX_WORDS = 4;   // the maximum number of words in a bit set
 
-constexpr u64 WORD_BITS = 60;  // of the code of a component
-constexpr u32 MOST_WORDS = 4;  // of a mask
-
-// What is written out for each word takes a compiler the least time.
+// A bit set of N words. Its operators are unrolled by hand, because that compiles faster than loops.
 template <u32 N>
 struct Bits {
     u64 words[N];
@@ -29,62 +27,62 @@ constexpr Bits<4> bits(u64 a, u64 b, u64 c, u64 d) { return Bits<4>{{a, b, c, d}
     }
 
 template <u32 N>
-SMALL Bits<N> operator&(const Bits<N>& a, const Bits<N>& b) EACH_WORD(a.words[i] & b.words[i])
+INLINED Bits<N> operator&(const Bits<N>& a, const Bits<N>& b) EACH_WORD(a.words[i] & b.words[i])
 template <u32 N>
-SMALL Bits<N> operator|(const Bits<N>& a, const Bits<N>& b) EACH_WORD(a.words[i] | b.words[i])
+INLINED Bits<N> operator|(const Bits<N>& a, const Bits<N>& b) EACH_WORD(a.words[i] | b.words[i])
 template <u32 N>
-SMALL Bits<N> operator~(const Bits<N>& a) EACH_WORD(~a.words[i])
+INLINED Bits<N> operator~(const Bits<N>& a) EACH_WORD(~a.words[i])
 template <u32 N>
-SMALL void operator|=(Bits<N>& a, const Bits<N>& b) { a = a | b; }
+INLINED void operator|=(Bits<N>& a, const Bits<N>& b) { a = a | b; }
 
 template <u32 N>
-SMALL bool is_empty(const Bits<N>& a) {
+INLINED bool is_empty(const Bits<N>& a) {
     u64 any = a.words[0] | a.words[1];
     if constexpr (N > 2) any |= a.words[2];
     if constexpr (N > 3) any |= a.words[3];
     return any == 0;
 }
-SMALL bool is_empty(u64 mask) { return mask == 0; }
+INLINED bool is_empty(u64 mask) { return mask == 0; }
 
 template <u32 N>
-SMALL bool operator==(const Bits<N>& a, const Bits<N>& b) {
+INLINED bool operator==(const Bits<N>& a, const Bits<N>& b) {
     u64 differ = (a.words[0] ^ b.words[0]) | (a.words[1] ^ b.words[1]);
     if constexpr (N > 2) differ |= a.words[2] ^ b.words[2];
     if constexpr (N > 3) differ |= a.words[3] ^ b.words[3];
     return differ == 0;
 }
 
-// Of a code that may be none.
-SMALL u64 bit_of_word(u64 at) { return at < WORD_BITS ? u64(1) << at : 0; }
+// Return a word with only bit `at` set, or 0 if `at` lies outside the word.
+INLINED u64 bit_of_word(u64 at) { return at < WORD_BITS ? u64(1) << at : 0; }
 template <u32 N>
-SMALL Bits<N> bit_in(u64 code) EACH_WORD(bit_of_word(code - i * WORD_BITS))
+INLINED Bits<N> bit_in(u64 code) EACH_WORD(bit_of_word(code - i * WORD_BITS))
 
 template <u32 N>
-SMALL bool has_bit(const Bits<N>& a, u64 code) { return !is_empty(a & bit_in<N>(code)); }
+INLINED bool has_bit(const Bits<N>& a, u64 code) { return !is_empty(a & bit_in<N>(code)); }
 
-SMALL u64 code_or_none(i64 number, i64 low, u64 count) {
+INLINED u64 code_or_none(i64 number, i64 low, u64 count) {
     u64 code = u64(number) - u64(low);
     return code < count ? code : ~u64(0);
 }
 
-SMALL bool has_bit(u64 mask, u64 code) { return code < 64 && (mask >> code & 1); }
+INLINED bool has_bit(u64 mask, u64 code) { return code < 64 && (mask >> code & 1); }
 
-SMALL i64 count_of(u64 mask) { return __builtin_popcountll(mask); }
+INLINED i64 count_of(u64 mask) { return __builtin_popcountll(mask); }
 template <u32 N>
-SMALL i64 count_of(const Bits<N>& a) {
+INLINED i64 count_of(const Bits<N>& a) {
     i64 count = count_of(a.words[0]) + count_of(a.words[1]);
     if constexpr (N > 2) count += count_of(a.words[2]);
     if constexpr (N > 3) count += count_of(a.words[3]);
     return count;
 }
 
-// The codes of a mask in order: `for (CodesIn<2> c(mask); c.next();) … c.code`.
+// Iterates over the set bits in ascending order: `for (CodesIn<2> c(mask); c.next();) … c.code`.
 template <u32 N>
 struct CodesIn {
     Bits<N> mask;
     u64 rest, word, code;
-    SMALL explicit CodesIn(const Bits<N>& all) : mask(all), rest(all.words[0]), word(0) {}
-    SMALL bool next() {
+    INLINED explicit CodesIn(const Bits<N>& all) : mask(all), rest(all.words[0]), word(0) {}
+    INLINED bool next() {
         while (rest == 0) {
             if (++word == N) return false;
             rest = mask.words[word];
@@ -95,13 +93,13 @@ struct CodesIn {
     }
 };
 
-// The place of a number in a table of those from `low` on, the first and the last of which stand for all beyond them.
-SMALL u64 place_between(i64 number, i64 low, u64 count) {
+// Return the index of a number in a table that starts at `low`, clamped to the first and last entries.
+INLINED u64 place_between(i64 number, i64 low, u64 count) {
     return number <= low ? 0 : u64(number) - u64(low) < count ? u64(number) - u64(low) : count - 1;
 }
 
-// The place of a number in a table that has one more for all others.
-SMALL u64 place_or_last(i64 number, i64 low, u64 count) {
+// Return the index of a number in a table that starts at `low`, or `count` if it is out of range.
+INLINED u64 place_or_last(i64 number, i64 low, u64 count) {
     u64 place = u64(number) - u64(low);
     return place < count ? place : count;
 }

@@ -1,9 +1,9 @@
-// Arguments that are evaluated at most once, when first asked for, and operators passed as arguments.
+// Lazily evaluated arguments, operators passed as arguments, continuations and the recursion limit.
 #pragma once
 
 #include "value.hpp"
 
-// An argument that its operator may not need.
+// An argument that is evaluated on first use, and at most once.
 struct Thunk {
     V value;
     V (*compute)(Thunk* self);
@@ -31,7 +31,7 @@ Thunk* thunk(F body) {
     return made;
 }
 
-// An operator of values: `arguments` has as many as its arity.
+// An operator passed as an argument. `arguments` holds one value per parameter.
 struct Op {
     V (*call)(Op* self, const V* arguments);
 };
@@ -56,7 +56,8 @@ V call(Op* operation, A... arguments) {
     return operation->call(operation, values);
 }
 
-// What is to be done once a formula that may call itself holds: a lambda of the caller's, given next values.
+// A non-owning reference to the caller's lambda. A recursive action calls it with the next values of the variables each
+// time the action holds.
 template <class R>
 struct Continuation {
     void* object = nullptr;
@@ -64,11 +65,12 @@ struct Continuation {
 
     Continuation(decltype(nullptr)) {}
     template <class F>
-    Continuation(F& body) : object(&body), run([](void* it, const V* given) -> R { return (*static_cast<F*>(it))(given); }) {}
+    Continuation(F& body)
+        : object(&body), run([](void* it, const V* given) -> R { return (*static_cast<F*>(it))(given); }) {}
     R operator()(const V* given) const { return run(object, given); }
 };
 
-// How deep recursive definitions may go.
+// The maximum call depth of recursive definitions.
 constexpr u32 MAX_DEPTH = 20000;
 extern __thread u32 depth;
 [[noreturn]] COLD void too_deep();

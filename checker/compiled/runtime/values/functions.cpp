@@ -18,7 +18,7 @@ NOINLINE static i64 search_keys(const Domain* domain, V key) {
         for (; domain->positions[slot] != 0; slot = (slot + 1) & last) {
             u32 position = domain->positions[slot] - 1u;
             V known = domain->keys[position];
-            if (same(known, key) || (!is_word_of_value(key) && equal_values(known, key))) return position;
+            if (same(known, key) || (!is_canonical(key) && equal_values(known, key))) return position;
         }
         return -1;
     }
@@ -35,16 +35,17 @@ NOINLINE static i64 search_keys(const Domain* domain, V key) {
     return -1;
 }
 
-// Functions of two arguments are common, and hashing a new pair is slow. So each worker remembers their positions.
+// Find the position of a pair in a domain. Two-argument functions are common and hashing a new pair is slow, so each
+// worker caches the positions.
 static i64 search_pair(const Domain* domain, V pair, V first, V second) {
     struct Position {
         const Domain* domain;
         V first, second;
         i64 position;
     };
-    constexpr int KEPT_BITS = 10;
-    static __thread Position known[1 << KEPT_BITS];
-    Position& kept = known[((u64(first) + u64(domain)) * SET_SALT + u64(second) * PLACE_FACTOR) >> (64 - KEPT_BITS)];
+    constexpr int CACHE_BITS = 10;
+    static __thread Position known[1 << CACHE_BITS];
+    Position& kept = known[((u64(first) + u64(domain)) * SET_SALT + u64(second) * PLACE_FACTOR) >> (64 - CACHE_BITS)];
     if (kept.domain != domain || !same(kept.first, first) || !same(kept.second, second))
         kept = Position{domain, first, second, search_keys(domain, pair)};
     return kept.position;
@@ -55,9 +56,9 @@ NOINLINE i64 search_domain(const Domain* domain, V key) {
     if (domain->lookup == BY_RANGE) return offset_in(domain, key) < domain->span ? i64(offset_in(domain, key)) : -1;
     if (is_kind(key, SEQUENCE) && object_of(key)->size == 2) {
         const V* items = object_of(key)->items();
-        if (is_word_of_value(items[0]) && is_word_of_value(items[1])) return search_pair(domain, key, items[0], items[1]);
+        if (is_canonical(items[0]) && is_canonical(items[1])) return search_pair(domain, key, items[0], items[1]);
     }
-    // A loop over a domain asks for the same key again, or for the next one. That needs no hash and no index.
+    // A loop over a domain asks for the same key again or for the next one, so try those before hashing.
     static __thread u32 last;
     for (u32 position : {last, last + 1, 0u})
         if (position < domain->size && same(domain->keys[position], key)) return last = position;
@@ -66,7 +67,7 @@ NOINLINE i64 search_domain(const Domain* domain, V key) {
     return position;
 }
 
-// The position of an argument from 1 where a table or arithmetic gives it; else 0.
+// Return the 1-based position of an argument if a table lookup or arithmetic finds it, otherwise 0.
 INLINED static u64 direct_position(V function, V argument) {
     if (UNLIKELY(!is_pointer(function))) return 0;
     const Object* object = object_of(function);
@@ -99,7 +100,7 @@ V apply(V function, i64 argument) {
     return apply(function, integer(argument));
 }
 
-// --- making ----------------------------------------------------------------------------------------------------------
+// --- construction ----------------------------------------------------------------------------------------------------
 
 V make_sequence(const V* items, u64 size) {
     Object* object = new_object(SEQUENCE, size);
@@ -113,10 +114,11 @@ V make_record(const Domain* domain, const V* items) {
     return value_of(object);
 }
 
-// Whether a set in order is 1..n.
+// Return true if a sorted set equals 1..n.
 static bool is_initial_segment(const Object* set) {
     u32 n = set->size;
-    return n == 0 || (same(set->items()[0], integer(1)) && same(set->items()[n - 1], integer(n)) && is_int(set->items()[0]));
+    return n == 0 ||
+           (same(set->items()[0], integer(1)) && same(set->items()[n - 1], integer(n)) && is_int(set->items()[0]));
 }
 
 FunctionBuilder::FunctionBuilder(V set) {
@@ -158,7 +160,7 @@ V with_item(V function, i64 position, V item) {
     V before = old->items()[position];
     if (same(before, item)) return function;
     u64 sum = 0;
-    bool is_plain = (old->flags & (INTERNED | PLAIN)) && is_word_of_value(item);
+    bool is_plain = (old->flags & (INTERNED | PLAIN)) && is_canonical(item);
     if (old->flags & HASHED) {
         u64 was = hash_of(before), is = hash_of(item);
         if (old->kind == SEQUENCE)
@@ -182,7 +184,7 @@ static const Object* key_set(V function) {
     return object_of(interval(1, object->size));
 }
 
-// The domain of a function that cannot be expanded; UNSET for any other value.
+// Return the domain of a lazy function if it is infinite, otherwise UNSET.
 static V infinite_domain(V function) {
     if (!is_kind(function, LAZY_FUNCTION)) return UNSET;
     V domain = static_cast<LazyFunction*>(object_of(function))->domain_set;
@@ -217,7 +219,8 @@ NOINLINE static V updated_slow(V function, V argument, V item) {
 
 V updated(V function, V argument, V item) {
     u64 position = direct_position(function, argument);
-    return LIKELY(position != 0) ? with_item(function, i64(position) - 1, item) : updated_slow(function, argument, item);
+    return LIKELY(position != 0) ? with_item(function, i64(position) - 1, item)
+                                 : updated_slow(function, argument, item);
 }
 
 V updated(V function, V argument, V item, u32 hit) {
@@ -228,7 +231,8 @@ V updated(V function, V argument, V item, u32 hit) {
 
 V domain_set(V function) {
     if (is_kind(function, LAZY_FUNCTION)) {
-        // The arguments of a function that is written out are so too: it must not matter whether this one has been since.
+        // Intern the domain, as that of an expanded function is. The result must not depend on whether this function
+        // has been expanded yet.
         V domain = static_cast<LazyFunction*>(object_of(function))->domain_set;
         return is_kind(domain, INTERVAL) || !is_finite(domain) ? domain : intern(domain);
     }
@@ -244,7 +248,7 @@ V range_set(V function) {
 
 V require_tuple(V value, u32 size) {
     if (is_function(value)) value = as_function(value);
-    if (!is_kind(value, SEQUENCE) || object_of(value)->size != size) fault("a tuple of another form");
+    if (!is_kind(value, SEQUENCE) || object_of(value)->size != size) fault("a value does not match its tuple pattern");
     return value;
 }
 
@@ -289,7 +293,7 @@ V append(V sequence, V item) {
     if (tag_of(sequence) == STRING && tag_of(item) == STRING) return joined_strings(sequence, item);
     Object* old = object_of(as_sequence(sequence));
     u64 sum = 0;
-    bool is_plain = (old->flags & (INTERNED | PLAIN)) && is_word_of_value(item);
+    bool is_plain = (old->flags & (INTERNED | PLAIN)) && is_canonical(item);
     if (old->flags & HASHED) sum = old->sum + place_term(old->size + 1, hash_of(item));
     Object* made = new_object(SEQUENCE, old->size + 1);
     copy_values(made->items(), old->items(), old->size);
@@ -316,20 +320,20 @@ V subsequence(V sequence, V low, V high) {
     i64 size = is_string ? string_length(sequence) : object_of(sequence)->size;
     i64 first = int_of(low), last = int_of(high);
     if (first > last) return is_string ? substring(sequence, 0, 0) : make_sequence(nullptr, 0);
-    if (first < 1 || last > size) fault("SubSeq beyond the sequence");
+    if (first < 1 || last > size) fault("a SubSeq index is out of range");
     if (is_string) return substring(sequence, u64(first) - 1, u64(last));
     return make_sequence(object_of(sequence)->items() + first - 1, u64(last - first) + 1);
 }
 
-// --- by rule ---------------------------------------------------------------------------------------------------------
+// --- lazy functions --------------------------------------------------------------------------------------------------
 
 struct MemoEntry {
     V argument;
     V value;
 };
 
-// A hash table of arguments and their values.
-struct Remembered {
+// The memo table of a lazy function: a hash table from arguments to values.
+struct FunctionMemo {
     u64 size;
     u64 capacity;
     MemoEntry* entries;
@@ -349,7 +353,7 @@ void init_lazy_function(LazyFunction* function, V domain_set) {
     function->memo = nullptr;
 }
 
-static MemoEntry* memo_entry(Remembered* memo, V argument) {
+static MemoEntry* memo_entry(FunctionMemo* memo, V argument) {
     u64 at = hash_of(argument) & (memo->capacity - 1);
     while (!is_unset(memo->entries[at].argument) && !equal_values(memo->entries[at].argument, argument))
         at = (at + 1) & (memo->capacity - 1);
@@ -363,14 +367,15 @@ static MemoEntry* new_entries(u64 capacity) {
 }
 
 static void remember(LazyFunction* function, V argument, V value) {
-    Remembered* memo = function->memo;
+    FunctionMemo* memo = function->memo;
     if (memo == nullptr) {
-        memo = function->memo = static_cast<Remembered*>(allocate(sizeof(Remembered)));
-        *memo = Remembered{0, 8, new_entries(8)};
+        memo = function->memo = static_cast<FunctionMemo*>(allocate(sizeof(FunctionMemo)));
+        *memo = FunctionMemo{0, 8, new_entries(8)};
     } else if (memo->size * 2 >= memo->capacity) {
-        Remembered larger{memo->size, memo->capacity * 2, new_entries(memo->capacity * 2)};
+        FunctionMemo larger{memo->size, memo->capacity * 2, new_entries(memo->capacity * 2)};
         for (u64 i = 0; i < memo->capacity; i++)
-            if (!is_unset(memo->entries[i].argument)) *memo_entry(&larger, memo->entries[i].argument) = memo->entries[i];
+            if (!is_unset(memo->entries[i].argument))
+                *memo_entry(&larger, memo->entries[i].argument) = memo->entries[i];
         *memo = larger;
     }
     *memo_entry(memo, argument) = MemoEntry{argument, value};
@@ -392,7 +397,7 @@ V apply_lazy(Object* object, V argument) {
         if (!is_unset(entry->argument)) return entry->value;
     }
     if (!(function->flags & PERMANENT)) return evaluate_rule(function, argument);
-    PermanentScope stays;  // what the function remembers must outlive the state at hand
+    PermanentScope permanent_scope;  // the memo entries must outlive the current state
     return evaluate_rule(function, intern(argument));
 }
 
@@ -407,7 +412,7 @@ V expand_function(V v) {
         function->expanded = made.object;
     };
     if (function->flags & PERMANENT) {
-        PermanentScope stays;
+        PermanentScope permanent_scope;
         expand();
     } else {
         expand();

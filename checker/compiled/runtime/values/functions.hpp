@@ -3,46 +3,47 @@
 
 #include "order.hpp"
 
-// The domain of functions that are no sequences, interned: equal domains are one object. Keys are in TLC's order.
+// The domain of a function that is not a sequence. Domains are interned, and their keys are in TLC's order.
 struct Domain {
     u32 size;
-    u32 number;      // tells domains apart in 32 bits
-    u8 lookup;       // how `find` works: see Lookup
-    u64 base;        // the least word of a key, where all are atoms of one kind
-    u64 places;      // BY_PLACE: `span`; else 0
-    u64 span;        // how many there are from there to the greatest
-    Object* set;     // the keys as a set
+    u32 number;   // a unique 32-bit identifier
+    u8 lookup;    // the Lookup strategy that `find_in` uses
+    u64 base;     // the word of the least key, if all keys are atoms of one kind
+    u64 places;   // equals `span` for BY_PLACE, otherwise 0
+    u64 span;     // the width of the key range, or the number of slots for BY_HASH
+    Object* set;  // the keys as a set
     const V* keys;
-    const u64* mixes;       // key_mix of each key
-    const u16* positions;   // BY_PLACE: offset -> position from 1; BY_HASH: slots, a power of two
-    const u64** permuted;   // the mixes under each permutation of the symmetry group, once asked for
+    const u64* mixes;      // key_mix of each key
+    const u16* positions;  // 1-based key positions, by offset (BY_PLACE) or by hash slot (BY_HASH)
+    const u64** permuted;  // cached `mixes` under each permutation of the symmetry group
 };
 
 enum Lookup : u8 { BY_PLACE, BY_RANGE, BY_HASH, BY_SEARCH };
 
-const Domain* domain_of(V set);  // of a set that is not 1..n; its elements must compare
-const Domain* domain_of_keys(const V* keys, u32 size);  // keys in order
+const Domain* domain_of(V set);  // The set must not be 1..n, and its elements must be comparable.
+const Domain* domain_of_keys(const V* keys, u32 size);  // The keys must be sorted.
 i64 search_domain(const Domain* domain, V key);
 
-// How far a key lies behind the least one. The difference of the tags moves to the top, so other kinds lie far outside.
+// Return a key's offset from the least key. The tag difference is rotated into the top bits, so a key of another kind
+// gets a huge offset.
 INLINED u64 offset_in(const Domain* domain, V key) {
     u64 difference = u64(key) - domain->base;
     return difference >> TAG_BITS | difference << (64 - TAG_BITS);
 }
 
-// The position of a key from 0, or -1.
+// Return the 0-based position of a key, or -1.
 INLINED i64 find_in(const Domain* domain, V key) {
     u64 offset = offset_in(domain, key);
     return LIKELY(offset < domain->places) ? i64(domain->positions[offset]) - 1 : search_domain(domain, key);
 }
 
-V expand_function(V function);  // a lazy function as an array; a fault for what is no function
+V expand_function(V function);  // Expand a lazy function into an array. Throw if the value is not a function.
 V apply_lazy(Object* function, V argument);
 i64 position_of_lazy(V function, V argument);
 [[noreturn]] COLD void not_a_function();
 [[noreturn]] COLD void outside_domain();
 
-// The position of an argument from 0, or -1; `function` is expanded.
+// Return the 0-based position of an argument in an expanded function, or -1.
 INLINED i64 position_of(V function, V argument) {
     Object* object = object_of(function);
     if (object->kind == SEQUENCE) {
@@ -56,7 +57,7 @@ V apply(V function, V argument);
 
 V apply(V function, i64 argument);
 
-// --- making ----------------------------------------------------------------------------------------------------------
+// --- construction ----------------------------------------------------------------------------------------------------
 
 inline Object* new_function(const Domain* domain) {
     Object* object = new_object(FUNCTION, domain->size);
@@ -65,9 +66,9 @@ inline Object* new_function(const Domain* domain) {
 }
 
 V make_sequence(const V* items, u64 size);
-V make_record(const Domain* domain, const V* items);  // items in the order of the domain
+V make_record(const Domain* domain, const V* items);  // `items` must be in the order of the domain's keys.
 
-// A function under construction over a set known only now.
+// Allocates a function over a set that is known only at run time. The caller fills in the values.
 struct FunctionBuilder {
     Object* object;
     const V* keys;
@@ -75,14 +76,15 @@ struct FunctionBuilder {
     explicit FunctionBuilder(V set);
 };
 
-V function_of_pairs(V* keys, V* values, u32 size);  // keys differ, in any order; sorts both
+// Build a function from distinct keys in any order. Sorts both arrays in place.
+V function_of_pairs(V* keys, V* values, u32 size);
 
-// The argument at a position; `function` is expanded.
+// Return the key at a position of an expanded function.
 inline V key_of(const Object* function, u32 position) {
     return function->kind == SEQUENCE ? integer(position + 1) : function->domain->keys[position];
 }
 
-// A function with the arguments of both; `combine` gives the value where both have one.
+// Return a function over the union of both domains. `combine` gives the value for keys that are in both.
 template <class F>
 V merged_functions(V a, V b, F combine) {
     Object *x = object_of(a), *y = object_of(b);
@@ -100,23 +102,25 @@ V merged_functions(V a, V b, F combine) {
     return function_of_pairs(keys, values, size);
 }
 
-// Whether the argument of an EXCEPT is in the domain; TLC's error where it cannot tell.
+// Return true if the argument of an EXCEPT is in the function's domain. Throw if TLC cannot decide this.
 bool is_updated(V function, V argument);
-bool is_sequence_updated(V function, V argument);      // of a sequence, not a function that happens to be empty
-V updated(V function, V argument, V item);             // `argument` is in the domain
-V updated(V function, V argument, V item, u32 hit);    // it may be outside, which marks that counter of coverage
-V with_item(V function, i64 position, V item);         // of a function that is expanded
+// Like `is_updated`, but for a sequence: throw if the argument is not an integer.
+bool is_sequence_updated(V function, V argument);
+V updated(V function, V argument, V item);  // EXCEPT; `argument` must be in the domain.
+// EXCEPT; if `argument` is outside the domain, set the coverage counter `hit` and return `function`.
+V updated(V function, V argument, V item, u32 hit);
+V with_item(V function, i64 position, V item);  // Replace one value of an expanded function.
 
 inline V as_function(V v) { return LIKELY(is_expanded_function(v)) ? v : expand_function(v); }
 
-V domain_set(V function);        // DOMAIN
+V domain_set(V function);  // DOMAIN
 V range_set(V function);
-V require_tuple(V value, u32 size);  // what a pattern <<x, y>> takes apart
+V require_tuple(V value, u32 size);  // Check that a value matches a tuple pattern such as <<x, y>>, and return it.
 
 // --- sequences -------------------------------------------------------------------------------------------------------
 
 V as_sequence(V v);
-V spelled(V v);  // a string is the sequence of its characters, as TLC has it in some operators
+V spelled(V v);  // Like `as_sequence`, but split a string into its characters, as some TLC operators do.
 i64 length_slow(V v);
 inline i64 length(V v) { return LIKELY(is_kind(v, SEQUENCE)) ? object_of(v)->size : length_slow(v); }
 V head(V sequence);
@@ -125,14 +129,14 @@ V append(V sequence, V item);
 V concatenate(V a, V b);
 V subsequence(V sequence, V low, V high);
 
-// --- by rule ---------------------------------------------------------------------------------------------------------
+// --- lazy functions --------------------------------------------------------------------------------------------------
 
-// A function that is evaluated argument by argument (recursive, or over an infinite set): closures in `item`.
-struct Remembered;
+// A lazy function is evaluated one argument at a time. It is used for recursive functions and infinite domains.
+struct FunctionMemo;
 struct LazyFunction : Object {
     V domain_set;
     V (*rule)(LazyFunction* self, V argument);
-    Remembered* memo;
+    FunctionMemo* memo;
 };
 
 template <class F>
@@ -145,7 +149,7 @@ struct LazyFunctionOf : LazyFunction {
 
 void init_lazy_function(LazyFunction* function, V domain_set);
 
-// `[x \in domain |-> …]` by rule; `body` takes the function itself and the argument.
+// Build `[x \in domain |-> …]` lazily. `body` takes the function itself and the argument.
 template <class F>
 V lazy_function(V domain_set, F body) {
     auto* function = static_cast<LazyFunctionOf<F>*>(allocate(sizeof(LazyFunctionOf<F>)));
@@ -157,7 +161,7 @@ V lazy_function(V domain_set, F body) {
 
 bool has_finite_domain(V domain_set);
 
-// The same of a function that does not apply itself: by rule only where its domain is infinite.
+// Build a non-recursive function. It is lazy only if its domain is infinite.
 template <class F>
 V function_over(V domain_set, F body) {
     if (UNLIKELY(!has_finite_domain(domain_set))) return lazy_function(domain_set, body);

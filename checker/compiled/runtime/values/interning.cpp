@@ -12,7 +12,7 @@
 
 // --- values ----------------------------------------------------------------------------------------------------------
 
-constexpr int SHARD_BITS = 5;  // few, so that each is large enough for huge pages
+constexpr int SHARD_BITS = 5;  // few shards, so that each is large enough for huge pages
 constexpr u64 FIRST_CAPACITY = 64;
 
 struct Slot {
@@ -20,16 +20,16 @@ struct Slot {
     Object* object;
 };
 
-// Slots of a shard. Whoever looks for a value takes no lock: slots are only filled, the hash before the object, and a
-// table that has become too small stays for those who still look into it.
+// The hash table of one shard. Readers take no lock: slots are never cleared, the hash is written before the object,
+// and an outgrown table stays allocated for threads that may still be reading it.
 struct Slots {
     u64 capacity;
     Slot slots[1];
 };
 
-// What is written whenever a value is added lies apart from what is read for each that is looked for.
+// The mutable state of a shard. It has its own cache line, away from the data that every lookup reads.
 struct alignas(64) Shard {
-    SpinLock lock;  // held to add
+    SpinLock lock;  // held while inserting
     u64 size;
 };
 
@@ -41,8 +41,8 @@ static Slots*& table_of(u64 hash) { return tables[hash >> (64 - SHARD_BITS)]; }
 
 static Object* object_in(const Slot& slot) { return __atomic_load_n(&slot.object, __ATOMIC_ACQUIRE); }
 
-// The object equal to `v`, or null; `at`: its slot, or the one that was empty. What was seen in a slot counts: another
-// worker may fill an empty one at any time, and with another value.
+// Return the interned object equal to `v`, or null. Set `at` to its slot, or to the empty slot that ended the probe. Do
+// not read that slot again: another worker may fill it with a different value at any time.
 static Object* find_in(Slots* table, V v, u64 hash, u64& at) {
     at = hash & (table->capacity - 1);
     for (;; at = (at + 1) & (table->capacity - 1)) {
@@ -78,7 +78,7 @@ static Object* find_interned(V v, u64 hash) {
 
 static Object* add_interned(Object* made, u64 hash) {
     Shard& shard = shards[hash >> (64 - SHARD_BITS)];
-    Holding held(shard.lock);
+    SpinGuard held(shard.lock);
     Slots*& table = table_of(hash);
     if (table == nullptr || shard.size * 4 >= table->capacity * 3) grow(table);
     u64 at;
@@ -93,7 +93,8 @@ static Object* add_interned(Object* made, u64 hash) {
 
 void prefetch_interned(V v) {
     u64 hash = hash_of(v);
-    if (Slots* table = __atomic_load_n(&table_of(hash), __ATOMIC_ACQUIRE)) fetch(&table->slots[hash & (table->capacity - 1)]);
+    if (Slots* table = __atomic_load_n(&table_of(hash), __ATOMIC_ACQUIRE))
+        prefetch_line(&table->slots[hash & (table->capacity - 1)]);
 }
 
 V interned_like(V v) {
@@ -102,12 +103,12 @@ V interned_like(V v) {
     return found == nullptr ? UNSET : value_of(found);
 }
 
-bool is_written_out(V v) {
+bool is_fully_explicit(V v) {
     if (!is_pointer(v) || is_interned(v)) return true;
     if (!is_explicit(v)) return false;
     const Object* object = object_of(v);
     for (u32 i = 0; i < object->size; i++)
-        if (!is_written_out(object->items()[i])) return false;
+        if (!is_fully_explicit(object->items()[i])) return false;
     return true;
 }
 
@@ -119,16 +120,17 @@ static V interned_if_possible(V v) {
     }
 }
 
-V written_out(V v) { return is_written_out(v) ? v : interned_if_possible(v); }
-V shared_constant(V v) { return is_written_out(v) ? interned_if_possible(v) : v; }
+V written_out(V v) { return is_fully_explicit(v) ? v : interned_if_possible(v); }
+V shared_constant(V v) { return is_fully_explicit(v) ? interned_if_possible(v) : v; }
 
-// Whether a set is `base` and one more element.
+// Return true if `set` consists of the elements of `base` plus `element`.
 static bool has_one_more(const Object* set, const Object* base, V element) {
     if (set->kind != SET || set->size != base->size + 1) return false;
     const V *items = set->items(), *others = base->items();
     u64 place = 0;
     while (place < base->size && same(items[place], others[place])) place++;
-    return same(items[place], element) && std::memcmp(items + place + 1, others + place, (base->size - place) * sizeof(V)) == 0;
+    return same(items[place], element) &&
+           std::memcmp(items + place + 1, others + place, (base->size - place) * sizeof(V)) == 0;
 }
 
 V interned_with_element(const Object* base, V element) {
@@ -144,14 +146,14 @@ V interned_with_element(const Object* base, V element) {
 }
 
 NOINLINE static V copied(Object* object, u64 hash) {
-    // The children first, since a fault must not leave half an object behind.
+    // Intern the children first, so that a fault cannot leave a half-built object behind.
     u32 size = object->size;
     V children[16];
     V* items = size <= 16 ? children : static_cast<V*>(std::malloc(size * sizeof(V)));
     for (u32 i = 0; i < size; i++) items[i] = intern(object->items()[i]);
     Object* made;
     {
-        PermanentScope stays;
+        PermanentScope permanent_scope;
         u64* place = static_cast<u64*>(allocate(sizeof(u64) + sizeof(Object) + size * sizeof(V)));
         *place = 0;
         made = reinterpret_cast<Object*>(place + 1);
@@ -169,7 +171,7 @@ NOINLINE static V copied(Object* object, u64 hash) {
 
 V intern_slow(V v) {
     if (is_set(v)) {
-        if (!is_kind(v, SET) && !is_finite(v)) fault("an infinite set in a state");
+        if (!is_kind(v, SET) && !is_finite(v)) fault("a state contains an infinite set");
         Object* set = explicit_set(v);
         require_comparable(set);
         v = value_of(set);
@@ -183,26 +185,27 @@ V intern_slow(V v) {
     return copied(object_of(v), hash);
 }
 
-// --- what waits ------------------------------------------------------------------------------------------------------
+// --- deferred interning ----------------------------------------------------------------------------------------------
 
-__thread bool interns_later;
+__thread bool defers_interning;
 static __thread Arena waiting;
 
-// Parts whose interning may cause a fault are interned now. The others are copied, since the arena is reset meanwhile.
-V wait_to_intern(V v) {
+// Copy a value for later interning, because the scratch arena is reset in the meantime. Parts whose interning could
+// fail are interned at once.
+V defer_interning(V v) {
     const Object* object = object_of(v);
-    if (!interns_later || object->kind > FUNCTION || (object->flags & UNORDERED)) return intern_slow(v);
+    if (!defers_interning || object->kind > FUNCTION || (object->flags & UNORDERED)) return intern_slow(v);
     Object* copy = static_cast<Object*>(allocate_in(waiting, sizeof(Object) + object->size * sizeof(V)));
     *copy = *object;
     copy->flags &= u8(~PERMANENT);
     if (object->flags & PLAIN)
         copy_values(copy->items(), object->items(), object->size);
     else
-        for (u32 i = 0; i < object->size; i++) copy->items()[i] = interned_later(object->items()[i]);
+        for (u32 i = 0; i < object->size; i++) copy->items()[i] = intern_or_defer(object->items()[i]);
     return value_of(copy);
 }
 
-void stop_waiting() {
+void release_deferred() {
     if (waiting.current != nullptr) reset(waiting);
 }
 
@@ -214,7 +217,7 @@ constexpr u64 MAX_PLACES = 1024;
 
 template <class T>
 static T* permanent_array(u64 count) {
-    PermanentScope stays;
+    PermanentScope permanent_scope;
     return static_cast<T*>(allocate(count * sizeof(T)));
 }
 
@@ -288,7 +291,7 @@ const Domain* domain_of(V set) {
     const Domain* known = __atomic_load_n(&keys->domain, __ATOMIC_ACQUIRE);
     if (LIKELY(known != nullptr)) return known;
     Domain* made = make_domain(keys);
-    Holding held(domain_lock);
+    SpinGuard held(domain_lock);
     if (keys->domain != nullptr) return keys->domain;
     made->number = ++domain_count;
     __atomic_store_n(&keys->domain, made, __ATOMIC_RELEASE);
@@ -303,16 +306,16 @@ const Domain* domain_of_keys(const V* keys, u32 size) {
 
 // --- strings and model values ----------------------------------------------------------------------------------------
 
-constexpr u64 PAGE_OF_NAMES = 1 << 12, MOST_PAGES = 1 << 16;
+constexpr u64 PAGE_OF_NAMES = 1 << 12, MAX_PAGES = 1 << 16;
 static SpinLock name_lock;
-static Name* pages[MOST_PAGES];
+static Name* pages[MAX_PAGES];
 static u64 name_count, start_count;
-static u32* name_slots;  // by hash, place + 1
+static u32* name_slots;  // a hash table of name indices plus one
 static u64 name_capacity;
 
 static void add_name(const Name& name) {
     u64 page = name_count / PAGE_OF_NAMES;
-    if (page == MOST_PAGES) throw Fault{FaultKind::MEMORY, "too many different strings"};
+    if (page == MAX_PAGES) throw Fault{FaultKind::MEMORY, "too many different strings"};
     if (pages[page] == nullptr) pages[page] = static_cast<Name*>(zeroed(PAGE_OF_NAMES * sizeof(Name)));
     pages[page][name_count++ % PAGE_OF_NAMES] = name;
 }
@@ -329,7 +332,7 @@ u64 made_names() { return name_count - start_count; }
 static Name name_at(u64 place) { return pages[place / PAGE_OF_NAMES][place % PAGE_OF_NAMES]; }
 Name name_of(V atom) { return name_at(place_of(atom)); }
 
-// The slot of a name, or the empty one that it would take.
+// Return the slot that holds a name, or the empty slot where it belongs.
 static u32& slot_of(const char* text, u64 size) {
     u64 hash = FUNCTION_SALT;
     for (u64 i = 0; i < size; i++) hash = (hash ^ u8(text[i])) * SET_SALT;
@@ -353,12 +356,12 @@ static void make_room_for_name() {
 }
 
 V string_of(const char* text, u64 size) {
-    Holding held(name_lock);
+    SpinGuard held(name_lock);
     make_room_for_name();
     u32& slot = slot_of(text, size);
     if (slot == 0) {
-        // Strings are ordered by their creation, and only an ordered search creates them in TLC's order.
-        if (!is_ordered()) give_up(Fault{FaultKind::STRING, "a new string"});
+        // TLC orders strings by creation time. Only an ordered search creates them in the same order as TLC.
+        if (!is_ordered()) exit_with_fault(Fault{FaultKind::STRING, "a new string"});
         char* copy = static_cast<char*>(std::malloc(size + 1));
         std::memcpy(copy, text, size);
         add_name(Name{copy, size});

@@ -1,50 +1,53 @@
-// One object for each value that occurs in a state, and one word for each string: shared by all workers.
+// Interning: one object for each value that occurs in a state, and one word for each string, shared by all workers.
 #pragma once
 
 #include "value.hpp"
 
 V intern_slow(V v);
 
-V interned_like(V v);  // the interned value equal to one held as an array, or UNSET where there is none
+V interned_like(V v);  // Return the interned value that equals an explicit value, or UNSET if there is none.
 
-// Whether no set or function in a value is held by rule, at any depth. Operators tell `[a: {1}, b: {}]` from `{}`, which are
-// equal: an interned value, which is written out, stands in only for what is so too.
-bool is_written_out(V v);
-V written_out(V v);  // the value that stands for all that are equal; `v` itself where a part of it is infinite
-V shared_constant(V v);  // a constant that the search has built, interned where that changes nothing
+// Return true if a value contains no lazy set or function at any depth. Only such a value may be replaced by its
+// interned copy, because some operators distinguish `[a: {1}, b: {}]` from the equal `{}`.
+bool is_fully_explicit(V v);
+V written_out(V v);  // Expand all lazy parts of a value. Return `v` unchanged if that fails, as for an infinite part.
+V shared_constant(V v);  // Intern a computed constant, unless that could change how operators treat it.
 
-inline V interned_where_known(V v) {
+inline V interned_if_known(V v) {
     V known = interned_like(v);
-    return is_unset(known) || !is_written_out(v) ? v : known;
+    return is_unset(known) || !is_fully_explicit(v) ? v : known;
 }
 
-// The one value equal to `v` that may be compared by address and that stays. Lazy values are expanded.
+// Return the unique, permanent value that equals `v`. It can be compared by address. Lazy values are expanded.
 inline V intern(V v) {
     if (!is_pointer(v) || LIKELY(is_interned(v))) return v;
     return intern_slow(v);
 }
 
-V interned_with_element(const Object* base, V element);  // an interned set with one more element, or UNSET
-void prefetch_interned(V v);                             // before `intern`
+// Look up the interned set `base \cup {element}`. Return UNSET if there is none.
+V interned_with_element(const Object* base, V element);
+void prefetch_interned(V v);  // Prefetch the table slot that `intern` will read.
 
-// Whether objects are looked for only where that is sure to be needed: components of successors are hashed first.
-extern __thread bool interns_later;
+// While this is set, successors are hashed first and their values are interned only if the state turns out to be
+// needed.
+extern __thread bool defers_interning;
 
-extern __thread u64 interned_count;  // objects that this worker has added
+extern __thread u64 interned_count;  // the number of objects that this worker has interned
 
-V wait_to_intern(V v);
+V defer_interning(V v);
 
-// A component of a successor: interned, or, while `interns_later`, an object that waits, which `intern` takes.
-inline V interned_later(V v) {
+// Intern a successor's component. While `defers_interning` is set, return a temporary copy to pass to `intern` later.
+inline V intern_or_defer(V v) {
     if (!is_pointer(v) || LIKELY(is_interned(v))) return v;
-    return wait_to_intern(v);
+    return defer_interning(v);
 }
-void stop_waiting();  // of the calling worker: all that waits may go
+void release_deferred();  // Free the calling worker's temporary copies.
 
-inline bool is_word_of_value(V v) { return !is_pointer(v) || is_interned(v); }  // whether it is found by its word
+// Return true for an atom or an interned object. Two such values are equal exactly if their words are.
+inline bool is_canonical(V v) { return !is_pointer(v) || is_interned(v); }
 
-// What is kept before an interned object, 0 at first: what a symmetry group makes of it, its hash under each permutation;
-// without one a second hash. See fingerprints.cpp.
+// The word before an interned object, initially 0, is a cache for search/fingerprints.cpp. Under SYMMETRY it points to
+// the object's hashes under all permutations. Otherwise it holds a second hash.
 inline u64*& permuted_hashes(Object* object) { return reinterpret_cast<u64**>(object)[-1]; }
 inline u64& second_hash_of(Object* object) { return reinterpret_cast<u64*>(object)[-1]; }
 
@@ -55,12 +58,13 @@ struct Name {
     u64 size;
 };
 
-void start_names(const Name* names, u64 count, const char* types);  // those known at compile time, in TLC's order
+// Register the names known at compile time, in TLC's order.
+void start_names(const Name* names, u64 count, const char* types);
 Name name_of(V atom);
-u64 known_names();  // how many there were at the start
-u64 made_names();   // how many came since then
+u64 known_names();  // the number of names known at compile time
+u64 made_names();   // the number of strings created at run time
 V string_of(const char* text, u64 size);
 
-i64 string_length(V string);  // in characters
-V substring(V string, u64 first, u64 last);  // by character
+i64 string_length(V string);                 // in characters
+V substring(V string, u64 first, u64 last);  // `first` and `last` count characters, not bytes
 V joined_strings(V a, V b);

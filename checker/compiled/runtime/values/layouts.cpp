@@ -1,15 +1,17 @@
-// Values to codes and back.
+// Encodes values into packed codes, and decodes them.
 #include "layouts.hpp"
 
 #include "library.hpp"
 #include "specification.hpp"
 
-[[noreturn]] COLD void encoding_overflow() { give_up(Fault{FaultKind::LAYOUT, "a value that its layout has no code for"}); }
+[[noreturn]] COLD void encoding_overflow() {
+    exit_with_fault(Fault{FaultKind::LAYOUT, "a value does not fit its packed layout"});
+}
 
-// --- making ----------------------------------------------------------------------------------------------------------
+// --- construction ----------------------------------------------------------------------------------------------------
 
 static u64 made = 0;
-constexpr u64 TABLE_BITS = 16;  // up to which what has been decoded is kept in a table
+constexpr u64 TABLE_BITS = 16;  // layouts of up to this many bits cache every decoded value
 
 static u8 bits_for(u64 count) { return count <= 1 ? 0 : u8(64 - __builtin_clzll(count - 1)); }
 
@@ -19,17 +21,17 @@ static void begin(Layout& layout, Form form, u64 bits) {
     layout.number = ++made;
 }
 
-void make_booleans(Layout& layout) { begin(layout, Form::TRUTHS, 1); }
+void make_booleans(Layout& layout) { begin(layout, Form::BOOLEAN, 1); }
 
 void make_numbers(Layout& layout, i64 low, u64 count) {
-    begin(layout, Form::NUMBERS, bits_for(count));
+    begin(layout, Form::RANGE, bits_for(count));
     layout.low = low;
     layout.count = count;
 }
 
 void make_enumeration(Layout& layout, V values) {
     const Object* list = object_of(as_function(values));
-    begin(layout, Form::VALUES, bits_for(list->size));
+    begin(layout, Form::ENUMERATION, bits_for(list->size));
     layout.size = list->size;
     layout.values = static_cast<V*>(zeroed(list->size * sizeof(V)));
     u64 slots = 4;
@@ -51,8 +53,8 @@ static void begin_compound(Layout& layout, Form form, u64 bits) {
 }
 
 void make_bit_set(Layout& layout, const Layout& element) {
-    u64 count = element.form == Form::NUMBERS ? element.count : element.size;
-    begin_compound(layout, Form::MASK, count);
+    u64 count = element.form == Form::RANGE ? element.count : element.size;
+    begin_compound(layout, Form::BIT_SET, count);
     layout.size = u32(count);
     layout.element = &element;
 }
@@ -70,13 +72,13 @@ void make_array(Layout& layout, V keys, const Layout* const* parts, u32 size) {
 
 // --- decoding --------------------------------------------------------------------------------------------------------
 
-// One worker's: what codes of many bits were decoded to last.
+// An entry of the per-worker cache of decoded values, used for layouts wider than TABLE_BITS.
 struct Decoded {
     u64 layout;
     u64 code;
     V value;
 };
-constexpr u64 KEPT = 1 << 12;
+constexpr u64 CACHE_SIZE = 1 << 12;
 static __thread Decoded* decoded;
 
 static void add_elements(Collector& found, const Layout& layout, u64 mask, u64 first) {
@@ -84,7 +86,7 @@ static void add_elements(Collector& found, const Layout& layout, u64 mask, u64 f
 }
 
 NOINLINE static V decode(const Layout& layout, u64 code) {
-    if (layout.form == Form::MASK) {
+    if (layout.form == Form::BIT_SET) {
         Collector found;
         add_elements(found, layout, code, 0);
         return intern(found.set());
@@ -99,9 +101,9 @@ NOINLINE static V decode(const Layout& layout, u64 code) {
 }
 
 V unpacked(const Layout& layout, u64 code) {
-    if (layout.form == Form::TRUTHS) return boolean(code);
-    if (layout.form == Form::NUMBERS) return integer(layout.low + i64(code));
-    if (layout.form == Form::VALUES) return layout.values[code];
+    if (layout.form == Form::BOOLEAN) return boolean(code);
+    if (layout.form == Form::RANGE) return integer(layout.low + i64(code));
+    if (layout.form == Form::ENUMERATION) return layout.values[code];
     if (layout.values != nullptr) {
         u64* entry = reinterpret_cast<u64*>(&layout.values[code]);
         u64 known = __atomic_load_n(entry, __ATOMIC_ACQUIRE);
@@ -110,8 +112,8 @@ V unpacked(const Layout& layout, u64 code) {
         __atomic_store_n(entry, u64(value), __ATOMIC_RELEASE);
         return value;
     }
-    if (UNLIKELY(decoded == nullptr)) decoded = static_cast<Decoded*>(zeroed(KEPT * sizeof(Decoded)));
-    Decoded& kept = decoded[((code ^ layout.number << 50) * 0x9e3779b97f4a7c15u >> 40) & (KEPT - 1)];
+    if (UNLIKELY(decoded == nullptr)) decoded = static_cast<Decoded*>(zeroed(CACHE_SIZE * sizeof(Decoded)));
+    Decoded& kept = decoded[((code ^ layout.number << 50) * 0x9e3779b97f4a7c15u >> 40) & (CACHE_SIZE - 1)];
     if (kept.layout != layout.number || kept.code != code) {
         V value = decode(layout, code);
         kept = Decoded{layout.number, code, value};
@@ -121,20 +123,21 @@ V unpacked(const Layout& layout, u64 code) {
 
 static u32 words_of(const Layout& mask) { return u32((mask.size + WORD_BITS - 1) / WORD_BITS); }
 
-// The same for masks of some words.
+// An entry of the per-worker cache of decoded multi-word bit sets.
 struct DecodedWords {
     u64 layout;
-    u64 words[MOST_WORDS];
+    u64 words[MAX_WORDS];
     V value;
 };
 static __thread DecodedWords* decoded_words;
 
 V unpacked_words(const Layout& layout, const u64* words) {
-    if (UNLIKELY(decoded_words == nullptr)) decoded_words = static_cast<DecodedWords*>(zeroed(KEPT * sizeof(DecodedWords)));
+    if (UNLIKELY(decoded_words == nullptr))
+        decoded_words = static_cast<DecodedWords*>(zeroed(CACHE_SIZE * sizeof(DecodedWords)));
     u32 count = words_of(layout);
     u64 hash = layout.number;
     for (u32 i = 0; i < count; i++) hash = (hash ^ words[i]) * 0x9e3779b97f4a7c15u;
-    DecodedWords& kept = decoded_words[(hash >> 40) & (KEPT - 1)];
+    DecodedWords& kept = decoded_words[(hash >> 40) & (CACHE_SIZE - 1)];
     if (kept.layout != layout.number || std::memcmp(kept.words, words, count * sizeof(u64)) != 0) {
         Collector found;
         for (u32 i = 0; i < count; i++) add_elements(found, layout, words[i], i * WORD_BITS);
@@ -151,14 +154,14 @@ V value_of_component(u32 variable, const V* component) {
     if (layout == nullptr) return *component;
     u32 count = SPECIFICATION.starts[variable + 1] - SPECIFICATION.starts[variable];
     if (count == 1) return unpacked(*layout, code_of(*component));
-    u64 words[MOST_WORDS];
+    u64 words[MAX_WORDS];
     for (u32 i = 0; i < count; i++) words[i] = code_of(component[i]);
     return unpacked_words(*layout, words);
 }
 
 // --- encoding --------------------------------------------------------------------------------------------------------
 
-bool write_mask(const Layout& layout, V v, u64* words) {
+bool write_bit_set(const Layout& layout, V v, u64* words) {
     if (!is_set(v) || !is_finite(v)) return false;
     std::memset(words, 0, words_of(layout) * sizeof(u64));
     const Object* set = explicit_set(v);
@@ -172,7 +175,7 @@ bool write_mask(const Layout& layout, V v, u64* words) {
 
 NOINLINE static i64 code_of_set(const Layout& layout, V v) {
     u64 mask = 0;
-    return write_mask(layout, v, &mask) ? i64(mask) : -1;
+    return write_bit_set(layout, v, &mask) ? i64(mask) : -1;
 }
 
 NOINLINE static i64 code_of_function(const Layout& layout, V v) {
@@ -191,7 +194,7 @@ NOINLINE static i64 code_of_function(const Layout& layout, V v) {
     return i64(code);
 }
 
-static V by_word(V v) {
+static V canonical_or_unset(V v) {
     if (is_interned(v)) return v;
     if (is_explicit(v)) return interned_like(v);
     if (is_set(v) && !is_finite(v)) return UNSET;
@@ -200,19 +203,19 @@ static V by_word(V v) {
 
 i64 code_in(const Layout& layout, V v) {
     switch (layout.form) {
-        case Form::TRUTHS: return tag_of(v) == BOOL ? i64(bool_of(v)) : -1;
-        case Form::NUMBERS: {
+        case Form::BOOLEAN: return tag_of(v) == BOOL ? i64(bool_of(v)) : -1;
+        case Form::RANGE: {
             u64 code = u64(int_of(v)) - u64(layout.low);
             return is_int(v) && code < layout.count ? i64(code) : -1;
         }
-        case Form::VALUES: {
-            if (is_pointer(v)) v = by_word(v);
+        case Form::ENUMERATION: {
+            if (is_pointer(v)) v = canonical_or_unset(v);
             for (u64 at = (u64(v) * 0x9e3779b97f4a7c15u >> 32) & layout.mask;; at = (at + 1) & layout.mask) {
                 if (layout.codes[at].word == u64(UNSET)) return -1;
                 if (layout.codes[at].word == u64(v)) return i64(layout.codes[at].code);
             }
         }
-        case Form::MASK: return code_of_set(layout, v);
+        case Form::BIT_SET: return code_of_set(layout, v);
         default: return code_of_function(layout, v);
     }
 }
@@ -250,7 +253,7 @@ u64 place_or_fault(const Layout& layout, u64 code, V key) {
     return u64(place);
 }
 
-// --- masks -----------------------------------------------------------------------------------------------------------
+// --- bit sets --------------------------------------------------------------------------------------------------------
 
 bool is_in_bit_set(const Layout& layout, u64 mask, V v) {
     i64 code = code_in(*layout.element, v);

@@ -1,7 +1,7 @@
-// Components of states that are held as one word: values numbered from 0, in fields of a few bits (`compiled/layouts.py`).
+// Packed layouts: the value of a variable is encoded as a small integer, or as bit fields of such integers.
 //
-// The word of such a component is its code with the tag PACKED. It is no value: it means one by the layout of its
-// variable alone, which is what generated code goes by. Codes of equal values are equal.
+// A packed state word is that code with the tag PACKED. It is not a TLA+ value: it has a meaning only together with its
+// variable's layout, which the code generator chooses. Equal values have equal codes.
 #pragma once
 
 #include "bits.hpp"
@@ -9,7 +9,7 @@
 #include "interning.hpp"
 #include "sets.hpp"
 
-enum class Form : u8 { TRUTHS, NUMBERS, VALUES, MASK, ARRAY };
+enum class Form : u8 { BOOLEAN, RANGE, ENUMERATION, BIT_SET, ARRAY };
 
 struct Code {
     u64 word;
@@ -18,37 +18,38 @@ struct Code {
 
 struct Layout {
     Form form;
-    u8 bits;            // of a code
-    u32 size;           // of VALUES, of ARRAY: how many
-    i64 low;            // of NUMBERS: the lowest
-    u64 count;          // of NUMBERS: how many
-    V* values;          // VALUES: by code; MASK and ARRAY of few bits: what has been decoded
-    Code* codes;        // VALUES: by the word of a value, open addressing
-    u64 mask;           // of `codes`
-    const Layout* element;       // MASK
-    const Layout* const* parts;  // ARRAY
-    const Domain* domain;        // ARRAY: null for tuples
-    V keys;                      // ARRAY
-    u64 number;                  // tells layouts apart
+    u8 bits;                     // the width of a code
+    u32 size;                    // the number of values (ENUMERATION), possible elements (BIT_SET) or parts (ARRAY)
+    i64 low;                     // RANGE: the lowest integer
+    u64 count;                   // RANGE: the number of integers
+    V* values;                   // ENUMERATION: the values by code. Small BIT_SET or ARRAY: a cache of decoded values.
+    Code* codes;                 // ENUMERATION: an open-addressing table from value words to codes
+    u64 mask;                    // the size of `codes` minus one
+    const Layout* element;       // BIT_SET: the layout of the elements
+    const Layout* const* parts;  // ARRAY: the layout of each part
+    const Domain* domain;        // ARRAY: the domain, or null for a tuple
+    V keys;                      // ARRAY: the domain as a set
+    u64 number;                  // a unique identifier
 };
 
-SMALL V packed(u64 code) { return V{(code << TAG_BITS) | PACKED}; }
-SMALL u64 code_of(V component) { return u64(component) >> TAG_BITS; }
+INLINED V packed(u64 code) { return V{(code << TAG_BITS) | PACKED}; }
+INLINED u64 code_of(V component) { return u64(component) >> TAG_BITS; }
 
-// A component, and the code of one, where the state may be one that is being made.
+// Read a component of a partly built state. Throw if its variable is not assigned yet.
 inline V given(V component) {
     if (UNLIKELY(is_unset(component))) unassigned();
     return component;
 }
 inline u64 code_of_given(V component) { return code_of(given(component)); }
 
-[[noreturn]] COLD void encoding_overflow();  // a value that its layout has no code for: the search ends, to be made without layouts
+// End the search because a value has no code in its layout. The host then restarts it without packed layouts.
+[[noreturn]] COLD void encoding_overflow();
 
-V unpacked(const Layout& layout, u64 code);  // the value of a code
-i64 code_in(const Layout& layout, V v);      // the code of a value, or -1
-u64 encode(const Layout& layout, V v);        // the same, where -1 is a misfit
+V unpacked(const Layout& layout, u64 code);  // Decode a code into a value.
+i64 code_in(const Layout& layout, V v);      // Return the code of a value, or -1.
+u64 encode(const Layout& layout, V v);       // Return the code of a value, or call `encoding_overflow`.
 
-SMALL u64 encode_number(i64 number, i64 low, u64 count) {
+INLINED u64 encode_number(i64 number, i64 low, u64 count) {
     u64 code = u64(number) - u64(low);
     if (UNLIKELY(code >= count)) encoding_overflow();
     return code;
@@ -56,72 +57,77 @@ SMALL u64 encode_number(i64 number, i64 low, u64 count) {
 
 // --- arrays ----------------------------------------------------------------------------------------------------------
 
-// The place of a key from 0, or -1.
+// Return the 0-based position of a key in an ARRAY layout, or -1.
 i64 place_of_key(const Layout& layout, V key);
 
-[[noreturn]] COLD void no_place(const Layout& layout, u64 code, V key);  // a fault, that of an application
-COLD void no_place_to_change(const Layout& layout, u64 code, V key);     // the same of EXCEPT, which may be none
+// Throw the fault for applying a packed function to a key outside its domain.
+[[noreturn]] COLD void no_place(const Layout& layout, u64 code, V key);
+// Handle an EXCEPT with a key outside the domain: throw only if TLC would report an error.
+COLD void no_place_to_change(const Layout& layout, u64 code, V key);
 
 u64 place_or_fault(const Layout& layout, u64 code, V key);
 
-// The same where the keys are so many integers from the lowest on.
-SMALL i64 place_in_range(i64 key, i64 low, u64 size) { return u64(key) - u64(low) < size ? key - low : -1; }
-SMALL u64 place_in_range_or_fault(const Layout& layout, u64 code, i64 key, i64 low, u64 size) {
+// Return the 0-based position of a key among `size` consecutive integers from `low`, or -1.
+INLINED i64 place_in_range(i64 key, i64 low, u64 size) { return u64(key) - u64(low) < size ? key - low : -1; }
+INLINED u64 place_in_range_or_fault(const Layout& layout, u64 code, i64 key, i64 low, u64 size) {
     if (UNLIKELY(u64(key) - u64(low) >= size)) no_place(layout, code, integer(key));
     return u64(key) - u64(low);
 }
 
-// --- values that are listed ------------------------------------------------------------------------------------------
+// --- enumerations ----------------------------------------------------------------------------------------------------
 
-constexpr u8 NO_CODE = 255;                    // in a table, where there is nothing
-constexpr i64 NO_NUMBER = i64(u64(1) << 63);  // the same in one of numbers
+constexpr u8 NO_CODE = 255;                   // marks a missing entry in a table of codes
+constexpr i64 NO_NUMBER = i64(u64(1) << 63);  // marks a missing entry in a table of integers
 
-// The code of an element that is put together, from a table by the place that its fields give, or NO_CODE.
-SMALL u64 element_at(const u8* table, u64 place, u64 places) { return place < places ? table[place] : NO_CODE; }
+// Return the code of a record or tuple from a table indexed by its combined field codes, or NO_CODE.
+INLINED u64 element_at(const u8* table, u64 place, u64 places) { return place < places ? table[place] : NO_CODE; }
 
-SMALL u64 checked_code(u64 code) {
+INLINED u64 checked_code(u64 code) {
     if (UNLIKELY(code == NO_CODE)) encoding_overflow();
     return code;
 }
 
-// The code of a value that is listed, or how many are.
+// Return the code of an enumerated value, or the size of the enumeration if the value is not in it.
 inline u64 code_or_last(const Layout& layout, V v) {
     i64 code = code_in(layout, v);
     return code < 0 ? layout.size : u64(code);
 }
 
-SMALL u64 with_field(u64 code, u64 shift, u64 ones, u64 field) { return (code & ~(ones << shift)) | (field << shift); }
+INLINED u64 with_field(u64 code, u64 shift, u64 ones, u64 field) {
+    return (code & ~(ones << shift)) | (field << shift);
+}
 
-// --- masks -----------------------------------------------------------------------------------------------------------
+// --- bit sets --------------------------------------------------------------------------------------------------------
 
-// `v \in set`, as `member` has it.
+// Evaluate `v \in set` for a bit set, with the same errors as `member`.
 bool is_in_bit_set(const Layout& layout, u64 mask, V v);
 
-// The element as a mask; nothing where it is none, but a fault where TLC does not compare it with those of `mask`.
+// Return the bit of an element, or 0 if it has no code. Throw if TLC cannot compare it with the elements of `mask`.
 u64 bit_of(const Layout& layout, u64 mask, V v);
 
-// --- masks of some words ---------------------------------------------------------------------------------------------
+// --- multi-word bit sets ---------------------------------------------------------------------------------------------
 
-// The component of a state that begins there.
+// Load the bit set that starts at the given state word.
 template <u32 N>
-SMALL Bits<N> bits_at(const V* component) EACH_WORD(code_of(component[i]))
+INLINED Bits<N> bits_at(const V* component) EACH_WORD(code_of(component[i]))
 template <u32 N>
-SMALL Bits<N> bits_given(const V* component) {  // where the state may be one that is being made
+INLINED Bits<N> bits_given(const V* component) {  // Like `bits_at`, but throw if the variable is not assigned yet.
     if (UNLIKELY(is_unset(component[0]))) unassigned();
     return bits_at<N>(component);
 }
 template <u32 N>
-SMALL V word_of(const Bits<N>& mask, u32 word) { return packed(mask.words[word]); }
+INLINED V word_of(const Bits<N>& mask, u32 word) { return packed(mask.words[word]); }
 
 V unpacked_words(const Layout& layout, const u64* words);
 template <u32 N>
 inline V unpacked(const Layout& layout, const Bits<N>& mask) { return unpacked_words(layout, mask.words); }
 
-bool write_mask(const Layout& layout, V v, u64* words);  // whether it has a code
+// Encode a set into `words`. Return false if it has no code.
+bool write_bit_set(const Layout& layout, V v, u64* words);
 template <u32 N>
 inline Bits<N> encode_bits(const Layout& layout, V v) {
     Bits<N> mask;
-    if (UNLIKELY(!write_mask(layout, v, mask.words))) encoding_overflow();
+    if (UNLIKELY(!write_bit_set(layout, v, mask.words))) encoding_overflow();
     return mask;
 }
 
@@ -138,13 +144,13 @@ inline Bits<N> bit_of(const Layout& layout, const Bits<N>& mask, V v) {
     return bit_in<N>(u64(code));
 }
 
-// --- making ----------------------------------------------------------------------------------------------------------
+// --- construction ----------------------------------------------------------------------------------------------------
 
 void make_booleans(Layout& layout);
 void make_numbers(Layout& layout, i64 low, u64 count);
-void make_enumeration(Layout& layout, V values);  // a sequence
+void make_enumeration(Layout& layout, V values);  // `values` is a sequence
 void make_bit_set(Layout& layout, const Layout& element);
 void make_array(Layout& layout, V keys, const Layout* const* parts, u32 size);
 
-// The value of a component of a state, given its first word.
+// Return the value of a variable, given a pointer to its first state word.
 V value_of_component(u32 variable, const V* component);

@@ -1,10 +1,10 @@
-// Sets known by their rule: membership without expanding, sizes by arithmetic, and their elements in TLC's order.
+// Lazy sets: membership without expansion, cardinality by arithmetic, and enumeration in TLC's order.
 #include <algorithm>
 
 #include "interning.hpp"
 #include "subsets.hpp"
 
-// --- making ----------------------------------------------------------------------------------------------------------
+// --- construction ----------------------------------------------------------------------------------------------------
 
 static V lazy_set(Kind kind, u64 size, const V* parts) {
     Object* made = new_object(kind, size);
@@ -62,9 +62,10 @@ void init_filtered_set(FilteredSet* set, V source) {
 
 // --- membership ------------------------------------------------------------------------------------------------------
 
-[[noreturn]] COLD static void ill_typed() { fault("cannot tell whether a value is an element of a set of another kind"); }
+[[noreturn]] COLD static void ill_typed() { fault("cannot test membership in a set of values of a different kind"); }
 
-// A function that may be an element; UNSET for a model value, which is none.
+// Prepare a value for a membership test in a set of functions. Return UNSET for an untyped model value, which is never
+// a member, and throw for any other non-function.
 static V as_member_function(V value) {
     if (is_function(value)) return as_function(value);
     if (is_untyped_model(value)) return UNSET;
@@ -85,7 +86,7 @@ static bool each_member(V function, const V* sets) {
     return true;
 }
 
-// Of a function that is no element, by its domain: TLC finds that out where the domain is of that kind.
+// Return false for a function with the wrong domain. Like TLC, throw if one of its keys does not have the tag `tag`.
 static bool differs_in_domain(V function, u64 tag) {
     const Object* object = object_of(function);
     bool is_sequence = object->kind == SEQUENCE;
@@ -115,7 +116,8 @@ static bool member_of_functions(V value, Object* set) {
             return differs_in_domain(function, STRING);
         }
         case PRODUCT:
-            if (is_kind(function, SEQUENCE) && object_of(function)->size == set->size) return each_member(function, parts);
+            if (is_kind(function, SEQUENCE) && object_of(function)->size == set->size)
+                return each_member(function, parts);
             return differs_in_domain(function, INT);
         case SEQUENCES: return member_of_sequences(function, parts[0]);
         default:
@@ -131,7 +133,7 @@ static bool member_of_subsets(V value, V base) {
     return is_subset(value, base);
 }
 
-// The sets that UNION unites, in order.
+// Return an iterator over the operand sets of a lazy UNION. Throw if one of them is not a set.
 static Each united_sets(const Object* set) {
     Each all(value_of(explicit_set(set->items()[0])));
     for (const V* at = all.at; at != all.end; at++)
@@ -151,7 +153,7 @@ static bool member_of_united(V value, const Object* set) {
 static bool member_of_combined(V value, Object* set) {
     V a = set->items()[0], b = set->items()[1];
     switch (set->detail) {
-        case UNION:  // TLC looks first into the one that is written out
+        case UNION:  // TLC tests the explicit operand first
             return is_reducible(b) ? member(value, b) || member(value, a) : member(value, a) || member(value, b);
         case INTERSECTION: return member(value, a) && member(value, b);
         default: return member(value, a) && !member(value, b);
@@ -180,7 +182,8 @@ bool member_of_lazy(V value, Object* set) {
 
 // --- sizes -----------------------------------------------------------------------------------------------------------
 
-// Whether the combinations of elements can be enumerated. As in TLC, an empty set ends that: `{} \X Nat = {}`.
+// Return true if a product of sets can be enumerated. As in TLC, an empty factor hides later infinite ones: `{} \X Nat
+// = {}`.
 static bool is_finite_product(const V* sets, u64 count) {
     for (u64 i = 0; i < count; i++) {
         if (is_finite(sets[i])) continue;
@@ -220,7 +223,7 @@ static bool all_finite(const V* sets, u64 count) {
     return true;
 }
 
-[[noreturn]] COLD static void undecided() { fault("cannot tell whether a part of an infinite set is finite"); }
+[[noreturn]] COLD static void undecided() { fault("cannot decide whether a subset of an infinite set is finite"); }
 
 static bool is_finite_combined(const Object* set) {
     const V* parts = set->items();
@@ -314,14 +317,14 @@ struct IntervalElements : Generator {
     V element() const { return integer(at - 1); }
 };
 
-// Functions, records, tuples: values from sets of their own, the last varying fastest.
+// Enumerates functions, records or tuples. Each position draws from its own set, and the last varies fastest.
 struct ProductElements : Generator {
     u32 count;
     Object** sets;
     u32* at;
     const Domain* domain;  // null for sequences
     bool is_started, is_over;
-    i64 more_lengths;  // SHORT_SEQUENCES: how many lengths are left
+    i64 more_lengths;  // SHORT_SEQUENCES: the number of longer lengths still to enumerate
 
     V element() const {
         Object* made = domain != nullptr ? new_function(domain) : new_object(SEQUENCE, count);
@@ -424,7 +427,7 @@ static Generator* interval_elements(i64 low, i64 high) {
     return made;
 }
 
-static Generator* generator_by_rule(V v) {
+static Generator* lazy_generator(V v) {
     Object* set = object_of(v);
     const V* parts = set->items();
     switch (set->kind) {
@@ -442,20 +445,20 @@ static Generator* generator_by_rule(V v) {
     }
 }
 
-// A small constant set of tuples, records, functions or subsets is written out by the first loop over it. Its elements are
-// interned, so later loops build nothing, and compare and look them up by address.
-COLD static void write_out_if_small(Object* set) {
-    constexpr u64 MOST_WRITTEN_OUT = 4096;
+// Expand a small constant set of tuples, records, functions or subsets on the first loop over it. Its elements are
+// interned, so later loops allocate nothing and compare them by address.
+COLD static void expand_if_small(Object* set) {
+    constexpr u64 MAX_EXPANDED = 4096;
     __atomic_store_n(&set->detail, SIZE_TESTED, __ATOMIC_RELAXED);
-    Generator* counted = generator_by_rule(value_of(set));
-    if (counted->pass(counted, MOST_WRITTEN_OUT + 1) > MOST_WRITTEN_OUT) return;
+    Generator* counted = lazy_generator(value_of(set));
+    if (counted->pass(counted, MAX_EXPANDED + 1) > MAX_EXPANDED) return;
     Collector found;
-    for (Each each(generator_by_rule(value_of(set))); each.next();) {
+    for (Each each(lazy_generator(value_of(set))); each.next();) {
         const Object* element = object_of(each.value);
-        if (!std::all_of(element->items(), element->items() + element->size, is_word_of_value)) return;
+        if (!std::all_of(element->items(), element->items() + element->size, is_canonical)) return;
         found.add(intern(each.value));
     }
-    PermanentScope stays;
+    PermanentScope permanent_scope;
     __atomic_store_n(&set->expanded, object_of(found.filtered()), __ATOMIC_RELEASE);
 }
 
@@ -465,8 +468,8 @@ Generator* generator_of(V v) {
     if (__atomic_load_n(&set->expanded, __ATOMIC_ACQUIRE) != nullptr) return array(v);
     if (!is_finite(v)) not_enumerable();
     bool is_constant = (set->flags & PERMANENT) && set->kind >= SUBSET && set->kind <= PRODUCT;
-    if (is_constant && __atomic_load_n(&set->detail, __ATOMIC_RELAXED) != SIZE_TESTED) write_out_if_small(set);
-    return generator_by_rule(v);
+    if (is_constant && __atomic_load_n(&set->detail, __ATOMIC_RELAXED) != SIZE_TESTED) expand_if_small(set);
+    return lazy_generator(v);
 }
 
 Each::Each(V set) : at(nullptr), end(nullptr), value(UNSET), generator(nullptr) {
@@ -519,12 +522,13 @@ static Object* expand(Object* set) {
             if (filtered->test(filtered, each.value)) found.add(each.value);
         return object_of(found.filtered());
     }
-    if (set->kind != SHORT_SEQUENCES && u64(cardinality(value_of(set))) > SET_LIMIT) fault("a set with too many elements");
+    if (set->kind != SHORT_SEQUENCES && u64(cardinality(value_of(set))) > SET_LIMIT)
+        fault("a set has too many elements");
     Generator* generator = generator_of(value_of(set));
     if (Object* written = __atomic_load_n(&set->expanded, __ATOMIC_ACQUIRE)) return written;
     for (V value; generator->next(generator, value);) {
         found.add(value);
-        if (found.size > SET_LIMIT) fault("a set with too many elements");
+        if (found.size > SET_LIMIT) fault("a set has too many elements");
     }
     return object_of(found.filtered());
 }
@@ -537,7 +541,7 @@ Object* explicit_set(V v) {
     if (known != nullptr) return known;
     if (!is_finite(v)) not_enumerable();
     if (set->flags & PERMANENT) {
-        PermanentScope stays;
+        PermanentScope permanent_scope;
         known = expand(set);
     } else {
         known = expand(set);

@@ -1,4 +1,4 @@
-// Operators of standard modules beside those of sets and sequences.
+// Operators of the standard modules, apart from those on sets and sequences.
 #include "library.hpp"
 
 #include <algorithm>
@@ -53,7 +53,7 @@ V permutations(V set) {
 }
 
 V sort_sequence(V sequence, Op* before) {
-    // Insertion, as in TLC: what a comparison does that is no strict order depends on it.
+    // Use insertion sort, as TLC does. The algorithm affects the result if the comparison is not a strict order.
     Object* object = object_of(spelled(sequence));
     Object* made = new_object(SEQUENCE, object->size);
     V* items = made->items();
@@ -116,7 +116,7 @@ bool fails(Thunk* expression) {
 
 // --- bags ------------------------------------------------------------------------------------------------------------
 
-// The pairs of a function to integers, none below `least`.
+// Return a bag as an expanded function. Throw unless all its counts are integers of at least `least`.
 static Object* counts(V bag, i64 least) {
     Object* object = object_of(as_function(bag));
     for (u32 i = 0; i < object->size; i++)
@@ -126,7 +126,7 @@ static Object* counts(V bag, i64 least) {
 
 constexpr i64 ANY_COUNT = -(i64(1) << 60);
 
-// What a bag has at `element`; 0 where it is not in its domain.
+// Return the number of copies of `element` in a bag, or 0 if it is outside the bag's domain.
 static V count_of(V element, V bag, bool& is_there) {
     V function = as_function(bag);
     i64 position = position_of(function, element);
@@ -165,7 +165,7 @@ V bag_cup(V a, V b) {
     return merged_functions(left, right, [](V x, V y) { return integer(int_of(x) + int_of(y)); });
 }
 
-// A function with only the pairs that are kept, keys in order.
+// Collects key-value pairs to build a function.
 struct Pairs {
     V* keys;
     V* values;

@@ -1,4 +1,4 @@
-// Operators of standard modules beside those of sets and sequences.
+// Operators of the standard modules, apart from those on sets and sequences.
 #pragma once
 
 #include "closures.hpp"
@@ -12,16 +12,16 @@ V select_sequence(V sequence, Op* test);
 
 // --- TLC -------------------------------------------------------------------------------------------------------------
 
-V single(V key, V item);       // key :> item
-V merge(V a, V b);             // a @@ b
-V evaluated(V v);              // TLCEval
+V single(V key, V item);  // key :> item
+V merge(V a, V b);        // a @@ b
+V evaluated(V v);         // TLCEval
 V permutations(V set);
 V sort_sequence(V sequence, Op* before);
 V to_string(V v);
-V print_value(V v);            // PrintT
-V print_and_return(V out, V v);  // Print
-bool assert_equal(V a, V b);   // AssertEq
-bool fails(Thunk* expression);  // AssertError
+V print_value(V v);                      // PrintT
+V print_and_return(V out, V v);          // Print
+bool assert_equal(V a, V b);             // AssertEq
+bool fails(Thunk* expression);           // AssertError
 inline V first_of(V v, V) { return v; }  // TLCCache
 
 // --- bags ------------------------------------------------------------------------------------------------------------

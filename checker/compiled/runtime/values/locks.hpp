@@ -1,23 +1,23 @@
-// Locks that are held for a few instructions only, and a barrier.
+// Spin locks for very short critical sections, and a barrier.
 #pragma once
 
 #include <pthread.h>
 #include <sched.h>
 
-// Tells the processor, where it can be told, that this is a loop that waits.
+// Hint to the processor that this is a spin loop, on architectures that support it.
 inline void relax() {
 #if defined(__x86_64__) || defined(__i386__)
     __builtin_ia32_pause();
 #endif
 }
 
-// Of whoever waits for what takes a few instructions.
-struct Patience {
-    static constexpr unsigned MOST = 1 << 10;  // what takes longer may have lost its processor
+// A backoff policy for short waits: spin first, then yield the processor.
+struct Backoff {
+    static constexpr unsigned LIMIT = 1 << 10;  // after this many spins, the other thread has probably been descheduled
     unsigned waited = 0;
 
     void wait() {
-        if (waited++ < MOST)
+        if (waited++ < LIMIT)
             relax();
         else
             sched_yield();
@@ -31,23 +31,23 @@ struct SpinLock {
         return !__atomic_load_n(&taken, __ATOMIC_RELAXED) && !__atomic_exchange_n(&taken, true, __ATOMIC_ACQUIRE);
     }
     void lock() {
-        for (Patience patience; !try_lock();) patience.wait();
+        for (Backoff backoff; !try_lock();) backoff.wait();
     }
     void unlock() { __atomic_store_n(&taken, false, __ATOMIC_RELEASE); }
 };
 
 enum Taken { TAKEN };
 
-struct Holding {
+struct SpinGuard {
     SpinLock& held;
-    explicit Holding(SpinLock& lock) : held(lock) { held.lock(); }
-    Holding(SpinLock& lock, Taken) : held(lock) {}
-    ~Holding() { held.unlock(); }
+    explicit SpinGuard(SpinLock& lock) : held(lock) { held.lock(); }
+    SpinGuard(SpinLock& lock, Taken) : held(lock) {}
+    ~SpinGuard() { held.unlock(); }
 };
 
-// Workers wait until the last one arrives. Waking a thread takes longer than most waits, so they spin first.
+// Blocks workers until the last one arrives. They spin first, because waking a thread takes longer than most waits.
 struct Barrier {
-    static constexpr unsigned SPINS = Patience::MOST + 1024;
+    static constexpr unsigned SPINS = Backoff::LIMIT + 1024;
     pthread_mutex_t lock = PTHREAD_MUTEX_INITIALIZER;
     pthread_cond_t all_there = PTHREAD_COND_INITIALIZER;
     unsigned waiting = 0;
@@ -56,7 +56,7 @@ struct Barrier {
     void wait(unsigned workers) {
         unsigned now = __atomic_load_n(&round, __ATOMIC_ACQUIRE);
         bool is_last = __atomic_add_fetch(&waiting, 1, __ATOMIC_ACQ_REL) == workers;
-        for (Patience patience; !is_last && patience.waited < SPINS; patience.wait())
+        for (Backoff backoff; !is_last && backoff.waited < SPINS; backoff.wait())
             if (__atomic_load_n(&round, __ATOMIC_ACQUIRE) != now) return;
         pthread_mutex_lock(&lock);
         if (is_last) {

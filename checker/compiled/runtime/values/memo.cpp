@@ -1,4 +1,4 @@
-// Caches of definitions, predicates and expressions of actions.
+// Memo tables for definitions, predicates and action expressions.
 #include "memo.hpp"
 
 #include <algorithm>
@@ -8,23 +8,23 @@
 
 // --- definitions and predicates --------------------------------------------------------------------------------------
 
-constexpr u32 MOST_MEMO_DOUBLINGS = 3;
+constexpr u32 MAX_MEMO_DOUBLINGS = 3;
 
 COLD static void grow(Memo& memo, u32 width) {
     u64 size = memo.rows == nullptr ? FIRST_ROWS : (memo.mask + 1) * 4;
     memo.misses = 0;
-    if (size > MOST_ROWS) return;
+    if (size > MAX_ROWS) return;
     memo.rows = static_cast<V*>(new_rows(memo.rows, size, width * sizeof(V)));
     memo.mask = u32(size - 1);
 }
 
-// A row is `head` words, then its key.
+// Return the row for a key. A row consists of `head` words followed by the key.
 template <class Key>
 INLINED static V* row_of(Memo& memo, u32 head, u32 size, Key key) {
     if (UNLIKELY(memo.misses >= memo.mask)) grow(memo, head + size);
     u64 hash = 0;
     for (u32 i = 0; i < size; i++) hash = (hash ^ u64(key(i))) * SET_SALT;
-    return memo.rows + (hash / (~u64(0) / MOST_ROWS + 1) & memo.mask) * (head + size);
+    return memo.rows + (hash / (~u64(0) / MAX_ROWS + 1) & memo.mask) * (head + size);
 }
 
 template <class Key>
@@ -34,26 +34,26 @@ INLINED static bool is_key(const V* stored, u32 size, Key key) {
     return difference == 0;
 }
 
-static bool is_resting(Memo& memo) { return memo.resting != 0 && memo.resting-- != 0; }
+static bool is_bypassed(Memo& memo) { return memo.bypass_left != 0 && memo.bypass_left-- != 0; }
 
-// `least_hits`: with fewer in a trial, the cache rests.
+// Count a miss. If a trial ends with fewer than `least_hits` hits, start bypassing the table.
 static void count_miss(Memo& memo, u32 least_hits) {
-    if (LIKELY(++memo.missed < TRIAL)) return;
+    if (LIKELY(++memo.missed < TRIAL_LENGTH)) return;
     bool is_useful = memo.hits >= least_hits;
-    if (!is_useful) memo.resting = REST << memo.trials;
-    memo.trials = memo.hits >= least_hits / 4 ? 0 : std::min(memo.trials + 1, MOST_MEMO_DOUBLINGS);
+    if (!is_useful) memo.bypass_left = BYPASS_LOOKUPS << memo.failed_trials;
+    memo.failed_trials = memo.hits >= least_hits / 4 ? 0 : std::min(memo.failed_trials + 1, MAX_MEMO_DOUBLINGS);
     memo.hits = memo.missed = 0;
 }
 
-// Calls `body` with the size of a key, as a constant where it is small, so that its loops are unrolled.
+// Call `body` with the key size, as a constant if it is small, so that the loops over the key are unrolled.
 template <class F>
 INLINED static auto with_size(u32 size, F body) {
     return size == 1 ? body(1) : size == 2 ? body(2) : size == 3 ? body(3) : body(size);
 }
 
-// The head of a row: NEVER, FOREVER or the epoch of the arena; then the value.
+// A row starts with its lifetime (0 if empty, FOREVER, or an arena epoch), followed by the value.
 FLATTENED V definition_lookup(Memo& memo, const V* key, u32 size) {
-    if (is_resting(memo)) return UNSET;
+    if (is_bypassed(memo)) return UNSET;
     auto word = [key](u32 i) { return key[i]; };
     return with_size(size, [&](u32 words) {
         const V* row = row_of(memo, 2, words, word);
@@ -64,30 +64,31 @@ FLATTENED V definition_lookup(Memo& memo, const V* key, u32 size) {
 }
 
 void definition_store(Memo& memo, const V* key, u32 size, V value) {
-    if (memo.resting != 0) return;
+    if (memo.bypass_left != 0) return;
     V* row = row_of(memo, 2, size, [key](u32 i) { return key[i]; });
-    // A larger table does not keep rows from expiring. So it grows only if a quarter of the rows that it replaces are valid.
+    // A larger table does not stop rows from expiring. So grow only if at least a quarter of the evicted rows were
+    // valid.
     bool is_valid = u64(row[0]) == FOREVER || u64(row[0]) == epoch;
     memo.misses += is_valid ? 3 : -u32(memo.misses != 0);
-    row[0] = V{stays(value) && std::all_of(key, key + size, stays) ? FOREVER : epoch};
+    row[0] = V{is_long_lived(value) && std::all_of(key, key + size, is_long_lived) ? FOREVER : epoch};
     row[1] = value;
     copy_values(row + 2, key, size);
-    count_miss(memo, TRIAL / 16);
+    count_miss(memo, TRIAL_LENGTH / 16);
 }
 
-// No value is the word 0, so an empty row has no key.
+// Evaluate a test through a memo table. No value is the word 0, so an empty row never matches.
 template <class Key, class Test>
 INLINED static bool cached_test(Memo& memo, u32 size, Key key, Test test) {
-    if (is_resting(memo)) return test();
+    if (is_bypassed(memo)) return test();
     V* row = row_of(memo, 1, size, key);
     if (is_key(row + 1, size, key)) {
         memo.hits++;
     } else {
         bool is_true = test(), are_words = true;
         memo.misses++;
-        count_miss(memo, TRIAL / 2);
-        for (u32 i = 0; i < size; i++) are_words &= is_word_of_value(key(i));
-        if (!are_words) return is_true;  // the address of a component that is not interned is soon used again
+        count_miss(memo, TRIAL_LENGTH / 2);
+        for (u32 i = 0; i < size; i++) are_words &= is_canonical(key(i));
+        if (!are_words) return is_true;  // the address of a value that is not interned is soon reused
         row[0] = boolean(is_true);
         for (u32 i = 0; i < size; i++) row[i + 1] = key(i);
     }
@@ -99,15 +100,16 @@ FLATTENED bool holds(Memo& memo, const u32* reads, bool (*test)(const V*), const
     return with_size(reads[0], [&](u32 size) { return cached_test(memo, size, key, [=] { return test(state); }); });
 }
 
-bool holds(Memo& memo, const u32* reads, bool (*test)(const V*, const V*), const V* state, const V* following) {
-    const V* const both[] = {state, following};
+bool holds(Memo& memo, const u32* reads, bool (*test)(const V*, const V*), const V* state, const V* next_state) {
+    const V* const both[] = {state, next_state};
     auto key = [&](u32 i) { return both[i % 2][reads[i / 2 + 1]]; };
-    return cached_test(memo, 2 * reads[0], key, [=] { return test(state, following); });
+    return cached_test(memo, 2 * reads[0], key, [=] { return test(state, next_state); });
 }
 
 static V interned_or_unset(V value);
 
-// Whether all values of a mapping have words. The test itself may not need one that has no value.
+// Write the interned values of a mapping to `key`. Return false if one cannot be evaluated or interned. That is not an
+// error, because the test may not need that value.
 static bool write_mapped(void (*mapping)(const V*, V*), const V* state, V* key, u32 size) {
     try {
         mapping(state, key);
@@ -115,24 +117,24 @@ static bool write_mapped(void (*mapping)(const V*, V*), const V* state, V* key, 
         return false;
     }
     for (u32 i = 0; i < size; i++)
-        if (!is_word_of_value(key[i]) && is_unset(key[i] = interned_or_unset(key[i]))) return false;
+        if (!is_canonical(key[i]) && is_unset(key[i] = interned_or_unset(key[i]))) return false;
     return true;
 }
 
 bool holds_mapped(Memo& memo, u32 size, void (*mapping)(const V*, V*), bool (*test)(const V*, const V*), const V* state,
-                  const V* following) {
-    if (is_resting(memo)) return test(state, following);
-    V key[2 * MOST_MAPPED];
-    if (write_mapped(mapping, state, key, size) && write_mapped(mapping, following, key + size, size))
-        return cached_test(memo, 2 * size, [&](u32 i) { return key[i]; }, [=] { return test(state, following); });
-    count_miss(memo, TRIAL / 2);
-    return test(state, following);
+                  const V* next_state) {
+    if (is_bypassed(memo)) return test(state, next_state);
+    V key[2 * MAX_MAPPED];
+    if (write_mapped(mapping, state, key, size) && write_mapped(mapping, next_state, key + size, size))
+        return cached_test(memo, 2 * size, [&](u32 i) { return key[i]; }, [=] { return test(state, next_state); });
+    count_miss(memo, TRIAL_LENGTH / 2);
+    return test(state, next_state);
 }
 
-// --- expressions of actions ------------------------------------------------------------------------------------------
+// --- action expressions ----------------------------------------------------------------------------------------------
 
 constexpr u64 FIRST_SITE_ROWS = 1 << 6;
-constexpr u64 MOST_SITE_ROWS = 1 << 13;
+constexpr u64 MAX_SITE_ROWS = 1 << 13;
 
 V part_of(V function, V argument) {
     if (!is_expanded_function(function)) return UNSET;
@@ -140,7 +142,7 @@ V part_of(V function, V argument) {
     return position < 0 ? UNSET : object_of(function)->items()[position];
 }
 
-// The words of a row: none lies in two cache lines.
+// Return the row width in words for a key size, rounded up so that no row spans two cache lines.
 constexpr u32 width_of(u32 size) { return size < 2 ? 2 : size < 4 ? 4 : 8; }
 
 template <u32 N>
@@ -171,55 +173,55 @@ COLD static void resize(MemoSite& site, u64 size, u32 width) {
     site.hits = site.misses = 0;
 }
 
-// Whether a value is to be kept, which was not known.
-static bool is_kept(MemoSite& site, u32 width) {
+// Record a miss, resize or bypass the table as needed, and return true if the new value should be stored.
+static bool should_store(MemoSite& site, u32 width) {
     if (UNLIKELY(site.rows == nullptr)) resize(site, FIRST_SITE_ROWS, width);
-    if (LIKELY(site.misses++ < TRIAL && site.misses <= site.mask)) return true;
-    if (site.misses >= TRIAL && site.hits < site.misses) {
+    if (LIKELY(site.misses++ < TRIAL_LENGTH && site.misses <= site.mask)) return true;
+    if (site.misses >= TRIAL_LENGTH && site.hits < site.misses) {
         std::free(site.rows);
-        u32 trials = site.hits < site.misses / 8 ? std::min(site.trials + 1, MOST_DOUBLINGS) : 0;
-        site = MemoSite{nullptr, 0, 0, 0, REST << trials, trials};
+        u32 failed_trials = site.hits < site.misses / 8 ? std::min(site.failed_trials + 1, MAX_DOUBLINGS) : 0;
+        site = MemoSite{nullptr, 0, 0, 0, BYPASS_LOOKUPS << failed_trials, failed_trials};
         return false;
     }
-    if (site.misses > site.mask && site.mask + 1 < MOST_SITE_ROWS) resize(site, (site.mask + 1) * 4, width);
-    if (site.misses >= TRIAL) site.hits = site.misses = site.trials = 0;
+    if (site.misses > site.mask && site.mask + 1 < MAX_SITE_ROWS) resize(site, (site.mask + 1) * 4, width);
+    if (site.misses >= TRIAL_LENGTH) site.hits = site.misses = site.failed_trials = 0;
     return true;
 }
 
-constexpr i64 MOST_TESTED = 1 << 12;  // elements, to keep a set that is known by a test
+constexpr i64 MAX_TESTED = 1 << 12;  // the largest source set that is filtered just to memoise the result
 
-// Whether a value is a set by a test of more elements than are tested unasked.
-static bool is_by_long_test(V value) {
+// Return true if a value is a lazy filtered set whose source is too large to filter speculatively.
+static bool is_large_filtered_set(V value) {
     if (!is_kind(value, FILTERED) || object_of(value)->expanded != nullptr) return false;
     V source = static_cast<const FilteredSet*>(object_of(value))->source;
-    return is_by_long_test(source) || (!is_kind(source, FILTERED) && cardinality(source) > MOST_TESTED);
+    return is_large_filtered_set(source) || (!is_kind(source, FILTERED) && cardinality(source) > MAX_TESTED);
 }
 
-// The interned value, or UNSET where operators may tell it from the value that was evaluated. What cannot be interned is no
-// fault yet, for there may be no state that has it.
+// Intern a value. Return UNSET if operators could distinguish the interned copy from the original, or if interning
+// fails. A failure is not an error yet, because the value may never reach a state.
 static V interned_or_unset(V value) {
     try {
-        if (is_by_long_test(value)) return UNSET;
+        if (is_large_filtered_set(value)) return UNSET;
         if (is_kind(value, FILTERED)) {
             value = value_of(explicit_set(value));
             if (object_of(value)->size == 0) return UNSET;
         }
-        return is_written_out(value) ? intern(value) : UNSET;
+        return is_fully_explicit(value) ? intern(value) : UNSET;
     } catch (const Fault&) {
         return UNSET;
     }
 }
 
-// Keeps the value that `make` gives, if that pays. Returns it interned, or UNSET if it is not kept.
+// Store the value that `make` returns, if memoising is worthwhile. Return the stored value, or UNSET if there is none.
 template <u32 N, class Make>
-INLINED static V kept(MemoSite& site, const V (&key)[N], Make make) {
-    if (site.resting > 0) {
-        site.resting--;
+INLINED static V store_if_useful(MemoSite& site, const V (&key)[N], Make make) {
+    if (site.bypass_left > 0) {
+        site.bypass_left--;
         return UNSET;
     }
     for (u32 i = 0; i < N; i++)
-        if (is_unset(key[i]) || !stays(key[i])) return UNSET;
-    if (!is_kept(site, width_of(N))) return UNSET;
+        if (is_unset(key[i]) || !is_long_lived(key[i])) return UNSET;
+    if (!should_store(site, width_of(N))) return UNSET;
     V value = make();
     if (is_unset(value) || site.rows == nullptr) return UNSET;
     V* row = row_of<N>(site, key);
@@ -230,17 +232,18 @@ INLINED static V kept(MemoSite& site, const V (&key)[N], Make make) {
 
 template <u32 N>
 V memo_store(MemoSite& site, const V (&key)[N], V evaluated) {
-    V value = kept(site, key, [=] { return interned_or_unset(evaluated); });
+    V value = store_if_useful(site, key, [=] { return interned_or_unset(evaluated); });
     return is_unset(value) ? evaluated : value;
 }
 
-// The elements of a small set of functions, records, tuples or subsets as an interned sequence; else UNSET. A fault is
-// left to the loop, which may end before it.
-static V listed(V set) {
-    constexpr i64 MOST_LISTED = 1 << 10;
-    if (!is_kind(set, FUNCTION_SET) && !is_kind(set, RECORD_SET) && !is_kind(set, PRODUCT) && !is_kind(set, SUBSET)) return UNSET;
+// Return the elements of a small set of functions, records, tuples or subsets as an interned sequence, otherwise UNSET.
+// Faults are left for the loop to throw, since it may exit before it reaches them.
+static V enumerated_elements(V set) {
+    constexpr i64 MAX_LISTED = 1 << 10;
+    if (!is_kind(set, FUNCTION_SET) && !is_kind(set, RECORD_SET) && !is_kind(set, PRODUCT) && !is_kind(set, SUBSET))
+        return UNSET;
     try {
-        if (cardinality(set) > MOST_LISTED) return UNSET;
+        if (cardinality(set) > MAX_LISTED) return UNSET;
         Collector elements;
         for (Each each(set); each.next();) elements.add(each.value);
         return interned_or_unset(make_sequence(elements.items, elements.size));
@@ -252,7 +255,7 @@ static V listed(V set) {
 template <u32 N>
 V memo_store_elements(MemoSite& site, const V (&key)[N], V set) {
     if (!is_set(set)) not_enumerable();
-    V elements = kept(site, key, [=] { return listed(set); });
+    V elements = store_if_useful(site, key, [=] { return enumerated_elements(set); });
     return is_unset(elements) ? set : elements;
 }
 

@@ -1,72 +1,75 @@
-// What a definition, or an expression of an action, was for the components it reads and its arguments, by their words.
+// Memo tables for definitions and action expressions, keyed by the words of the variables and arguments they read.
 //
-// A word is good for ever if it is no pointer, or points to what stays. A row with any other word, or whose value is
-// another, is good until the arena is reset, for the state at hand.
+// An entry stays valid for ever if its key and value consist of atoms and permanent objects. Any other entry expires
+// when the scratch arena is reset for the next state.
 #pragma once
 
 #include "functions.hpp"
 #include "sets.hpp"
 
-// Whether it pays to look for what was is looked at after so many misses; where it does not, nothing is for a while.
+// Check a memo table's hit rate after this many misses (one "trial"). If it is too low, bypass the table for a while.
 #ifndef TRIAL_MISSES
-#define TRIAL_MISSES 1024  // fewer in tests
+#define TRIAL_MISSES 1024  // tests use a smaller value
 #endif
-constexpr u32 TRIAL = TRIAL_MISSES, REST = 32 * TRIAL;
-constexpr u32 MOST_DOUBLINGS = 8;  // of the rest
+constexpr u32 TRIAL_LENGTH = TRIAL_MISSES, BYPASS_LOOKUPS = 32 * TRIAL_LENGTH;
+constexpr u32 MAX_DOUBLINGS = 8;  // how often the bypass period may double
 
-constexpr u64 FIRST_ROWS = 1 << 9, MOST_ROWS = 1 << 15;
+constexpr u64 FIRST_ROWS = 1 << 9, MAX_ROWS = 1 << 15;
 enum Outcome : u64 { UNKNOWN, HOLDS, FAILS };
 
 
-inline bool stays(V v) { return !is_pointer(v) || (object_of(v)->flags & PERMANENT); }
+inline bool is_long_lived(V v) { return !is_pointer(v) || (object_of(v)->flags & PERMANENT); }
 
-// One worker's cache. A row gives way to another, and the table grows while many do. It rests while it seldom hits.
+// A direct-mapped, per-worker memo table. It grows while many entries are evicted, and is bypassed while it seldom
+// hits.
 struct Memo {
     V* rows;
-    u32 mask, misses;  // since it grew
-    u32 hits, missed;  // in this trial
-    u32 resting;       // how many times nothing is looked up
-    u32 trials;        // in vain, one after another
+    u32 mask, misses;   // `misses` counts since the table last grew
+    u32 hits, missed;   // counts in the current trial
+    u32 bypass_left;    // the number of lookups that still bypass the table
+    u32 failed_trials;  // consecutive trials with a very low hit rate
 };
 
-V definition_lookup(Memo& memo, const V* key, u32 size);  // of a definition; UNSET where it is not known
+V definition_lookup(Memo& memo, const V* key, u32 size);  // Return the memoised value of a definition, or UNSET.
 void definition_store(Memo& memo, const V* key, u32 size, V value);
 
-// A test of a state or a step, cached by the components that it reads. `reads`: how many words, then their indices.
+// Evaluate a state or action predicate, memoised by the state words it reads. `reads` holds their count, then their
+// indices.
 bool holds(Memo& memo, const u32* reads, bool (*test)(const V*), const V* state);
-bool holds(Memo& memo, const u32* reads, bool (*test)(const V*, const V*), const V* state, const V* following);
+bool holds(Memo& memo, const u32* reads, bool (*test)(const V*, const V*), const V* state, const V* next_state);
 
-// A test of a step that sees both states only through `size` state functions, such as those of a refinement mapping. It
-// is cached by their values, which `mapping` writes.
-constexpr u32 MOST_MAPPED = 16;
+// Evaluate an action predicate that sees both states only through `size` state functions, such as a refinement mapping.
+// It is memoised by the values of those functions, which `mapping` computes.
+constexpr u32 MAX_MAPPED = 16;
 bool holds_mapped(Memo& memo, u32 size, void (*mapping)(const V*, V*), bool (*test)(const V*, const V*), const V* state,
-                  const V* following);
+                  const V* next_state);
 
-// --- expressions of actions ------------------------------------------------------------------------------------------
+// --- action expressions ----------------------------------------------------------------------------------------------
 
-// What one expression was, by the words its value depends on. Only what is good for ever is kept; where that is seldom
-// asked for again, nothing is for a while, which is longer each time: what is kept stays in memory. One worker's.
+// The per-worker memo table of one expression, keyed by the words that its value depends on. It holds only entries that
+// never expire. Their values are never freed, so a table that seldom hits is bypassed for increasingly long periods.
 struct MemoSite {
-    V* rows;  // a value (0 where there is none), then its key
+    V* rows;  // each row is a value (0 if empty) followed by its key
     u64 mask;
-    u32 hits, misses;  // since it was looked at last whether it pays
-    u32 resting;       // how many misses it rests for
-    u32 trials;        // in vain, one after another
+    u32 hits, misses;   // counts in the current trial
+    u32 bypass_left;    // the number of misses that still bypass the table
+    u32 failed_trials;  // consecutive trials with a very low hit rate
 };
 
-// A part of a component, as a word; UNSET, with which nothing is kept, where it has no such part.
+// Return `function[argument]` for use in a memo key, or UNSET if there is no such entry. Keys with UNSET are not
+// stored.
 V part_of(V function, V argument);
 
-// Whether the result of an operator is cheap to keep in memory.
+// Return true if an operator's result is small enough to memoise.
 inline bool is_small(V v) { return !is_pointer(v) || (is_explicit(v) && object_of(v)->size <= 64); }
 
-// The runtime has these for keys of one to four words.
+// The following templates are instantiated for keys of one to four words.
 template <u32 N>
-V memo_lookup(MemoSite& site, const V (&key)[N]);  // UNSET where it is not known
+V memo_lookup(MemoSite& site, const V (&key)[N]);  // Return the memoised value, or UNSET.
 template <u32 N>
-V memo_store(MemoSite& site, const V (&key)[N], V evaluated);  // keeps a value; gives it interned, where it can be
+V memo_store(MemoSite& site, const V (&key)[N], V evaluated);  // Memoise a value, and return it, interned if possible.
 
-// The same for a set that a loop runs over. It keeps the elements in the loop's order, which only `elements_of` may read.
+// Memoise a set that a loop iterates over, as a sequence of its elements. Only `memo_elements` may read the result.
 template <u32 N>
 V memo_store_elements(MemoSite& site, const V (&key)[N], V set);
 Each memo_elements(V stored);

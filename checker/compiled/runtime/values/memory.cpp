@@ -1,4 +1,4 @@
-// Memory that is released as a whole, and faults.
+// Arena allocation, and the functions that throw faults.
 #include <cstdlib>
 #include <cstring>
 
@@ -77,13 +77,13 @@ void* new_rows(void* old, u64 size, u64 row_size) {
 }
 
 [[noreturn]] COLD void fault(const char* what) { throw Fault{FaultKind::EVALUATION, what}; }
-[[noreturn]] COLD void overflow() { throw Fault{FaultKind::OVERFLOW, "an integer beyond 60 bits"}; }
+[[noreturn]] COLD void overflow() { throw Fault{FaultKind::OVERFLOW, "an integer does not fit into 61 bits"}; }
 [[noreturn]] COLD void too_deep() { throw Fault{FaultKind::DEPTH, "the evaluation recurses too deeply"}; }
 [[noreturn]] COLD void not_boolean() { fault("not a boolean"); }
 [[noreturn]] COLD void not_integer() { fault("not an integer"); }
-[[noreturn]] COLD void incomplete() { fault("a variable gets no value"); }
+[[noreturn]] COLD void incomplete() { fault("an action leaves a variable unassigned"); }
 [[noreturn]] COLD void unassigned() { fault("a variable is used before it has a value"); }
-[[noreturn]] COLD void choose_failed() { fault("CHOOSE finds nothing"); }
+[[noreturn]] COLD void choose_failed() { fault("no element satisfies the CHOOSE"); }
 [[noreturn]] COLD void no_case() { fault("no arm of CASE is true"); }
-[[noreturn]] COLD void assertion_failed() { fault("Assert"); }
+[[noreturn]] COLD void assertion_failed() { fault("an Assert failed"); }
 [[noreturn]] COLD void unsupported() { fault("not supported"); }

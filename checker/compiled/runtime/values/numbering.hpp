@@ -1,4 +1,4 @@
-// Keys, each with the number that it got in the order of first appearance.
+// A hash table that numbers keys consecutively, in order of first appearance.
 #pragma once
 
 #include <algorithm>
@@ -6,10 +6,10 @@
 
 #include "rows.hpp"
 
-// Keys of some words each.
+// Maps fixed-width keys of one or more words to consecutive numbers.
 class alignas(64) Numbering {
 public:
-    std::vector<u64> keys;  // one behind the other
+    std::vector<u64> keys;  // all keys, concatenated in order of their numbers
     u32 count = 0;
 
     explicit Numbering(u32 words = 1) : width(words) {}
@@ -20,16 +20,16 @@ public:
     }
     u32 number(u64 key) { return number(&key); }
 
-    // Numbers many keys, all of which are expected to be new.
+    // Number a batch of keys that are expected to be new.
     void add_all(const std::vector<u64>& added) {
         make_room(added.size() / width);
         for_all(added.data(), added.size() / width, [&](const u64* key, u64 at) { number_at(at, key); });
     }
 
-    // Appends the numbers of many keys of one word.
+    // Number a batch of one-word keys, and append the numbers to `numbers`.
     void number_all(const std::vector<u64>& wanted, std::vector<u32>& numbers) {
-        constexpr u64 TOGETHER = 1024;  // the slots stay where they are for so long
-        constexpr u64 CACHED = 1 << 14;  // so few keys need no prefetching
+        constexpr u64 TOGETHER = 1024;   // the table is not resized within a batch of this size
+        constexpr u64 CACHED = 1 << 14;  // a table with this few keys needs no prefetching
         u64 total = wanted.size();
         reserve_more(numbers, total);
         numbers.resize(numbers.size() + total);
@@ -54,7 +54,7 @@ public:
     }
     bool find(u64 key, u32& number) const { return find(&key, number); }
 
-    // For each of many keys its number and one, or 0 if it has none.
+    // Look up a batch of keys. Write each key's number plus one to `found`, or 0 if the key is absent.
     void find_all(const u64* wanted, u64 total, u32* found) const {
         if (slots.empty())
             std::fill_n(found, total, 0);
@@ -63,16 +63,16 @@ public:
     }
 
 private:
-    std::vector<u32> slots;  // number + 1
+    std::vector<u32> slots;  // a key's number plus one, or 0 for an empty slot
     u32 width;
 
-    // A view that a loop keeps in registers. It is valid until the next `make_room`.
+    // A view of the table that a loop can keep in registers. It is valid until the next `make_room`.
     struct Table {
         const u32* slots;
         const u64* keys;
         u64 mask, width;
 
-        // Where the search for a key begins.
+        // Return the slot at which probing for a key starts.
         INLINED u64 start(const u64* key) const {
             u64 hash = 0;
             for (u64 i = 0; i < width; i++) hash = mix(hash + key[i]);
@@ -90,15 +90,15 @@ private:
         }
         INLINED u64 place(const u64* key) const { return place(key, start(key)); }
 
-        // Calls `take` with each key and its place. Each stage fetches the memory that the next one reads.
+        // Call `take` with each key and its slot. Each stage prefetches the memory that the next stage reads.
         template <class Take>
         INLINED void for_all(const u64* wanted, u64 total, Take take) const {
             constexpr u64 GROUP = 128;
             u64 starts[GROUP];
             for (u64 first = 0; first < total; first += GROUP) {
                 const u64 *group = wanted + first * width, size = std::min(GROUP, total - first);
-                for (u64 i = 0; i < size; i++) fetch(slots + (starts[i] = start(group + i * width)));
-                for (u64 i = 0; i < size; i++) fetch(keys + (std::max(slots[starts[i]], 1u) - 1) * width);
+                for (u64 i = 0; i < size; i++) prefetch_line(slots + (starts[i] = start(group + i * width)));
+                for (u64 i = 0; i < size; i++) prefetch_line(keys + (std::max(slots[starts[i]], 1u) - 1) * width);
                 for (u64 i = 0; i < size; i++) take(group + i * width, place(group + i * width, starts[i]));
             }
         }
@@ -123,10 +123,11 @@ private:
             table(width).for_all(wanted, total, take);
     }
 
-    // At least half of the slots stay free.
+    // Grow the table so that it is at most half full after `more` insertions.
     void make_room(u64 more) {
         u64 size = slots.empty() ? 64 : slots.size();
-        if (count + more >= ~u32(0) - 1) throw Fault{FaultKind::MEMORY, "more than can be numbered: 4,294,967,294"};
+        if (count + more >= ~u32(0) - 1)
+            throw Fault{FaultKind::MEMORY, "too many distinct values: the limit is 4,294,967,294"};
         reserve_more(keys, more * width);
         while ((count + more) * 2 > size) size *= 2;
         if (size == slots.size()) return;
@@ -134,9 +135,9 @@ private:
         constexpr u64 AHEAD = 16;
         const Table known = table(width);
         for (u64 i = 0; i < count; i++) {
-            if (i + AHEAD < count) fetch(&slots[known.start(&keys[(i + AHEAD) * width])]);
+            if (i + AHEAD < count) prefetch_line(&slots[known.start(&keys[(i + AHEAD) * width])]);
             u64 at = known.start(&keys[i * width]);
-            while (slots[at] != 0) at = (at + 1) & (size - 1);  // the keys differ, so none is compared
+            while (slots[at] != 0) at = (at + 1) & (size - 1);  // the keys are distinct, so none needs comparing
             slots[at] = u32(i + 1);
         }
     }

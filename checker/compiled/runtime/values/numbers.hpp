@@ -1,4 +1,4 @@
-// Arithmetic on 64-bit integers; what goes beyond is a fault.
+// Checked arithmetic on 64-bit integers. Overflow throws a fault.
 #pragma once
 
 #include "value.hpp"
@@ -32,13 +32,13 @@ inline i64 divide(i64 a, i64 b) {
 }
 
 inline i64 modulo(i64 a, i64 b) {
-    if (UNLIKELY(b <= 0)) fault("% of a number that is not positive");
+    if (UNLIKELY(b <= 0)) fault("the second operand of % is not positive");
     i64 rest = a % b;
     return rest < 0 ? rest + b : rest;
 }
 
 inline i64 power(i64 base, i64 exponent) {
-    if (exponent < 0) fault("a negative exponent");
+    if (exponent < 0) fault("the exponent is negative");
     if (base == 0 && exponent == 0) fault("0^0");
     i64 result = 1;
     for (; exponent > 0 && base != 1 && result != 0; exponent--) result = multiply(result, base);

@@ -7,7 +7,7 @@
 __thread bool met_incomparable;
 const char* model_types;
 
-[[noreturn]] COLD void incomparable() { fault("values that do not compare"); }
+[[noreturn]] COLD void incomparable() { fault("the values cannot be compared"); }
 
 // --- equality --------------------------------------------------------------------------------------------------------
 
@@ -31,7 +31,7 @@ static bool equal_sets(V a, V b) {
     return true;
 }
 
-// Hashing a value only to compare it costs more than the comparison.
+// Return true if both hashes are already cached and differ. Computing a hash would cost more than comparing.
 static bool differ_by_known_sums(const Object* a, const Object* b) {
     return (a->flags & b->flags & HASHED) && a->sum != b->sum;
 }
@@ -57,10 +57,10 @@ bool equal_values(V a, V b) {
     return true;
 }
 
-// The first pair of values that differ decides whether functions compare.
+// Throw if TLC cannot compare two unequal functions. The first pair of differing values decides this.
 static void functions_differ(Object* a, Object* b) {
     if (a->size != b->size) return;
-    // Of atoms of one kind the first two that differ decide.
+    // Fast path: the first difference is between two atoms of the same kind.
     if (a->kind == FUNCTION && b->kind == FUNCTION && a->domain == b->domain) {
         for (u32 i = 0; i < a->size; i++) {
             V x = a->items()[i], y = b->items()[i];
@@ -86,11 +86,12 @@ static void functions_differ(Object* a, Object* b) {
     }
 }
 
-// The error for two sets that were not found to be equal, and may be: one is infinite, and not both have names.
+// Throw if two sets that look different might still be equal: one is infinite, and they are not both built-in sets such
+// as Nat.
 static void require_decidable(const Object* a, const Object* b) {
     if (is_finite(value_of(a)) && is_finite(value_of(b))) return;
     if (a->kind != INFINITE || b->kind != INFINITE)
-        fault("cannot tell whether two sets are equal of which one is infinite");
+        fault("cannot decide whether an infinite set equals another set");
 }
 
 static void sets_differ(Object* a, Object* b) {
@@ -122,29 +123,32 @@ bool differ(V a, V b) {
     return false;
 }
 
-enum class Likeness { EQUAL, DIFFERENT, UNDECIDED };
+enum class QuickEquality { EQUAL, DIFFERENT, UNDECIDED };
 
-// Compares two different words item by item, up to the first difference. UNDECIDED: a part is lazy, or TLC may refuse it.
-static Likeness likeness(V a, V b) {
+// Compare two values item by item up to the first difference. Return UNDECIDED if a part is lazy or TLC might reject
+// the comparison.
+static QuickEquality quick_equality(V a, V b) {
     if (!is_pointer(a) || !is_pointer(b)) {
         bool compare = (tag_of(a) == tag_of(b) && tag_of(a) != MODEL) || is_untyped_model(a) || is_untyped_model(b);
-        return compare ? Likeness::DIFFERENT : Likeness::UNDECIDED;
+        return compare ? QuickEquality::DIFFERENT : QuickEquality::UNDECIDED;
     }
     const Object *x = object_of(a), *y = object_of(b);
-    if (x->kind != y->kind || x->kind > FUNCTION || ((x->flags | y->flags) & UNORDERED)) return Likeness::UNDECIDED;
-    if (x->size != y->size || ((x->flags & y->flags & INTERNED) && compare_by_shape(a, b))) return Likeness::DIFFERENT;
-    if (x->kind == FUNCTION && x->domain != y->domain) return Likeness::UNDECIDED;
+    if (x->kind != y->kind || x->kind > FUNCTION || ((x->flags | y->flags) & UNORDERED))
+        return QuickEquality::UNDECIDED;
+    if (x->size != y->size || ((x->flags & y->flags & INTERNED) && compare_by_shape(a, b)))
+        return QuickEquality::DIFFERENT;
+    if (x->kind == FUNCTION && x->domain != y->domain) return QuickEquality::UNDECIDED;
     for (u32 i = 0; i < x->size; i++) {
         if (same(x->items()[i], y->items()[i])) continue;
-        Likeness found = likeness(x->items()[i], y->items()[i]);
-        if (found != Likeness::EQUAL) return found;
+        QuickEquality found = quick_equality(x->items()[i], y->items()[i]);
+        if (found != QuickEquality::EQUAL) return found;
     }
-    return Likeness::EQUAL;
+    return QuickEquality::EQUAL;
 }
 
 NOINLINE bool equal_slow(V a, V b) {
-    Likeness found = same(a, b) ? Likeness::EQUAL : likeness(a, b);
-    if (LIKELY(found != Likeness::UNDECIDED)) return found == Likeness::EQUAL;
+    QuickEquality found = same(a, b) ? QuickEquality::EQUAL : quick_equality(a, b);
+    if (LIKELY(found != QuickEquality::UNDECIDED)) return found == QuickEquality::EQUAL;
     return equal_values(a, b) || (!compare_by_shape(a, b) && differ(a, b));
 }
 
@@ -185,7 +189,7 @@ static int compare_models(V a, V b) {
     return tag_of(a) == MODEL ? -1 : 1;
 }
 
-// Of two objects of one size.
+// Compare two objects of the same size lexicographically.
 INLINED static int compare_items(const Object* a, const Object* b) {
     for (u32 i = 0; i < a->size; i++) {
         if (same(a->items()[i], b->items()[i])) continue;

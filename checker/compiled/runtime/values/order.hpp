@@ -1,21 +1,21 @@
-// Equality and TLC's order of values, with TLC's errors for values that it does not compare.
+// Equality and TLC's order of values, including TLC's errors for incomparable values.
 #pragma once
 
 #include "value.hpp"
 
-// Whether `compare` has met values that TLC does not compare; it then puts them in some order of its own.
+// Set by `compare` when it meets values that TLC cannot compare. It then orders them arbitrarily but consistently.
 extern __thread bool met_incomparable;
 
-// The types of typed model values, by place; 0 for an untyped one and for what is no model value.
+// The type letter of each typed model value, by name index. It is 0 for untyped model values and for strings.
 extern const char* model_types;
 
-bool equal_values(V a, V b);       // no error: whether they are one value
-int compare(V a, V b);             // TLC's compareTo: negative, 0, positive
-bool differ(V a, V b);             // of values that are not equal: false, or TLC's error
+bool equal_values(V a, V b);  // structural equality, without TLC's comparability error
+int compare(V a, V b);        // TLC's compareTo: negative, zero or positive
+bool differ(V a, V b);        // Given unequal values, throw if TLC cannot compare them. Otherwise return false.
 bool equal_slow(V a, V b);
 [[noreturn]] COLD void incomparable();
 
-// `a = b`, TLC's error included.
+// Evaluate `a = b`, throwing a fault where TLC reports an error.
 bool equal(V a, V b);
 
 inline bool equal(V a, i64 b) {

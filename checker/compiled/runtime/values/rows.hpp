@@ -1,4 +1,4 @@
-// Arrays that grow to millions of items.
+// Growable arrays for millions of items.
 #pragma once
 
 #include <algorithm>
@@ -7,10 +7,10 @@
 
 #include "value.hpp"
 
-// Reserved memory costs nothing until it is written, and each move writes new pages. So an array of moderate size grows
-// eightfold.
+// Return the capacity to grow to. Reserved memory is free until it is written, but each reallocation touches new pages.
+// So arrays of up to 64 MiB grow eightfold.
 template <class T>
-u64 grown_capacity(u64 capacity, u64 wanted) {
+u64 next_capacity(u64 capacity, u64 wanted) {
     constexpr u64 MODERATE = (u64(64) << 20) / sizeof(T);
     return std::max({wanted, 2 * capacity, std::min(8 * wanted, MODERATE)});
 }
@@ -18,7 +18,7 @@ u64 grown_capacity(u64 capacity, u64 wanted) {
 template <class T>
 void reserve_more(std::vector<T>& items, u64 more) {
     u64 wanted = items.size() + more;
-    if (UNLIKELY(wanted > items.capacity())) items.reserve(grown_capacity<T>(items.capacity(), wanted));
+    if (UNLIKELY(wanted > items.capacity())) items.reserve(next_capacity<T>(items.capacity(), wanted));
 }
 
 // An array that leaves new rows uninitialized, so that workers can fill them in parallel. Only `release` frees it.
@@ -36,7 +36,7 @@ public:
     }
     void resize(u64 wanted) {
         if (wanted > capacity) {
-            u64 more = grown_capacity<T>(capacity, wanted);
+            u64 more = next_capacity<T>(capacity, wanted);
             void* larger = std::realloc(rows, more * sizeof(T));
             if (larger == nullptr) throw Fault{FaultKind::MEMORY, "out of memory"};
             rows = static_cast<T*>(larger);

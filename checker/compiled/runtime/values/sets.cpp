@@ -1,4 +1,4 @@
-// Sets held as arrays: making, comparing and combining them. What is lazy is expanded where it must be.
+// Explicit sets: construction, membership and set operators. Lazy operands are expanded only when necessary.
 #include "sets.hpp"
 
 #include <algorithm>
@@ -10,7 +10,7 @@
 [[noreturn]] COLD void not_a_set() { fault("not a set"); }
 [[noreturn]] COLD void not_enumerable() { fault("not an enumerable set"); }
 
-// --- making ----------------------------------------------------------------------------------------------------------
+// --- construction ----------------------------------------------------------------------------------------------------
 
 V sorted_set(Object* object, u64 size) {
     object->size = u32(size);
@@ -61,7 +61,7 @@ V make_set(V* items, u64 size) {
 V empty_set() { return value_of(new_object(SET, 0)); }
 
 COLD void Collector::grow() {
-    if (size >= BUILT_LIMIT) fault("a set with too many elements");
+    if (size >= BUILT_LIMIT) fault("a set has too many elements");
     capacity = std::min(capacity * 4, BUILT_LIMIT);
     V* larger = static_cast<V*>(allocate(capacity * sizeof(V)));
     copy_values(larger, items, size);
@@ -81,7 +81,7 @@ V Collector::filtered() {
 
 constexpr i64 SMALL_INTERVAL = 256;
 constexpr i64 KEPT_SEGMENTS = 64;
-static Object* segments[KEPT_SEGMENTS + 1];  // 1..n, made once
+static Object* segments[KEPT_SEGMENTS + 1];  // caches the sets 1..n
 
 static Object* array_of_interval(i64 low, i64 high) {
     u64 size = high < low ? 0 : u64(high - low) + 1;
@@ -110,7 +110,8 @@ V interval(i64 low, i64 high) {
 constexpr u32 SCANNED = 8;
 constexpr u32 SCANNED_BY_WORD = 256;
 
-// Compares four words in each round, by their halves, and has no branch that depends on them.
+// Scan a set for a word. Each iteration compares four words with 32-bit vector operations, without data-dependent
+// branches.
 static bool is_among(V value, const Object* set) {
     typedef u64 Words __attribute__((vector_size(16), aligned(8)));
     typedef u32 Halves __attribute__((vector_size(16)));
@@ -125,14 +126,15 @@ static bool is_among(V value, const Object* set) {
     return (found[0] | found[1]) != 0;
 }
 
-// Whether looking for a value by its word finds it: atoms, and what is interned in a set that is.
-static bool is_known_by_word(V value, const Object* set) {
+// Return true if a linear scan by word can decide membership: the set is small, and either the value is an atom or the
+// set is interned.
+static bool can_scan_by_word(V value, const Object* set) {
     return set->size <= SCANNED_BY_WORD && (!is_pointer(value) || ((set->flags & INTERNED) && is_explicit(value)));
 }
 
 bool found_in(V value, const Object* set) {
     const V* items = set->items();
-    if (set->size > SCANNED && is_known_by_word(value, set)) {
+    if (set->size > SCANNED && can_scan_by_word(value, set)) {
         if (is_pointer(value)) value = interned_like(value);
         return !is_unset(value) && is_among(value, set);
     }
@@ -162,18 +164,18 @@ bool found_in(V value, const Object* set) {
 
 static u64 lifetime_of(const Object* set) { return set->flags & PERMANENT ? FOREVER : epoch; }
 
-// Whether TLC compares any value of the shape of this one with the first elements of a set. If so, that is remembered for
-// as long as the set lives.
+// Return true if the shape of `value` is comparable with those of the set's first elements. A positive answer is cached
+// for the lifetime of the set.
 static bool compares_with_first(V value, Object* set) {
     struct Pair {
         const Object* set;
         u64 lifetime;
         u16 shape;
     };
-    constexpr u64 KEPT = 1 << 8;
-    static __thread Pair known[KEPT];
+    constexpr u64 CACHE_SIZE = 1 << 8;
+    static __thread Pair known[CACHE_SIZE];
     u16 shape = shape_of(value), before = NO_SHAPE;
-    Pair& pair = known[((reinterpret_cast<u64>(set) * SET_SALT >> 48) + shape) % KEPT];
+    Pair& pair = known[((reinterpret_cast<u64>(set) * SET_SALT >> 48) + shape) % CACHE_SIZE];
     if (pair.set == set && pair.shape == shape && pair.lifetime == lifetime_of(set)) return true;
     for (u32 i = 0; i < set->size && i < SCANNED; i++) {
         V item = set->items()[i];
@@ -185,18 +187,18 @@ static bool compares_with_first(V value, Object* set) {
     return true;
 }
 
-// `differ`, of interned values once.
+// Call `differ`, but only once for each pair of interned values.
 static void require_difference(V a, V b) {
     struct Pair {
         V a, b;
     };
-    constexpr u64 KEPT = 1 << 9;
-    static __thread Pair known[KEPT];
+    constexpr u64 CACHE_SIZE = 1 << 9;
+    static __thread Pair known[CACHE_SIZE];
     if (!is_pointer(a) || !is_pointer(b) || !is_interned(a) || !is_interned(b)) {
         differ(a, b);
         return;
     }
-    Pair& pair = known[((u64(a) ^ (u64(b) << 20)) * 0x9e3779b97f4a7c15u >> 32) % KEPT];
+    Pair& pair = known[((u64(a) ^ (u64(b) << 20)) * 0x9e3779b97f4a7c15u >> 32) % CACHE_SIZE];
     if (same(pair.a, a) && same(pair.b, b)) return;
     differ(a, b);
     pair = Pair{a, b};
@@ -209,13 +211,13 @@ struct MemberAnswer {
     bool is_member;
 };
 
-// A hash table of one interned set, which is asked about many different values in a row, such as the edges of a graph.
+// A hash index of one interned set that is queried many times in a row, such as the edges of a graph.
 struct SetIndex {
     static constexpr u32 SLOTS = 256, ASKED_BEFORE = 8, SHAPES = 16;
     const Object *set, *candidate;
-    u32 asked;               // about the candidate, in a row
-    u16 comparable[SHAPES];  // shapes that TLC compares with the elements
-    u8 positions[SLOTS];     // from 1
+    u32 asked;               // the number of consecutive queries on `candidate`
+    u16 comparable[SHAPES];  // shapes known to be comparable with the elements
+    u8 positions[SLOTS];     // 1-based element positions, by hash slot
 
     static u8 slot_of(V value) { return u8(u64(value) * SET_SALT >> 56); }
 
@@ -233,7 +235,7 @@ struct SetIndex {
         }
     }
 
-    // `value` is interned.
+    // Test membership of an interned value.
     bool has(V value) {
         for (u8 slot = slot_of(value); positions[slot] != 0; slot++)
             if (same(set->items()[positions[slot] - 1], value)) return true;
@@ -258,12 +260,12 @@ NOINLINE static bool answer_member(V value, Object* set, MemberAnswer& answer) {
     return is_member;
 }
 
-// Membership of an interned object. Nested loops ask the same again and again, so the answer is remembered for as long as
-// the set lives.
+// Test membership of an interned object. Nested loops repeat the same query, so the answer is cached for the lifetime
+// of the set.
 INLINED static bool is_interned_member(V value, Object* set) {
-    constexpr int KEPT_BITS = 11;
-    static __thread MemberAnswer known[1 << KEPT_BITS];
-    MemberAnswer& answer = known[(u64(value) ^ reinterpret_cast<u64>(set) << 20) * SET_SALT >> (64 - KEPT_BITS)];
+    constexpr int CACHE_BITS = 11;
+    static __thread MemberAnswer known[1 << CACHE_BITS];
+    MemberAnswer& answer = known[(u64(value) ^ reinterpret_cast<u64>(set) << 20) * SET_SALT >> (64 - CACHE_BITS)];
     if (same(answer.value, value) && answer.set == set && answer.lifetime == lifetime_of(set)) return answer.is_member;
     return answer_member(value, set, answer);
 }
@@ -310,7 +312,7 @@ NOINLINE bool member_slow(V value, V set) {
 }
 
 bool not_found(V value, Object* set) {
-    // The elements are of one kind, or TLC would not have them in a set, so a few stand for all.
+    // TLC allows only elements of one kind in a set, so checking a few of them is enough.
     if (compares_with_first(value, set)) return false;
     for (u32 i = 0; i < set->size && i < SCANNED; i++) require_difference(value, set->items()[i]);
     return false;
@@ -318,7 +320,7 @@ bool not_found(V value, Object* set) {
 
 // --- loops -----------------------------------------------------------------------------------------------------------
 
-// Whether `element[key] = wanted` is FALSE without an error; `wanted` is no pointer.
+// Return true if `element[key] = wanted` evaluates to FALSE without an error. `wanted` must be an atom.
 INLINED static bool differs_in_field(V element, V key, V wanted) {
     i64 position = is_expanded_function(element) ? position_of(element, key) : -1;
     if (position < 0) return false;
@@ -331,18 +333,18 @@ V FieldPrefilter::filter(V set, V key, V wanted, u32 hit) {
     constexpr u32 LEAST = 3;
     if (!is_kind(set, SET) || !is_interned(set) || is_pointer(wanted)) return set;
     const Object* all = object_of(set);
-    if (all->size < LEAST || all->size > MOST) return set;
-    struct Sifted {
+    if (all->size < LEAST || all->size > LIMIT) return set;
+    struct FilterResult {
         V set, key, wanted;
-        u64 left;  // a bit for each element
+        u64 left;  // one bit per element that passes the filter
     };
-    constexpr int KEPT_BITS = 10;
-    static __thread Sifted known[1 << KEPT_BITS];
-    Sifted& kept = known[(u64(set) ^ u64(key) << 32 ^ u64(wanted) << 16) * SET_SALT >> (64 - KEPT_BITS)];
+    constexpr int CACHE_BITS = 10;
+    static __thread FilterResult known[1 << CACHE_BITS];
+    FilterResult& kept = known[(u64(set) ^ u64(key) << 32 ^ u64(wanted) << 16) * SET_SALT >> (64 - CACHE_BITS)];
     if (!same(kept.set, set) || !same(kept.key, key) || !same(kept.wanted, wanted)) {
         u64 bits = 0;
         for (u32 i = 0; i < all->size; i++) bits |= u64(!differs_in_field(all->items()[i], key, wanted)) << i;
-        kept = Sifted{set, key, wanted, bits};
+        kept = FilterResult{set, key, wanted, bits};
     }
     u32 size = 0;
     for (u64 bits = kept.left; bits != 0; bits &= bits - 1) items[size++] = all->items()[__builtin_ctzll(bits)];
@@ -393,12 +395,12 @@ static const V* place_for(const Object* set, V value, bool& is_found) {
 
 static V with_element(Object* set, V value) {
     if ((set->flags & INTERNED) && is_pointer(value) && is_explicit(value) && !is_interned(value)) {
-        value = interned_where_known(value);
+        value = interned_if_known(value);
     }
-    bool is_by_word = (set->flags & INTERNED) && is_word_of_value(value) && set->size <= SCANNED_BY_WORD;
+    bool is_by_word = (set->flags & INTERNED) && is_canonical(value) && set->size <= SCANNED_BY_WORD;
     if (is_by_word) {
         if (is_among(value, set)) return value_of(set);
-        V known = interns_later ? UNSET : interned_with_element(set, value);
+        V known = defers_interning ? UNSET : interned_with_element(set, value);
         if (!is_unset(known)) return known;
     }
     bool is_found;
@@ -412,7 +414,7 @@ static V with_element(Object* set, V value) {
     made->items()[before] = value;
     copy_values(made->items() + before + 1, place, set->size - before);
     if (is_unordered) made->flags |= UNORDERED;
-    else if ((set->flags & (INTERNED | PLAIN)) && is_word_of_value(value)) made->flags |= PLAIN;
+    else if ((set->flags & (INTERNED | PLAIN)) && is_canonical(value)) made->flags |= PLAIN;
     if (set->flags & HASHED) {
         made->sum = set->sum + element_term(hash_of(value));
         made->flags |= HASHED;
@@ -451,7 +453,7 @@ static void require_set(V v) {
     if (!is_set(v)) not_a_set();
 }
 
-// TLC refuses to look for what does not compare; the first elements stand for all.
+// Throw if the elements of two sets are of incomparable kinds, as TLC does. Only the first elements are checked.
 static void require_one_kind(const Object* a, const Object* b) {
     if (a->size == 0 || b->size == 0) return;
     V x = a->items()[0], y = b->items()[0];
@@ -459,7 +461,7 @@ static void require_one_kind(const Object* a, const Object* b) {
 }
 
 V set_union(V a, V b) {
-    // As in TLC, an empty side that is written out is united with anything: the other is the result.
+    // As in TLC, the union of an explicit empty set with any value is that value, even if it is not a set.
     if (is_written_empty(a)) return b;
     if (is_written_empty(b) && !is_reducible(a)) return a;
     if (!is_reducible(a) || !is_reducible(b)) return combined(UNION, a, b);
@@ -479,13 +481,14 @@ static V filter(V set, F keeps) {
     return found.filtered();
 }
 
-// The elements of one side that are, or are not, in the other, which TLC looks at only to test them.
+// Return the elements of `side` whose membership in `other` equals `is_kept`. As in TLC, `other` is used only for
+// membership tests.
 static V filtered_by(V side, V other, bool is_kept) {
     if (explicit_set(side)->size > 0) require_set(other);
     return filter(side, [other, is_kept](V value) { return member(value, other) == is_kept; });
 }
 
-// The elements of `x` that are, or are not, in `y`.
+// Return the elements of `x` whose membership in `y` equals `is_kept`.
 static V chosen(Object* x, const Object* y, bool is_kept) {
     require_one_kind(x, y);
     Object* made = new_object(SET, x->size);
@@ -519,7 +522,8 @@ NOINLINE static V difference_slow(V a, V b) {
     return combined(DIFFERENCE, a, b);
 }
 
-// A recursion over a set takes out what CHOOSE has found, which is mostly the first element.
+// Evaluate `a \ b`. Removing the first element has a fast path, because a recursion over a set usually removes the
+// element that CHOOSE picked.
 V set_difference(V a, V b) {
     if (!is_kind(a, SET) || !is_kind(b, SET)) return difference_slow(a, b);
     const Object *x = object_of(a), *y = object_of(b);
@@ -560,7 +564,8 @@ bool all_found(const Object* a, const Object* b) {
     return true;
 }
 
-// Its elements are tested one by one, up to the first that is not in `b` (EnumerableValue.isSubsetEq).
+// Test whether a lazy filtered set is a subset of `b`, stopping at the first element outside `b`
+// (EnumerableValue.isSubsetEq).
 static bool is_filter_subset(FilteredSet* a, V b) {
     Each each(a->source);
     while (each.next()) {
@@ -582,7 +587,7 @@ bool is_subset(V a, V b) {
         return is_filter_subset(static_cast<FilteredSet*>(object_of(a)), b);
     Each each(value_of(explicit_set(a)));
     while (each.next()) {
-        require_set(b);  // TLC looks at the right side only to test elements of the left
+        require_set(b);  // TLC inspects the right operand only when it tests an element of the left one
         if (!member(each.value, b)) return false;
     }
     return true;

@@ -1,6 +1,6 @@
-// Sets: those held as arrays in TLC's order, those known by their rule, membership, and the loops over both.
+// Sets, either explicit (arrays in TLC's order) or lazy (stored as a formula), with membership and iteration.
 //
-// What a lazy set is made of lies in its items:
+// A lazy set stores its operands in its items:
 //
 // | kind            | items                                             | detail        |
 // |-----------------|---------------------------------------------------|---------------|
@@ -22,18 +22,20 @@
 
 enum InfiniteName : u16 { NAT, INTEGERS, STRINGS, ANYTHING };
 enum Combination : u16 { UNION, INTERSECTION, DIFFERENCE };
-constexpr u16 SIZE_TESTED = 1;  // the detail of the kinds SUBSET to PRODUCT once a loop has tried to write the set out
+// Stored in `detail` of the kinds SUBSET to PRODUCT once a loop has tried to expand the set.
+constexpr u16 SIZE_TESTED = 1;
 
-constexpr u64 SET_LIMIT = 1000000;     // elements a set may have when it is expanded (TLC's -maxSetSize)
-constexpr u64 BUILT_LIMIT = 2000000;  // when it is built one by one (interpreted/runtime.py)
+constexpr u64 SET_LIMIT = 1000000;  // the maximum size of an expanded lazy set (TLC's -maxSetSize)
+// The maximum size of a set that is built element by element, as in the interpreter.
+constexpr u64 BUILT_LIMIT = 2000000;
 
 [[noreturn]] COLD void not_a_set();
 [[noreturn]] COLD void not_enumerable();
 
-// --- making ----------------------------------------------------------------------------------------------------------
+// --- construction ----------------------------------------------------------------------------------------------------
 
-V make_set(V* items, u64 size);         // in any order, repetitions allowed; `items` is sorted
-V sorted_set(Object* object, u64 size);  // an object whose first `size` items are in order and differ
+V make_set(V* items, u64 size);          // Accepts any order and duplicates. Sorts `items` in place.
+V sorted_set(Object* object, u64 size);  // The first `size` items must already be sorted and distinct.
 V empty_set();
 V singleton(V element);
 V interval(i64 low, i64 high);
@@ -44,31 +46,32 @@ V product(const V* sets, u64 count);
 V sequences_of(V base);
 V infinite(InfiniteName name);
 
-// --- questions -------------------------------------------------------------------------------------------------------
+// --- queries ---------------------------------------------------------------------------------------------------------
 
-Object* explicit_set(V set);  // the set as an array
-Object* ordered_set(V set);   // the same, where its elements compare
+Object* explicit_set(V set);  // Return the set as an array, expanding it if it is lazy.
+Object* ordered_set(V set);   // Like `explicit_set`, but throw if the elements are not comparable.
 bool member_slow(V value, V set);
 bool member_of_lazy(V value, Object* set);
 bool is_finite(V set);
-bool is_finite_set(V set);  // IsFiniteSet, with TLC's error where an infinite set may have lost elements
+bool is_finite_set(V set);  // IsFiniteSet. Like TLC, throw if that is undecidable for a subset of an infinite set.
 i64 cardinality(V set);
 bool is_subset(V a, V b);
-bool found_in(V value, const Object* set);  // no error
-bool not_found(V value, Object* set);       // false, or an error where TLC does not compare them
+bool found_in(V value, const Object* set);  // membership without TLC's comparability error
+// Given a non-member, throw if TLC cannot compare it with the elements. Otherwise return false.
+bool not_found(V value, Object* set);
 bool all_found(const Object* a, const Object* b);
-// Whether TLC applies a set operator to a set at once, rather than when elements are asked for (Reducible.java).
+// Return true if TLC applies set operators to this set eagerly (Reducible.java).
 inline bool is_reducible(V v) { return is_kind(v, SET) || is_kind(v, INTERVAL); }
-// The error where TLC could not bring a set into normal form, since some elements do not compare.
+// Throw if TLC could not normalise the set because some elements are incomparable.
 inline void require_comparable(const Object* set) {
     if (UNLIKELY(set->flags & UNORDERED)) incomparable();
 }
 
-// `value \in set`.
+// Evaluate `value \in set`.
 bool member(V value, V set);
-bool all_members(V function, V set);  // of the values of a function that is expanded
+bool all_members(V function, V set);  // Return true if all values of an expanded function are in `set`.
 
-// Membership in `low..high`, which is not made.
+// Evaluate `value \in low..high` without building the interval.
 inline bool member_of_interval(V value, i64 low, i64 high) {
     if (LIKELY(is_int(value))) return low <= int_of(value) && int_of(value) <= high;
     return member_slow(value, interval(low, high));
@@ -81,21 +84,21 @@ V set_union(V a, V b);
 V set_intersection(V a, V b);
 V set_difference(V a, V b);
 V union_of(V sets);  // UNION
-V united(V sets);    // the same, where it turns out later whether they are sets
+V united(V sets);    // UNION, without checking yet that the elements are sets
 V subsets_of_size(V size, V base);
 V short_sequences(V base, V most);
 
 // --- loops -----------------------------------------------------------------------------------------------------------
 
 struct Generator {
-    bool (*next)(Generator* self, V& value);  // which may be asked for again when there is none left
-    u64 (*pass)(Generator* self, u64 count);  // goes on by so many elements, or to the end; tells by how many
+    bool (*next)(Generator* self, V& value);  // may be called again after it has returned false
+    u64 (*pass)(Generator* self, u64 count);  // skips up to `count` elements and returns how many it skipped
 };
 
 Generator* generator_of(V set);
 
-// Of a type with `advance`, which tells whether there is another element, and `element`, which makes it. At its end it
-// stays there: a loop that has passed over the last element asks once more.
+// Implement `Generator::next` for a type whose `advance` moves to the next element and whose `element` builds it.
+// `advance` must keep returning false at the end, because a loop that skipped the last element calls it once more.
 template <class T>
 bool next_of(Generator* generator, V& value) {
     T* self = static_cast<T*>(generator);
@@ -105,7 +108,7 @@ bool next_of(Generator* generator, V& value) {
 }
 
 template <class T>
-u64 pass_over(Generator* generator, u64 count) {
+u64 skip_elements(Generator* generator, u64 count) {
     T* self = static_cast<T*>(generator);
     u64 passed = 0;
     while (passed < count && self->advance()) passed++;
@@ -117,11 +120,11 @@ T* new_generator() {
     T* made = static_cast<T*>(allocate(sizeof(T)));
     std::memset(static_cast<void*>(made), 0, sizeof(T));
     made->next = next_of<T>;
-    made->pass = pass_over<T>;
+    made->pass = skip_elements<T>;
     return made;
 }
 
-// The elements of a set in TLC's order, one after another: `for (Each e(set); e.next();) … e.value`.
+// Iterates over a set in TLC's order: `for (Each e(set); e.next();) … e.value`.
 struct Each {
     const V* at;
     const V* end;
@@ -140,7 +143,7 @@ struct Each {
     }
     bool generate();
 
-    // Passes over so many elements, or those that are left; returns how many.
+    // Skip up to `count` elements, and return how many were skipped.
     u64 pass(u64 count) {
         if (at != end) {
             u64 left = u64(end - at), passed = left < count ? left : count;
@@ -151,19 +154,20 @@ struct Each {
     }
 };
 
-// Room for the elements of a set that one loop goes through.
+// Stack storage for a prefiltered set of records that one loop iterates over.
 struct FieldPrefilter {
-    static constexpr u32 MOST = 64;
+    static constexpr u32 LIMIT = 64;
     Object left;
-    V items[MOST];
+    V items[LIMIT];
 
-    // The set without elements whose field `key` surely differs from `wanted`. Marks the counter `hit` if there are any.
+    // Return `set` without the elements whose field `key` certainly differs from `wanted`. Set the coverage counter
+    // `hit` if any are dropped.
     V filter(V set, V key, V wanted, u32 hit);
 };
 
-// The elements of a set under construction.
+// Accumulates the elements of a new set or sequence.
 struct Collector {
-    static constexpr u64 FEW = 8;  // that lie in it
+    static constexpr u64 FEW = 8;  // the inline capacity
     V* items;
     u64 size;
     u64 capacity;
@@ -175,14 +179,14 @@ struct Collector {
     void add(V item);
     V set() { return make_set(items, size); }
     V sequence() { return make_sequence(items, size); }
-    V filtered();  // of elements added in order, from a set
+    V filtered();  // Build a set from elements that were added in sorted order, without duplicates.
 };
 
-// A set by a test, where the set it is taken from is known by its rule: elements are tested when they are asked for.
+// A lazy `{x \in S : P(x)}` over a lazy set S. Elements are tested on demand.
 struct FilteredSet : Object {
     V source;
     bool (*test)(FilteredSet* self, V element);
-    V (*make)(FilteredSet* self);  // all elements; null where the source is infinite
+    V (*make)(FilteredSet* self);  // builds the whole set; null if the source is infinite
 };
 
 void init_filtered_set(FilteredSet* set, V source);

@@ -1,21 +1,22 @@
-// The shapes of objects, each with a number. That of a set is made of the one shape of its elements, that of a function
-// of its domain and of the shapes of its values.
+// Computes and numbers the shapes of objects. A set's shape is derived from the common shape of its elements. A
+// function's shape is derived from its domain and the shapes of its values.
 #include "shapes.hpp"
 
 #include "functions.hpp"
 
-constexpr u16 FIRST_OF_OBJECTS = 1 << 12;  // less are those of atoms
-constexpr u64 MOST_SHAPES = 1 << 15;
+constexpr u16 FIRST_OF_OBJECTS = 1 << 12;  // smaller numbers are the shapes of atoms
+constexpr u64 MAX_SHAPES = 1 << 15;
 constexpr u16 EMPTY_SET_SHAPE = FIRST_OF_OBJECTS - 1;
 
-static u64 shapes[MOST_SHAPES];  // what each is made of, mixed to a word; 0 for none
+static u64 shapes[MAX_SHAPES];  // the structural hash of each shape, or 0 for a free slot
 
-// The number of the shape that is made of that; it is filled in by whoever comes first.
+// Return the number of the shape with this structural hash, adding it if needed. This is lock-free.
 static u16 number_of(u64 made_of) {
     constexpr u64 LOOKED_AT = 64;
     for (u64 i = 0; i < LOOKED_AT; i++) {
-        u64 at = (made_of + i) % MOST_SHAPES, found = __atomic_load_n(&shapes[at], __ATOMIC_ACQUIRE);
-        if (found == 0) __atomic_compare_exchange_n(&shapes[at], &found, made_of, false, __ATOMIC_ACQ_REL, __ATOMIC_ACQUIRE);
+        u64 at = (made_of + i) % MAX_SHAPES, found = __atomic_load_n(&shapes[at], __ATOMIC_ACQUIRE);
+        if (found == 0)
+            __atomic_compare_exchange_n(&shapes[at], &found, made_of, false, __ATOMIC_ACQ_REL, __ATOMIC_ACQUIRE);
         if (found == 0 || found == made_of) return u16(FIRST_OF_OBJECTS + at);
     }
     return NO_SHAPE;
@@ -31,7 +32,8 @@ static u16 set_shape(const Object* set) {
 }
 
 static u16 function_shape(const Object* function) {
-    u64 made_of = function->kind == SEQUENCE ? SEQUENCE_SALT + function->size : mix(u64(function->domain->number) + FUNCTION_SALT);
+    u64 made_of = function->kind == SEQUENCE ? SEQUENCE_SALT + function->size
+                                             : mix(u64(function->domain->number) + FUNCTION_SALT);
     for (u32 i = 0; i < function->size; i++) {
         u16 shape = shape_of(function->items()[i]);
         if (shape == NO_SHAPE) return NO_SHAPE;
@@ -46,7 +48,7 @@ u16 compute_shape(Object* object) {
     return shape;
 }
 
-// --- of two values ---------------------------------------------------------------------------------------------------
+// --- comparability of two shapes -------------------------------------------------------------------------------------
 
 static bool have_comparable_items(const Object* a, const Object* b) {
     if (a->size != b->size) return true;
@@ -64,13 +66,13 @@ static bool are_comparable(V a, V b) {
     return x->size == 0 || y->size == 0 || compare_by_shape(x->items()[0], y->items()[0]);
 }
 
-// Pairs of shapes that were found to be comparable are remembered.
+// Return true if the shapes of `a` and `b` are comparable. Comparable pairs are cached per thread.
 bool have_comparable_shapes(V a, V b) {
-    constexpr u64 KEPT = 256;
-    static __thread u32 known[KEPT];
+    constexpr u64 CACHE_SIZE = 256;
+    static __thread u32 known[CACHE_SIZE];
     u32 shapes_of = u32(shape_of(a)) << 16 | shape_of(b);
     if (shape_of(a) == NO_SHAPE || shape_of(b) == NO_SHAPE) return false;
-    u32& pair = known[(shapes_of * 0x9e3779b1u) / (1u << 24) % KEPT];
+    u32& pair = known[(shapes_of * 0x9e3779b1u) / (1u << 24) % CACHE_SIZE];
     if (pair == shapes_of) return true;
     if (!are_comparable(a, b)) return false;
     pair = shapes_of;

@@ -1,4 +1,4 @@
-// Subsets: those of a size in order, and those that satisfy conditions without making the others.
+// Enumerates subsets, skipping those that violate a loop's conditions without building them.
 #include "subsets.hpp"
 
 #include <cmath>
@@ -6,7 +6,7 @@
 
 #include "interning.hpp"
 
-// --- in order --------------------------------------------------------------------------------------------------------
+// --- enumeration -----------------------------------------------------------------------------------------------------
 
 V SubsetElements::element() const {
     Object* made = new_object(SET, fixed_count + size);
@@ -54,13 +54,13 @@ SubsetElements* subset_elements(V base, i64 least, i64 most) {
     return made;
 }
 
-// --- narrowing -------------------------------------------------------------------------------------------------------
+// --- pruning ---------------------------------------------------------------------------------------------------------
 
-constexpr u32 MOST_KNOWN = 10;  // elements of a base whose subsets are kept
+constexpr u32 MAX_KNOWN = 10;  // the largest base set whose subsets are cached
 
 static bool next_subset(Generator* generator, V& value) { return static_cast<Subsets*>(generator)->advance(value); }
 
-static u64 pass_over_subsets(Generator* generator, u64 count) {
+static u64 skip_subsets(Generator* generator, u64 count) {
     u64 passed = 0;
     for (V value; passed < count && next_subset(generator, value);) passed++;
     return passed;
@@ -70,7 +70,7 @@ Subsets::Subsets(V all, KnownSubsets* kept)
     : base(all), known(kept), fixed_count(0), has_empty(true), is_over(false), is_begun(false), is_tested(false),
       tested(UNSET), count(0) {
     next = next_subset;
-    pass = pass_over_subsets;
+    pass = skip_subsets;
     elements = static_cast<SubsetElements*>(generator_of(subset_of(base)));
     if (known != nullptr) elements->base = object_of(intern(value_of(elements->base)));
     free_count = elements->free_count;
@@ -78,17 +78,17 @@ Subsets::Subsets(V all, KnownSubsets* kept)
     std::memset(places, FREE, free_count + 1);
 }
 
-// How many subsets are left.
+// Return the number of subsets that satisfy the conditions so far.
 double Subsets::left() const {
     return is_over ? 0 : std::ldexp(1.0, int(free_count)) - (!has_empty && fixed_count == 0 ? 1 : 0);
 }
 
-bool Subsets::narrow(ConditionKind kind, V operand, u64* marks) {
+bool Subsets::add_condition(ConditionKind kind, V operand, u64* marks) {
     Condition condition{kind, operand, marks};
     conditions[count++] = condition;
     if (!is_tested) {
         double before = left();
-        if (is_narrowed(condition)) {
+        if (try_prune(condition)) {
             double after = left();
             if (marks != nullptr && after > 0) marks[0] = 1;
             if (marks != nullptr && after < before) marks[1] = 1;
@@ -98,13 +98,13 @@ bool Subsets::narrow(ConditionKind kind, V operand, u64* marks) {
         elements = static_cast<SubsetElements*>(generator_of(subset_of(base)));
         return seek(tested);
     }
-    // The subset at hand satisfies the conditions before this one, and is tested again.
+    // The current subset satisfies the earlier conditions. Test it again with the new one.
     if (satisfies(tested)) return true;
     return seek(tested);
 }
 
-// Whether a condition is an error for none of the subsets, and now those that are left satisfy it.
-bool Subsets::is_narrowed(const Condition& condition) {
+// Restrict the enumeration by a condition. Return false if the condition might fail with an error for some subset.
+bool Subsets::try_prune(const Condition& condition) {
     try {
         switch (condition.kind) {
             case WITHIN: return keep_within(condition.operand);
@@ -112,7 +112,7 @@ bool Subsets::is_narrowed(const Condition& condition) {
             case HAVING: return keep_having(condition.operand);
             default: has_empty = false; return true;
         }
-    } catch (const Fault&) {  // which comes again if it comes to that
+    } catch (const Fault&) {  // the fallback throws this fault again if evaluation really reaches it
         return false;
     }
 }
@@ -148,7 +148,7 @@ bool Subsets::keep_having(V element) {
     for (at = at < all->size ? at : 0; at < all->size; at++)
         if (equal_values(all->items()[at], element)) break;
     bool is_there = at < all->size;
-    if (!(is_there && known != nullptr && compares_all())) {
+    if (!(is_there && known != nullptr && are_all_comparable())) {
         for (u32 i = 0; i < all->size; i++)
             if (places[i] != OUT && i != at) differ(element, all->items()[i]);
     }
@@ -162,10 +162,10 @@ bool Subsets::keep_having(V element) {
     return true;
 }
 
-// Whether all elements of the base compare with each other, which is found out once.
-bool Subsets::compares_all() {
-    if (known->is_looked_at) return known->is_one_kind;
-    known->is_looked_at = true;
+// Return true if all elements of the base are comparable with each other. The answer is cached.
+bool Subsets::are_all_comparable() {
+    if (known->is_checked) return known->is_one_kind;
+    known->is_checked = true;
     const Object* all = elements->base;
     try {
         for (u32 i = 0; i < all->size; i++)
@@ -182,7 +182,7 @@ bool Subsets::compares_all() {
 
 // --- elements --------------------------------------------------------------------------------------------------------
 
-// All conditions are known.
+// Set up the enumeration once all conditions have been added.
 void Subsets::begin() {
     is_begun = true;
     elements->fixed = static_cast<u32*>(allocate((fixed_count + 1) * sizeof(u32)));
@@ -195,7 +195,7 @@ void Subsets::begin() {
     elements->fixed_count = fixed_count;
     elements->most = free_count;
     if (!has_empty && fixed_count == 0) elements->size = 1;
-    if (elements->base->size > MOST_KNOWN) known = nullptr;
+    if (elements->base->size > MAX_KNOWN) known = nullptr;
     if (known != nullptr && known->made == nullptr) {
         known->made = static_cast<V*>(std::calloc(u64(1) << elements->base->size, sizeof(V)));
         if (known->made == nullptr) throw Fault{FaultKind::MEMORY, "out of memory"};
@@ -227,7 +227,7 @@ bool Subsets::advance(V& subset) {
     return true;
 }
 
-// --- in turn ---------------------------------------------------------------------------------------------------------
+// --- fallback: testing every subset ----------------------------------------------------------------------------------
 
 static bool holds(const Subsets::Condition& condition, V subset) {
     switch (condition.kind) {
@@ -247,7 +247,7 @@ bool Subsets::satisfies(V subset) const {
     return true;
 }
 
-// The next subset that satisfies all conditions, if there is one.
+// Advance to the next subset that satisfies all conditions. Return false if there is none.
 bool Subsets::seek(V& subset) {
     while (elements->advance()) {
         subset = elements->element();

@@ -1,4 +1,4 @@
-// Values as text, both ways.
+// Parses, serialises and prints values.
 #include "text.hpp"
 
 #include <cstdio>
@@ -15,27 +15,27 @@ static i64 read_number(const char*& text) {
     return is_negative ? -number : number;
 }
 
-static V* read_values(const char*& text, u64 count, bool stays) {
+static V* read_values(const char*& text, u64 count, bool interns) {
     V* values = static_cast<V*>(allocate((count + 1) * sizeof(V)));
-    for (u64 i = 0; i < count; i++) values[i] = read_value(text, stays);
+    for (u64 i = 0; i < count; i++) values[i] = read_value(text, interns);
     return values;
 }
 
-static V read_function(const char*& text, bool stays) {
+static V read_function(const char*& text, bool interns) {
     u64 count = u64(read_number(text));
     V* keys = static_cast<V*>(allocate((count + 1) * sizeof(V)));
     V* values = static_cast<V*>(allocate((count + 1) * sizeof(V)));
     for (u64 i = 0; i < count; i++) {
-        keys[i] = read_value(text, stays);
-        values[i] = read_value(text, stays);
+        keys[i] = read_value(text, interns);
+        values[i] = read_value(text, interns);
     }
     return function_of_pairs(keys, values, u32(count));
 }
 
-static V read_record_set(const char*& text, bool stays) {
+static V read_record_set(const char*& text, bool interns) {
     u64 count = u64(read_number(text));
     V names = read_value(text);
-    return record_set(names, read_values(text, count, stays));
+    return record_set(names, read_values(text, count, interns));
 }
 
 static u8 digit_of(char letter) { return u8(letter <= '9' ? letter - '0' : letter - 'a' + 10); }
@@ -47,17 +47,17 @@ static V read_string(const char*& text) {
     return string_of(bytes, size);
 }
 
-// Interned where that is wanted and possible: a constant may hold sets of what does not compare, which only some
-// operators refuse.
-static V kept(V v, bool stays) {
+// Intern a value if requested and possible. A constant may contain a set of incomparable elements, which cannot be
+// interned but is an error only for some operators.
+static V interned_if(V v, bool interns) {
     try {
-        return stays ? intern(v) : v;
+        return interns ? intern(v) : v;
     } catch (const Fault&) {
         return v;
     }
 }
 
-V read_value(const char*& text, bool stays) {
+V read_value(const char*& text, bool interns) {
     switch (*text++) {
         case 'i': return integer(read_number(text));
         case 'b': return boolean(*text++ == '1');
@@ -66,35 +66,35 @@ V read_value(const char*& text, bool stays) {
         case 'x': return read_string(text);
         case '{': {
             u64 count = u64(read_number(text));
-            return kept(make_set(read_values(text, count, stays), count), stays);
+            return interned_if(make_set(read_values(text, count, interns), count), interns);
         }
         case '<': {
             u64 count = u64(read_number(text));
-            return kept(make_sequence(read_values(text, count, stays), count), stays);
+            return interned_if(make_sequence(read_values(text, count, interns), count), interns);
         }
-        case '(': return kept(read_function(text, stays), stays);
+        case '(': return interned_if(read_function(text, interns), interns);
         case 'I': {
             V low = read_value(text);
             return interval(int_of(low), int_of(read_value(text)));
         }
-        case 'P': return subset_of(read_value(text, stays));
+        case 'P': return subset_of(read_value(text, interns));
         case 'F': {
-            V domain = read_value(text, stays);
-            return function_set(domain, read_value(text, stays));
+            V domain = read_value(text, interns);
+            return function_set(domain, read_value(text, interns));
         }
-        case 'R': return read_record_set(text, stays);
+        case 'R': return read_record_set(text, interns);
         case 'X': {
             u64 count = u64(read_number(text));
-            return product(read_values(text, count, stays), count);
+            return product(read_values(text, count, interns), count);
         }
-        case 'Q': return sequences_of(read_value(text, stays));
+        case 'Q': return sequences_of(read_value(text, interns));
         case 'N': return infinite(InfiniteName(read_number(text)));
         case 'K': {
-            V base = read_value(text, stays);
+            V base = read_value(text, interns);
             return subsets_of_size(read_value(text), base);
         }
         default: {
-            V base = read_value(text, stays);
+            V base = read_value(text, interns);
             return short_sequences(base, read_value(text));
         }
     }
@@ -149,7 +149,7 @@ static void write_atom(Text& text, V v) {
     }
 }
 
-// The items of an array, each written by `write`.
+// Write an explicit set, sequence or function, using `write` for each item.
 template <class F>
 static void write_array(Text& text, const Object* object, F write) {
     text.add(object->kind == SET ? "{" : object->kind == SEQUENCE ? "<" : "(");
@@ -174,12 +174,12 @@ static void write_parts(Text& text, const char* letter, const Object* set) {
         text.add(u64(set->size - (set->kind == RECORD_SET)));
         text.add(";");
     }
-    for (u32 i = 0; i < set->size; i++) write_by_rule(text, set->items()[i]);
+    for (u32 i = 0; i < set->size; i++) write_unexpanded(text, set->items()[i]);
 }
 
-void write_by_rule(Text& text, V v) {
+void write_unexpanded(Text& text, V v) {
     if (!is_pointer(v)) return write_atom(text, v);
-    if (is_function(v)) return write_array(text, object_of(as_function(v)), write_by_rule);
+    if (is_function(v)) return write_array(text, object_of(as_function(v)), write_unexpanded);
     const Object* set = object_of(v);
     switch (set->kind) {
         case INTERVAL: return write_parts(text, "I", set);
@@ -195,12 +195,12 @@ void write_by_rule(Text& text, V v) {
             text.add(u64(set->detail));
             return text.add(";");
         default:
-            if (!is_finite(v)) throw Fault{FaultKind::FOREIGN, "an infinite set that has no text"};
-            return write_array(text, explicit_set(v), write_by_rule);
+            if (!is_finite(v)) throw Fault{FaultKind::FOREIGN, "an infinite set cannot be sent to the interpreter"};
+            return write_array(text, explicit_set(v), write_unexpanded);
     }
 }
 
-// --- as TLC prints values --------------------------------------------------------------------------------------------
+// --- printing in TLC's syntax ----------------------------------------------------------------------------------------
 
 static void show_string(Text& text, Name name) {
     static const char special[] = "\\\"\n\t\r\f", letters[] = "\\\"ntrf";
@@ -272,8 +272,8 @@ static void show_record_set(Text& text, const Object* set) {
     text.add("]");
 }
 
-// A lazy set that is not expanded, by its rule.
-static void show_rule(Text& text, const Object* set) {
+// Print a lazy set as a formula, without expanding it.
+static void show_lazy_set(Text& text, const Object* set) {
     static const char* const infinite_names[] = {"Nat", "Int", "STRING", "Any"};
     static const char* const combinations[] = {" \\cup ", " \\cap ", " \\ "};
     const V* parts = set->items();
@@ -299,7 +299,7 @@ static void show_rule(Text& text, const Object* set) {
     }
 }
 
-constexpr i64 EXPAND_BELOW = 2000;  // lazy sets smaller than this print their elements
+constexpr i64 EXPAND_BELOW = 2000;  // lazy sets with fewer elements than this are printed element by element
 
 void show_value(Text& text, V v) {
     if (is_int(v)) {
@@ -319,6 +319,6 @@ void show_value(Text& text, V v) {
     } else if (object_of(v)->kind == SET || (is_finite(v) && cardinality(v) < EXPAND_BELOW)) {
         show_items(text, "{", explicit_set(v), "}");
     } else {
-        show_rule(text, object_of(v));
+        show_lazy_set(text, object_of(v));
     }
 }

@@ -1,16 +1,17 @@
-// Values as text, in the notation that the Python side reads and writes (`compiled/notation.py`): a letter, then what it
-// needs, numbers ended by `;`.
+// Serialises values for the Python host process. Each value is a type letter and its operands. Numbers end with `;`.
+// It is the counterpart of `compiled/notation.py`.
 //
-//   i5;  b1  s12;  m3;  {2;xy  <2;xy  (1;kv   a set, a sequence, a function
+//   i5;  b1  s12;  m3;  {2;xy  <2;xy  (1;kv   integer, Boolean, string, model value, set, sequence, function
 //   I lo hi   P base   F domain range   R 1;names sets…   X 2;factors…   Q base   N0;   K base size   H base length
-//   x4;abcd a string that was not known at compile time
+//   x2;6162   a string that was created at run time: its length in bytes, then the bytes in hexadecimal
 #pragma once
 
 #include "sets.hpp"
 
-V read_value(const char*& text, bool stays = true);  // `stays`: for ever, as interned values do
+// Parse one value and advance `text`. With `interns`, the value is interned so that it outlives the current state.
+V read_value(const char*& text, bool interns = true);
 
-// Text that grows.
+// A growable, NUL-terminated text buffer.
 struct Text {
     char* bytes;
     u64 size;
@@ -26,6 +27,6 @@ struct Text {
 };
 
 void write_value(Text& text, V v);
-void write_by_rule(Text& text, V v);  // where there are sets that are known by a rule, the rule
+void write_unexpanded(Text& text, V v);  // Like `write_value`, but write lazy sets as formulas where possible.
 
-void show_value(Text& text, V v);  // as TLC prints it: `model/values/text.py`
+void show_value(Text& text, V v);  // Print a value as TLC does, matching `model/values/text.py`.

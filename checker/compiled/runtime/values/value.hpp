@@ -1,18 +1,18 @@
-// TLA+ values as tagged 64-bit words, the objects they point to, and the memory these lie in.
+// TLA+ values as tagged 64-bit words, the objects that they point to, and the arenas that hold those objects.
 //
-// | TLA+                              | word                                                                      |
-// |-----------------------------------|---------------------------------------------------------------------------|
-// | integer                           | 61 bits, tag INT; what needs more is a fault                                |
-// | boolean                           | tag BOOL                                                                  |
-// | string, model value               | its place in the order of first appearance, tag STRING or MODEL           |
-// | set, sequence, function, record   | a pointer to an Object                                                    |
-// | component of a state, by layout   | its code, tag PACKED: see layouts.hpp                                      |
+// | TLA+ value                      | word                                                          |
+// |---------------------------------|---------------------------------------------------------------|
+// | integer                         | 61 bits, tag INT; a larger integer is an overflow fault       |
+// | Boolean                         | tag BOOL                                                      |
+// | string, model value             | its index ("place") in the name table, tag STRING or MODEL    |
+// | set, sequence, function, record | a pointer to an Object                                        |
+// | variable with a packed layout   | its integer code, tag PACKED; see layouts.hpp                 |
 //
-// A set is an array of its elements in TLC's order. A sequence is an array; any other function is an array of values
-// with a shared, interned Domain. A function whose domain is 1..n is a sequence, whatever it was written as.
+// A set is an array of its elements in TLC's order. A sequence is an array. Any other function is an array of values
+// with a shared, interned Domain. A function with domain 1..n is always stored as a sequence.
 //
-// The hash of an object is a sum over its elements, so that nothing is sorted to be hashed, and an update adds and
-// subtracts. Components of states are interned: one object for each value, so that they are compared by address.
+// The hash of an object is a sum over its elements, so hashing needs no sorting and an update can adjust the hash
+// incrementally. The values of state variables are interned, so they can be compared by address.
 #pragma once
 
 #include <cstddef>
@@ -36,7 +36,7 @@ typedef std::int64_t i64;
 struct Object;
 struct Domain;
 
-enum class V : u64 {};  // a scalar, which compiles much faster than a struct
+enum class V : u64 {};  // A TLA+ value. An enum compiles much faster than a struct.
 
 enum Tag : u64 { POINTER = 0, INT = 1, BOOL = 2, STRING = 3, MODEL = 4, PACKED = 5, MARK = 7 };
 constexpr u64 TAG_MASK = 7;
@@ -44,7 +44,7 @@ constexpr int TAG_BITS = 3;
 
 constexpr V FALSE_VALUE{BOOL};
 constexpr V TRUE_VALUE{(1u << TAG_BITS) | BOOL};
-constexpr V UNSET{MARK};  // what has not been evaluated yet, and a variable without a next value
+constexpr V UNSET{MARK};  // Marks a value that is not evaluated yet, or a variable that has no next value yet.
 
 inline u64 tag_of(V v) { return u64(v) & TAG_MASK; }
 inline bool is_pointer(V v) { return tag_of(v) == POINTER; }
@@ -60,10 +60,21 @@ inline bool bool_of(V v) { return u64(v) >> TAG_BITS; }
 
 // --- faults ----------------------------------------------------------------------------------------------------------
 
-// Why an evaluation has no value. The interpreter evaluates the same thing again and says where, and in which words;
-// a fault of the other kinds is one of this engine alone.
-// CONTRADICTION: what the search knows cannot be, which is an error of ours.
-enum class FaultKind : u8 { EVALUATION, OVERFLOW, MEMORY, DEPTH, DISK, LAYOUT, FOREIGN, CHECKPOINT, CONTRADICTION, STRING };
+// The reasons why an evaluation can fail. For EVALUATION, the interpreter repeats the evaluation to produce the
+// location and message. The other kinds are specific to the compiled engine. FOREIGN is a failed host callback.
+// CONTRADICTION is a broken internal invariant, that is, a bug in Comitia.
+enum class FaultKind : u8 {
+    EVALUATION,
+    OVERFLOW,
+    MEMORY,
+    DEPTH,
+    DISK,
+    LAYOUT,
+    FOREIGN,
+    CHECKPOINT,
+    CONTRADICTION,
+    STRING
+};
 constexpr u8 FAULT_KINDS = 10;
 
 struct Fault {
@@ -73,14 +84,15 @@ struct Fault {
 
 [[noreturn]] COLD void fault(const char* what);
 [[noreturn]] COLD void overflow();
-[[noreturn]] COLD void incomplete();   // an action that gives some variable no value
-[[noreturn]] COLD void unassigned();   // a variable used before it has one
+[[noreturn]] COLD void incomplete();  // an action leaves a variable unassigned
+[[noreturn]] COLD void unassigned();  // a variable is read before it is assigned
 [[noreturn]] COLD void choose_failed();
 [[noreturn]] COLD void no_case();
 [[noreturn]] COLD void assertion_failed();
-[[noreturn]] COLD void unsupported();  // what is refused where it is reached
+[[noreturn]] COLD void unsupported();  // evaluation reached an unsupported construct
 
-[[noreturn]] void give_up(const Fault& fault);  // where nothing is evaluated for a state: there is no answer
+// Report a fault that belongs to no particular state, and end the process without a verdict.
+[[noreturn]] void exit_with_fault(const Fault& fault);
 
 INLINED V integer(i64 number) {
     if (UNLIKELY(((i64)((u64)number << TAG_BITS) >> TAG_BITS) != number)) overflow();
@@ -94,7 +106,7 @@ enum Kind : u8 {
     SEQUENCE,
     FUNCTION,
     LAZY_FUNCTION,
-    // Sets known by their rule; see lazy.hpp.
+    // The remaining kinds are lazy sets; see sets.hpp.
     INTERVAL,
     SUBSET,
     FUNCTION_SET,
@@ -110,22 +122,22 @@ enum Kind : u8 {
 };
 
 enum Flag : u8 {
-    HASHED = 1,     // `sum` is known
-    INTERNED = 2,   // the one object with this value
-    UNORDERED = 4,  // a set with elements that TLC does not compare: it has no order
-    PERMANENT = 8,  // not in the memory that is reset for each state
-    PLAIN = 16,     // an array in order whose items are found by their words: interning it causes no fault
+    HASHED = 1,     // `sum` is valid
+    INTERNED = 2,   // this is the unique object with its value
+    UNORDERED = 4,  // a set with elements that TLC cannot compare, so it has no defined order
+    PERMANENT = 8,  // lives in the permanent arena, which is never reset
+    PLAIN = 16,     // a sorted array of atoms and interned objects, so interning it cannot fail
 };
 
 struct Object {
-    u64 sum;  // of the mixed hashes of the elements
+    u64 sum;  // the sum of the elements' hash terms
     u32 size;
     u8 kind;
     u8 flags;
-    u16 detail;  // of a lazy set: see lazy.hpp; of another, and of a function: its shape, once that was asked for
+    u16 detail;  // For a lazy set, see sets.hpp. For other objects, the cached shape (shapes.hpp), or 0.
     union {
-        const Domain* domain;  // of a function; of an interned set, the domain with these keys once it was asked for
-        Object* expanded;      // of a lazy set or function, once it was expanded
+        const Domain* domain;  // A function's domain. An interned set caches the Domain with its elements as keys here.
+        Object* expanded;      // the cached expansion of a lazy set or function
     };
     V* items() { return reinterpret_cast<V*>(this + 1); }
     const V* items() const { return reinterpret_cast<const V*>(this + 1); }
@@ -140,9 +152,9 @@ inline bool is_function(V v) {
     return is_pointer(v) && (object_of(v)->kind == SEQUENCE || object_of(v)->kind == FUNCTION ||
                              object_of(v)->kind == LAZY_FUNCTION);
 }
-// What is held as an array.
+// Return true if the value is a set or function stored as an array.
 inline bool is_explicit(V v) { return is_pointer(v) && object_of(v)->kind <= FUNCTION; }
-// A function held as an array of its values.
+// Return true if the value is a function stored as an array.
 inline bool is_expanded_function(V v) {
     return is_pointer(v) && (object_of(v)->kind == SEQUENCE || object_of(v)->kind == FUNCTION);
 }
@@ -154,7 +166,7 @@ struct Chunk {
     u64 size;
 };
 
-// Memory taken from the front, released as a whole.
+// A bump allocator. Its memory is released all at once.
 struct Arena {
     char* bump;
     char* end;
@@ -163,11 +175,11 @@ struct Arena {
     u64 reserved;
 };
 
-extern __thread Arena arena;      // of the state at hand
-extern __thread Arena permanent;  // of what stays
-extern __thread bool is_permanent;  // whether `arena` stands for `permanent` now
-extern __thread u64 epoch;          // how often `arena` has been reset
-extern u64 arena_limit;             // bytes that one arena may reserve
+extern __thread Arena arena;        // scratch memory, reset for each state
+extern __thread Arena permanent;    // memory that is never released
+extern __thread bool is_permanent;  // true while a PermanentScope redirects `arena` to `permanent`
+extern __thread u64 epoch;          // incremented whenever scratch memory becomes invalid
+extern u64 arena_limit;             // the maximum number of bytes that one arena may reserve
 
 // In place of an epoch: a cache entry that never expires.
 constexpr u64 FOREVER = ~u64(0);
@@ -185,21 +197,21 @@ inline void* allocate_in(Arena& from, u64 size) {
 inline void* allocate(u64 size) { return allocate_in(arena, size); }
 void reset(Arena& used);
 
-// Memory for a table, all 0, from the beginning of a line of the cache. Each page is written to: one that is read first
-// gets its own memory only when it is written, which all processors have to be told, and is never part of a huge one.
+// Allocate zeroed, cache-line-aligned memory for a table. Every page is written at once. A page that is read before it
+// is written costs a TLB shootdown on its first write, and never becomes part of a huge page.
 void* zeroed(u64 bytes);
 
 // Free `old` and return `size` zeroed rows.
 void* new_rows(void* old, u64 size, u64 row_size);
 
-// Fetches memory that is looked at soon. To g++ 12 a function that does nothing else has no effect, and its calls are
-// left out: but for the instruction that is none.
-inline void fetch(const void* memory) {
+// Prefetch a cache line. The empty asm statement is needed: g++ 12 treats a function that only prefetches as having no
+// effect, and removes calls to it.
+inline void prefetch_line(const void* memory) {
     __builtin_prefetch(memory);
     asm volatile("" : : "r"(memory));
 }
 
-// While it lives, what is allocated stays.
+// Redirects allocations to the permanent arena for the lifetime of this object.
 struct PermanentScope {
     bool was;
     Arena kept;
@@ -218,7 +230,7 @@ inline Object* new_object(Kind kind, u64 size) {
     return object;
 }
 
-// Most arrays are so short that a call of memcpy costs more than the copy.
+// Copy an array of values. Most arrays are so short that calling memcpy would cost more than the copy.
 INLINED void copy_values(V* to, const V* from, u64 count) {
     if (count < 2) {
         if (count == 1) *to = *from;
@@ -250,7 +262,7 @@ constexpr u64 FUNCTION_SALT = 0x165667b19e3779f9u;
 constexpr u64 PLACE_FACTOR = 0x27d4eb2f165667c5u;
 constexpr u64 VALUE_FACTOR = 0x85ebca77c2b2ae63u;
 
-u64 compute_sum(Object* object);  // fills in `sum`; expands what is lazy
+u64 compute_sum(Object* object);  // Compute and cache `sum`, expanding any lazy elements.
 
 inline u64 sum_of(Object* object) {
     return LIKELY(object->flags & HASHED) ? object->sum : compute_sum(object);
@@ -269,11 +281,12 @@ INLINED u64 hash_of(V v) {
 }
 
 inline u64 element_term(u64 hash) { return mix(hash + SET_SALT); }
-inline u64 place_term(u64 place, u64 hash) { return mix(hash + place * PLACE_FACTOR); }  // places from 1
+// `place` is the 1-based index in a sequence.
+inline u64 place_term(u64 place, u64 hash) { return mix(hash + place * PLACE_FACTOR); }
 inline u64 pair_term(u64 key_mix, u64 hash) { return mix(hash * VALUE_FACTOR + key_mix); }
 inline u64 key_mix(u64 hash) { return mix(hash + FUNCTION_SALT); }
 
-// --- truth and numbers -----------------------------------------------------------------------------------------------
+// --- Booleans and integers -------------------------------------------------------------------------------------------
 
 [[noreturn]] COLD void not_boolean();
 [[noreturn]] COLD void not_integer();
