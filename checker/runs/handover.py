@@ -143,4 +143,4 @@ class CompilerHandover:
         if not isinstance(self._failure, build.CompilationFailed | OSError):
             raise self._failure
         cause = "" if isinstance(self._failure, OSError) else "the C++ compiler failed: "
-        self._run.warnings.append(f"interpreted, since {cause}{build.told_in_a_line(self._failure)}")
+        self._run.warnings.append(f"interpreted, since {cause}{build.first_error_line(self._failure)}")

@@ -83,7 +83,7 @@ class Compilation:
         except build.CompilerMissing as missing:
             raise InputError(str(missing)) from missing
         except (build.CompilationFailed, OSError) as failure:
-            message = f"the specification could not be compiled: {build.told_in_a_line(failure)}"
+            message = f"the specification could not be compiled: {build.first_error_line(failure)}"
             raise SearchFailed(message, hint=HINT) from failure
 
     def require_restartable(self) -> None:

@@ -20,7 +20,7 @@ from ....model.diagnostics import InputError, SpecError
 from ....model.structs import Struct
 from ...engine import FINGERPRINTS, Interruption, Limits, Simulation
 from ..notation import Reader
-from ..toolchain.build import ending
+from ..toolchain.build import describe_exit
 from .answer import Answer, answer_of
 
 WORD = (1 << 64) - 1
@@ -238,7 +238,7 @@ class SearchProcess:
         if last.get("fault") == "disk":
             return DiskFailed(f"the search ended without a verdict: {last['what']}", hint=DISK_HINT)
         if status == -signal.SIGILL or (not self.has_spoken and status != -signal.SIGKILL):
-            return NotStarted(f"the compiled program does not run here: {ending(status)}", hint=HINT)
+            return NotStarted(f"the compiled program does not run here: {describe_exit(status)}", hint=HINT)
         return SearchFailed(f"the compiled search ended without a verdict: {_reason(status, last)}", hint=_hint(status))
 
 
@@ -350,7 +350,7 @@ def _require_no_contradiction(told: Mapping[str, Any]) -> None:
 def _reason(status: int, last: dict[str, Any]) -> str:
     if last.get("verdict") == "failed":
         return str(last["what"])
-    return ending(status)
+    return describe_exit(status)
 
 
 def _hint(status: int) -> str:

@@ -1,7 +1,7 @@
-"""From C++ text to an executable: which compiler, which flags, and a cache by content.
+"""Compiles generated C++ into an executable: finds a compiler, chooses its flags, and caches results by content.
 
-Most of the time that a check takes before it searches passes here. What makes that shorter (headers that were compiled
-before, another linker) is left out where it fails.
+Compilation dominates the time before a search starts. The speed-ups used here (precompiled headers, fewer optimisation
+passes, a faster linker) are optional: if one fails, the build is repeated without it.
 """
 
 from __future__ import annotations
@@ -29,17 +29,21 @@ from .translation import HEADERS, Translation
 
 RUNTIME = Path(__file__).parent.parent / "runtime"
 RUNTIME_UNITS = tuple(sorted(RUNTIME.glob("unit_*.cpp")))
-"""The part of the runtime that is the same for every specification, in units that compile side by side."""
+"""The runtime's unity-build files. They are the same for every specification and compile in parallel."""
 PREBUILT = Path(__file__).parent.parent / "prebuilt"
-"""Holds these units as they were compiled when the package was built. Only the same compiler and flags use them."""
+"""Holds the runtime objects compiled when the package was built. They are used only with the same
+compiler and flags.
+"""
 RUNTIME_OBJECT = ".runtime.o"
 FLAGS = ("-std=c++17", "-pthread", "-fno-strict-aliasing", "-ftls-model=local-exec", "-w", "-pipe")
 RUNTIME_OPTIMISATION = "-O2"
 SPECIFICATION_OPTIMISATION = "-O1 -finline-limit=20"
-"""What is compiled for each check, with small functions of the runtime as calls: g++ takes a third of the time that -O2
-takes it. With -O1 alone a search is some 15 % faster, and compiling takes most of a second longer.
+"""Optimisation flags for generated code. With them, g++ takes a third of the time that it needs for -O2.
+
+The inline limit keeps small runtime functions as calls. Without it a search is about 15 % faster, but compiling takes
+almost a second longer.
 """
-SPARED_PASSES = (
+DISABLED_PASSES = (
     "-fno-tree-pta",
     "-fno-tree-dce",
     "-fno-tree-ccp",
@@ -65,17 +69,17 @@ SPARED_PASSES = (
     "-fno-compare-elim",
     "-fstack-reuse=none",
 )
-"""Passes of -O1 that take g++ 12 about a third of its time, and gain little in generated code."""
+"""Flags that disable -O1 passes which cost g++ 12 about a third of its time and gain little in generated code."""
 FLAGS_VARIABLE = "COMITIA_CXXFLAGS"
 COMPILERS = ("c++", "g++", "clang++")
 COMPILED_HEADER = ".hpp.gch"
 GRACE_SECONDS = 2.0
-"""How long a compiler may take to end when it is asked to."""
+"""How long a compiler may take to exit after SIGTERM before it is killed."""
 GNU = "Free Software Foundation"
-"""What g++ says with its version."""
+"""Text that identifies g++ in the output of `--version`."""
 LINKERS = ("mold", "lld", "gold")
-"""Those that take a fifth of the time of the usual one of GNU, which is slow to read the standard library."""
-SPARED_LINKING = ("-fno-use-linker-plugin", "-Wl,--build-id=none")
+"""Linkers that take a fifth of the time of GNU ld, which is slow to read the standard library."""
+FAST_LINK_FLAGS = ("-fno-use-linker-plugin", "-Wl,--build-id=none")
 
 
 class CompilerMissing(Exception):
@@ -83,37 +87,37 @@ class CompilerMissing(Exception):
 
 
 class CompilationFailed(Exception):
-    """The compiler refused what was generated, or failed; the message is what it said."""
+    """The compiler rejected the generated code or crashed; the message is the compiler's output."""
 
 
-def told_in_a_line(failure: Exception) -> str:
-    """The line that tells the error: before it compilers tell from where a file was included."""
+def first_error_line(failure: Exception) -> str:
+    """Return the first error line of a compiler's output, skipping the "In file included from" lines before it."""
     lines = str(failure).splitlines() or [""]
     return next((line for line in lines if "error:" in line), lines[0])
 
 
 class Jobs:
-    """Compilers while they run, each in a session of its own with the processes that it starts."""
+    """A group of running compilers that can be stopped together. Each has its own session with its child processes."""
 
     def __init__(self) -> None:
         self._running: list[subprocess.Popen[str]] = []
-        self._parts: list[Jobs] = []
-        self._is_over = False
-        # Whatever is started is seen by `stop`, or starts after it.
+        self._subgroups: list[Jobs] = []
+        self._is_stopped = False
+        # The lock ensures that `stop` either sees a new process or prevents it from starting.
         self._lock = Lock()
 
-    def part(self) -> Jobs:
-        """Some of them, which may be stopped without the others."""
-        part = Jobs()
-        self._parts.append(part)
-        if self._is_over:
-            part.stop()
-        return part
+    def subgroup(self) -> Jobs:
+        """Return a subgroup that stops with this group, and can also be stopped alone."""
+        group = Jobs()
+        self._subgroups.append(group)
+        if self._is_stopped:
+            group.stop()
+        return group
 
     def start(self, command: Sequence[str]) -> subprocess.Popen[str]:
-        """Raises CompilationFailed after `stop`."""
+        """Start a compiler. Raises CompilationFailed if the group has been stopped."""
         with self._lock:
-            if self._is_over:
+            if self._is_stopped:
                 raise CompilationFailed("the compiler was stopped")
             process = subprocess.Popen(
                 command, stdout=subprocess.DEVNULL, stderr=subprocess.PIPE, text=True, start_new_session=True
@@ -122,17 +126,17 @@ class Jobs:
         return process
 
     def stop(self) -> None:
-        """End all of them, and start no more."""
+        """Terminate all running compilers and refuse to start new ones."""
         with self._lock:
-            self._is_over = True
-        for part in self._parts:
-            part.stop()
+            self._is_stopped = True
+        for group in self._subgroups:
+            group.stop()
         for process in self._running:
             _signal_all(process, signal.SIGTERM)
 
 
-def _end(process: subprocess.Popen[str]) -> None:
-    """End a compiler, which removes its temporary files if it is given the time."""
+def _terminate(process: subprocess.Popen[str]) -> None:
+    """Terminate a compiler, giving it time to remove its temporary files before killing it."""
     _signal_all(process, signal.SIGTERM)
     try:
         process.communicate(timeout=GRACE_SECONDS)
@@ -142,7 +146,7 @@ def _end(process: subprocess.Popen[str]) -> None:
 
 
 def _signal_all(process: subprocess.Popen[str], number: signal.Signals) -> None:
-    """Send a signal to a compiler that runs, and to the processes that it has started."""
+    """Send a signal to a running compiler and its child processes."""
     if process.poll() is None:
         with suppress(ProcessLookupError):
             os.killpg(process.pid, number)
@@ -155,17 +159,20 @@ class Compiler(Struct, eq=True):
     jobs: Jobs = field(default_factory=Jobs)
 
     def flags(self, optimisation: str) -> tuple[str, ...]:
-        """Those for speed may be chosen by the user."""
+        """Return the compiler flags. $COMITIA_CXXFLAGS, if set, replaces `optimisation`."""
         return (*FLAGS, *shlex.split(os.environ.get(FLAGS_VARIABLE, optimisation)))
 
     @property
-    def sparing(self) -> tuple[str, ...]:
-        """Flags for a specification by which it is compiled sooner, where the user has not chosen those for speed."""
-        return SPARED_PASSES if self.is_gnu and FLAGS_VARIABLE not in os.environ else ()
+    def quick_build_flags(self) -> tuple[str, ...]:
+        """Extra g++ flags that shorten the compilation of generated code, unless the user has set their own flags."""
+        return DISABLED_PASSES if self.is_gnu and FLAGS_VARIABLE not in os.environ else ()
 
 
 def find_compiler() -> Compiler:
-    """$CXX, c++, g++, clang++, or that of the `ziglang` wheel. Raises CompilerMissing."""
+    """Return the first working compiler among $CXX, c++, g++, clang++ and the `ziglang` wheel.
+
+    Raises CompilerMissing if there is none.
+    """
     candidates: list[tuple[str, ...]] = []
     chosen = os.environ.get("CXX")
     if chosen:
@@ -174,9 +181,9 @@ def find_compiler() -> Compiler:
     if importlib.util.find_spec("ziglang") is not None:
         candidates.append((sys.executable, "-m", "ziglang", "c++"))
     for command in candidates:
-        said = _version(command)
-        if said is not None:
-            return Compiler(command, said.partition("\n")[0], GNU in said)
+        output = _version(command)
+        if output is not None:
+            return Compiler(command, output.partition("\n")[0], GNU in output)
     raise CompilerMissing(
         "no C++ compiler was found: install g++ or clang++, name one in $CXX, or `pip install comitia[native]`"
     )
@@ -184,26 +191,26 @@ def find_compiler() -> Compiler:
 
 def _version(command: tuple[str, ...]) -> str | None:
     try:
-        shown = subprocess.run([*command, "--version"], capture_output=True, text=True, check=True, timeout=120)
+        completed = subprocess.run([*command, "--version"], capture_output=True, text=True, check=True, timeout=120)
     except (OSError, subprocess.SubprocessError):
         return None
-    return shown.stdout
+    return completed.stdout
 
 
 def build(translation: Translation, compiler: Compiler | None = None) -> Path:
-    """The executable of a specification, compiled unless the cache has it.
+    """Return the executable of a specification, compiling it unless it is cached.
 
-    Raises CompilerMissing, CompilationFailed, and OSError where there is no folder for it.
+    Raises CompilerMissing, CompilationFailed, or OSError if no folder can hold the executable.
     """
     compiler = compiler or find_compiler()
-    key = _digest(compiler, SPECIFICATION_OPTIMISATION, *compiler.sparing, translation.text)
+    key = _digest(compiler, SPECIFICATION_OPTIMISATION, *compiler.quick_build_flags, translation.text)
     return find_or_make(
-        key, PROGRAM, lambda place, folder: _compile_parts(compiler, translation.parts(processors()), folder, place)
+        key, PROGRAM, lambda target, folder: _compile_parts(compiler, translation.parts(processors()), folder, target)
     )
 
 
-def ending(status: int) -> str:
-    """How a process ended that said nothing of it."""
+def describe_exit(status: int) -> str:
+    """Describe a process's exit status, for a process that printed no error message."""
     if status < 0:
         try:
             return f"it was ended by {signal.Signals(-status).name}"
@@ -212,7 +219,7 @@ def ending(status: int) -> str:
     return f"it ended with status {status}"
 
 
-def _compile_parts(compiler: Compiler, parts: Sequence[str], folder: Path, place: Path) -> None:
+def _compile_parts(compiler: Compiler, parts: Sequence[str], folder: Path, target: Path) -> None:
     commands: list[list[str]] = []
     objects: list[str] = []
     for index, text in enumerate(parts):
@@ -220,44 +227,45 @@ def _compile_parts(compiler: Compiler, parts: Sequence[str], folder: Path, place
         source.write_text(text, encoding="utf-8")
         objects.append(str(source.with_suffix(".o")))
         commands.append(["-I", str(RUNTIME), "-c", str(source), "-o", objects[-1]])
-    with _runtime_meanwhile(compiler) as runtime:
-        _compile_sooner(compiler, [*compiler.sparing, *_headers(compiler)], *commands)
+    with _runtime_in_background(compiler) as runtime:
+        _compile_with_fallback(compiler, [*compiler.quick_build_flags, *_headers(compiler)], *commands)
         objects = [*map(str, runtime()), *objects]
-    # Of functions that both have, the linker takes the first: those of the runtime are the faster ones.
-    _compile_sooner(compiler, _linker(compiler), [*objects, "-o", str(place)])
+    # The linker keeps the first copy of an inline function. The runtime's copies are better optimised, so they go
+    # first.
+    _compile_with_fallback(compiler, _linker(compiler), [*objects, "-o", str(target)])
 
 
 @contextmanager
-def _runtime_meanwhile(compiler: Compiler) -> Iterator[Callable[[], list[Path]]]:
-    """Gives a function that waits for the runtime, which is compiled meanwhile if it is missing."""
+def _runtime_in_background(compiler: Compiler) -> Iterator[Callable[[], list[Path]]]:
+    """Compile the runtime in the background if it is missing. Yield a function that waits for its object files."""
     found = _compiled_runtime(compiler)
     if found is not None:
         yield lambda: found
         return
     from concurrent.futures import ThreadPoolExecutor  # slow to import
 
-    beside = replace(compiler, jobs=compiler.jobs.part())
+    background = replace(compiler, jobs=compiler.jobs.subgroup())
     with ThreadPoolExecutor(1) as pool:
         try:
-            yield pool.submit(runtime_objects, beside).result
+            yield pool.submit(runtime_objects, background).result
         except BaseException:
-            beside.jobs.stop()
+            background.jobs.stop()
             raise
 
 
 def _headers(compiler: Compiler) -> list[str]:
-    """What makes the compiler read the headers of the runtime as it left them when it compiled them before.
+    """Return the arguments that make g++ use a precompiled runtime header, building that header if needed.
 
-    g++ takes what lies beside a header for it, if it is of this very compiler with these very flags.
+    g++ uses the `.gch` file next to a header only if it was made by the same compiler with the same flags.
     """
     if not compiler.is_gnu:
         return []
-    key = _digest(compiler, SPECIFICATION_OPTIMISATION, *compiler.sparing, HEADERS)
+    key = _digest(compiler, SPECIFICATION_OPTIMISATION, *compiler.quick_build_flags, HEADERS)
 
     def make(made: Path, folder: Path) -> None:
         header = folder / "runtime.hpp"
         header.write_text(HEADERS, encoding="utf-8")
-        command = [*compiler.sparing, "-I", str(RUNTIME), "-x", "c++-header", str(header), "-o", str(made)]
+        command = [*compiler.quick_build_flags, "-I", str(RUNTIME), "-x", "c++-header", str(header), "-o", str(made)]
         _compile(compiler, SPECIFICATION_OPTIMISATION, command)
 
     try:
@@ -270,21 +278,21 @@ def _headers(compiler: Compiler) -> list[str]:
 
 
 def _linker(compiler: Compiler) -> list[str]:
-    """The choice of a linker, if the user has made none and there is another than the usual one."""
+    """Return the arguments that select a faster linker, if one is installed and the user has not chosen a linker."""
     chosen = any(flag.startswith("-fuse-ld") for flag in compiler.flags(SPECIFICATION_OPTIMISATION))
     found = [name for name in LINKERS if compiler.is_gnu and not chosen and shutil.which(f"ld.{name}")]
-    return [f"-fuse-ld={found[0]}", *SPARED_LINKING] if found else []
+    return [f"-fuse-ld={found[0]}", *FAST_LINK_FLAGS] if found else []
 
 
 def runtime_objects(compiler: Compiler) -> list[Path]:
-    """The compiled units of the runtime: from the package, from the cache, or compiled now."""
+    """Return the runtime's object files, taken from the package or the cache, or compiled now."""
     return _runtime_units(
         compiler, lambda key, make: find_in(PREBUILT, key, RUNTIME_OBJECT) or find_or_make(key, RUNTIME_OBJECT, make)
     )
 
 
 def has_runtime(compiler: Compiler) -> bool:
-    """Whether the runtime is compiled already, so that a build is short."""
+    """Return True if the runtime is already compiled, so that a build will be quick."""
     return _compiled_runtime(compiler) is not None
 
 
@@ -312,7 +320,7 @@ def prebuild() -> None:
     try:
         _runtime_units(find_compiler(), lambda key, make: make_in(PREBUILT, key, RUNTIME_OBJECT, make))
     except (CompilerMissing, CompilationFailed) as failure:
-        print(f"warning: the runtime is not precompiled: {told_in_a_line(failure)}", file=sys.stderr)
+        print(f"warning: the runtime is not precompiled: {first_error_line(failure)}", file=sys.stderr)
 
 
 def _runtime_units(compiler: Compiler, obtain: Callable[[str, Make], Path]) -> list[Path]:
@@ -321,7 +329,7 @@ def _runtime_units(compiler: Compiler, obtain: Callable[[str, Make], Path]) -> l
     def compiled(unit: Path) -> Path:
         return obtain(
             _runtime_key(compiler, unit),
-            lambda place, _folder: _compile(compiler, RUNTIME_OPTIMISATION, ["-c", str(unit), "-o", str(place)]),
+            lambda target, _folder: _compile(compiler, RUNTIME_OPTIMISATION, ["-c", str(unit), "-o", str(target)]),
         )
 
     with ThreadPoolExecutor(len(RUNTIME_UNITS)) as pool:
@@ -330,7 +338,7 @@ def _runtime_units(compiler: Compiler, obtain: Callable[[str, Make], Path]) -> l
 
 @cache
 def runtime_digest() -> str:
-    """Of the sources of the runtime."""
+    """Return a hash of all source files of the runtime."""
     digest = blake2b()
     for path in sorted(os.path.join(folder, name) for folder, _, names in os.walk(RUNTIME) for name in names):
         with open(path, "rb", buffering=0) as file:
@@ -339,7 +347,7 @@ def runtime_digest() -> str:
 
 
 def _digest(compiler: Compiler, optimisation: str, *texts: str) -> str:
-    """Tells apart what differs in anything that a compiler makes a file of, or for."""
+    """Return a cache key that covers the platform, the compiler, its flags, the runtime's sources and `texts`."""
     tools = (_machine(), *compiler.command, compiler.version, *compiler.flags(optimisation))
     whole = "\0".join((*tools, runtime_digest(), *texts))
     return blake2b(whole.encode()).hexdigest()[:32]
@@ -347,39 +355,40 @@ def _digest(compiler: Compiler, optimisation: str, *texts: str) -> str:
 
 @cache
 def _machine() -> str:
-    """The processor and the C library: compilers of several machines, which may share a cache, say the same of
-    themselves."""
+    """Identify the processor and C library. Machines may share a cache while their compilers report the
+    same version.
+    """
     try:
         library = os.confstr("CS_GNU_LIBC_VERSION")
-    except (ValueError, OSError):  # another library
+    except (ValueError, OSError):  # not glibc
         library = None
     return f"{sys.platform} {os.uname().machine} {library}"
 
 
-def _compile_sooner(compiler: Compiler, hasty: Sequence[str], *commands: Sequence[str]) -> None:
-    """`_compile` of a specification with arguments that only save time: without them where it fails."""
+def _compile_with_fallback(compiler: Compiler, speedups: Sequence[str], *commands: Sequence[str]) -> None:
+    """Compile with the `speedups` arguments, which only save time. If that fails, try again without them."""
     try:
-        _compile(compiler, SPECIFICATION_OPTIMISATION, *([*hasty, *arguments] for arguments in commands))
+        _compile(compiler, SPECIFICATION_OPTIMISATION, *([*speedups, *arguments] for arguments in commands))
     except CompilationFailed:
-        if not hasty:
+        if not speedups:
             raise
         _compile(compiler, SPECIFICATION_OPTIMISATION, *commands)
 
 
 def _compile(compiler: Compiler, optimisation: str, *commands: Sequence[str]) -> None:
-    """Runs the compiler once for each command line, side by side."""
+    """Run the compiler once for each argument list, in parallel."""
     started: list[subprocess.Popen[str]] = []
     try:
         for arguments in commands:
             command = [*compiler.command, *compiler.flags(optimisation), *arguments]
             started.append(compiler.jobs.start(command))
         for process in started:
-            _, said = process.communicate()
+            _, output = process.communicate()
             if process.returncode != 0:
-                raise CompilationFailed(said.strip() or ending(process.returncode))
+                raise CompilationFailed(output.strip() or describe_exit(process.returncode))
     except OSError as error:
         raise CompilationFailed(str(error)) from error
     finally:
         for process in started:
             if process.poll() is None:
-                _end(process)
+                _terminate(process)

@@ -1,7 +1,7 @@
-"""Files that a compiler made, kept in the cache: each has a checksum of its content in its name, which is compared
-before the file is run, linked or included.
+"""The cache of compiler outputs.
 
-So a file that lost or changed bytes (power cut, full disk, bad memory) is made again, and never gives a verdict.
+Each file name contains a checksum of the content, which is verified before the file is run, linked or included. A file
+damaged by a power cut, a full disk or bad memory is therefore rebuilt and never produces a verdict.
 """
 
 from __future__ import annotations
@@ -17,53 +17,53 @@ from pathlib import Path
 from ....model.caching import cache_folders, is_writable
 
 PROGRAM = ".check"
-"""The ending of files that are run."""
+"""The file suffix of cached executables."""
 ROOM_BYTES = 32 << 20
-"""What the first build in an empty folder takes, several times over."""
+"""The free disk space that a cache folder must have: several times the size of a first build."""
 
 Make = Callable[[Path, Path], None]
-"""Makes a file, given its path and a folder for whatever else is written on the way."""
+"""A function that builds a file, given the file's path and a scratch folder."""
 
 
-def find_or_make(key: str, ending: str, make: Make) -> Path:
-    """The file of that key, from the cache where it is whole there.
+def find_or_make(key: str, suffix: str, make: Make) -> Path:
+    """Return the cached file for `key`, building it with `make` if it is missing or damaged.
 
-    Raises OSError where no folder can hold it, and what `make` raises. Several processes may make the same file at
-    once: each writes its own, and moves it to its name when it is complete.
+    Raises OSError if no folder can hold the file, and passes on exceptions from `make`. Several processes may build the
+    same file at once: each writes its own copy and renames it into place when it is complete.
     """
     for folder in cache_folders():
-        found = find_in(folder, key, ending)
+        found = find_in(folder, key, suffix)
         if found is not None:
             return found
         if _holds_programs(folder):
-            return make_in(folder, key, ending, make)
+            return make_in(folder, key, suffix, make)
     raise OSError(
         "there is no folder where a program can be written and run: the cache and the folder for temporary files are "
         "read-only, full, or mounted noexec"
     )
 
 
-def find_in(folder: Path, key: str, ending: str) -> Path | None:
-    """The file of that key in one folder, if it is intact. A damaged one is removed."""
+def find_in(folder: Path, key: str, suffix: str) -> Path | None:
+    """Return the file for `key` in one folder if it is intact. Delete it if it is damaged."""
     try:
         names = os.listdir(folder)
     except OSError:
         return None
-    for path in (folder / name for name in names if name.startswith(f"{key}-") and name.endswith(ending)):
+    for path in (folder / name for name in names if name.startswith(f"{key}-") and name.endswith(suffix)):
         with suppress(OSError):
-            if path.name == _name(key, path, ending) and (ending != PROGRAM or os.access(path, os.X_OK)):
+            if path.name == _name(key, path, suffix) and (suffix != PROGRAM or os.access(path, os.X_OK)):
                 return path
             path.unlink()
     return None
 
 
-def _name(key: str, path: Path, ending: str) -> str:
-    """The name of a file with this content."""
-    return f"{key}-{zlib.crc32(path.read_bytes()):08x}{ending}"
+def _name(key: str, path: Path, suffix: str) -> str:
+    """Return the cache name for the file at `path`, which includes the checksum of its content."""
+    return f"{key}-{zlib.crc32(path.read_bytes()):08x}{suffix}"
 
 
 def _holds_programs(folder: Path) -> bool:
-    """Whether a program can be written to a folder and run there."""
+    """Return True if the folder is writable, allows execution and has enough free space."""
     if not is_writable(folder):
         return False
     try:
@@ -78,9 +78,9 @@ def _holds_programs(folder: Path) -> bool:
         os.unlink(name)
 
 
-def make_in(folder: Path, key: str, ending: str, make: Make) -> Path:
-    """Make the file of that key in one folder."""
+def make_in(folder: Path, key: str, suffix: str, make: Make) -> Path:
+    """Build the file for `key` in a scratch folder, and move it into `folder` atomically."""
     with tempfile.TemporaryDirectory(dir=folder) as name:
-        made = Path(name) / f"{key}{ending}"
+        made = Path(name) / f"{key}{suffix}"
         make(made, Path(name))
-        return made.replace(folder / _name(key, made, ending))
+        return made.replace(folder / _name(key, made, suffix))

@@ -1,4 +1,4 @@
-"""A specification in C++: one translation unit to read, or parts of it that compile side by side."""
+"""The generated C++ of a specification, as one translation unit or split into parts that compile in parallel."""
 
 from __future__ import annotations
 
@@ -7,12 +7,12 @@ from collections.abc import Sequence
 from ....model.structs import Struct
 
 HEADERS = '#include "prelude.hpp"\n'
-"""What of the runtime a translation unit uses."""
+"""The include line with which every generated translation unit starts."""
 STATIC = "static "
 PART_CHARACTERS = 1_500
-"""Of functions: what makes a part of its own worth the while that a compiler takes to begin."""
+"""The minimum code size, in characters, that justifies another compiler process."""
 FUNCTION_COST, LOOP_COST, TAIL_COST = 12, 10, 50
-"""Rough compile times, in units of one call or branch."""
+"""Rough compile times of a function, a loop and a unit's tail, relative to one call or branch."""
 
 
 def _cost(function: str) -> int:
@@ -21,9 +21,10 @@ def _cost(function: str) -> int:
 
 
 class Translation(Struct, eq=True):
-    """The pieces of a translation unit, in order. Each declaration and function begins with `static`.
+    """The sections of a generated translation unit, in order.
 
-    `declarations` are of all functions and variables; those of functions have `);` at the end.
+    Every declaration and function starts with `static`. `declarations` covers all functions and variables; a function's
+    declaration ends with `);`.
     """
 
     head: str
@@ -34,11 +35,11 @@ class Translation(Struct, eq=True):
 
     @property
     def text(self) -> str:
-        """All of it as one translation unit."""
+        """The whole program as one translation unit."""
         return "\n".join([self.head, *self.declarations, "", *self.functions, self.tail])
 
     def parts(self, most: int) -> list[str]:
-        """At most so many translation units that make the same program, of much the same length."""
+        """Split the program into at most `most` translation units with similar compile times."""
         count = max(1, min(most, sum(map(len, self.functions)) // PART_CHARACTERS))
         if count == 1 or not self.may_split:
             return [self.text]

@@ -1,4 +1,4 @@
-"""Searches that are given less than they need."""
+"""A helper that runs compiled searches under resource limits."""
 
 from __future__ import annotations
 
@@ -10,7 +10,7 @@ from comitia.checker.compiled.toolchain.translation import Translation
 
 
 def limit_searches(monkeypatch: pytest.MonkeyPatch, folder: Path, limit: str) -> None:
-    """From now on searches run under a limit of the shell: `limit` is what `ulimit` is told."""
+    """Make later searches run under `ulimit`, with `limit` as its arguments."""
     real = build.build
 
     def with_little(translation: Translation) -> Path:

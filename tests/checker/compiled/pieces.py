@@ -1,4 +1,4 @@
-"""Parts of the runtime of the compiled engine, driven by a few lines of C++ instead of a search."""
+"""Helpers that test parts of the C++ runtime with a small C++ program instead of a search."""
 
 from __future__ import annotations
 
@@ -7,7 +7,7 @@ from pathlib import Path
 
 from comitia.checker.compiled.toolchain import build
 
-# What generated code and the threads of a search would define.
+# The definitions that generated code and the worker threads would normally provide.
 STATES_OF_ONE_WORD = """
 static Specification of_one_word() {
     Specification made{};
@@ -20,7 +20,7 @@ __thread u32 worker_index;
 
 
 def output_of(source: str, folder: Path) -> list[str]:
-    """The words that a program prints which includes sources of the runtime."""
+    """Compile and run a program that includes runtime sources, and return the words that it prints."""
     written, program = folder / "piece.cpp", folder / "piece"
     written.write_text(source, encoding="utf-8")
     command = [*build.find_compiler().command, *build.FLAGS, f"-I{build.RUNTIME}", str(written), "-o", str(program)]

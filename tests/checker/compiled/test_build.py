@@ -1,4 +1,4 @@
-"""Which compiler is taken, what is kept, and what is told where there is none or it fails."""
+"""Tests of compiler selection, build caching, and the errors for a missing or failing compiler."""
 
 from __future__ import annotations
 
@@ -34,7 +34,7 @@ def test_the_users_compiler_comes_first(monkeypatch: pytest.MonkeyPatch, tmp_pat
     assert (found.command, found.version) == ((str(mine), "-m64"), "mine 1.0")
 
 
-def test_where_there_is_none_it_says_what_to_install(monkeypatch: pytest.MonkeyPatch) -> None:
+def test_a_missing_compiler_error_says_what_to_install(monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.delenv("CXX", raising=False)
     monkeypatch.setattr(build.shutil, "which", lambda name: None)
     monkeypatch.setattr(build.importlib.util, "find_spec", lambda name: None)
@@ -42,8 +42,10 @@ def test_where_there_is_none_it_says_what_to_install(monkeypatch: pytest.MonkeyP
         build.find_compiler()
 
 
-def test_what_was_compiled_is_kept(compiler: build.Compiler, tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
-    monkeypatch.setenv(CACHE_VARIABLE, str(tmp_path))  # what is made here is nothing that others can link
+def test_a_specification_is_compiled_only_once(
+    compiler: build.Compiler, tmp_path: Path, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    monkeypatch.setenv(CACHE_VARIABLE, str(tmp_path))  # keep these fake objects out of the shared cache
     translation = Translation(f"// {monkeypatch}", (), (), "")
     commands: list[list[str]] = []
 
@@ -58,9 +60,13 @@ def test_what_was_compiled_is_kept(compiler: build.Compiler, tmp_path: Path, mon
     assert len([arguments for arguments in commands if "-I" in arguments and "-c" in arguments]) == 1
 
 
-@pytest.mark.skipif(platform.machine() not in ("x86_64", "aarch64"), reason="what is looked for has other names")
-def test_memory_is_fetched_ahead(compiler: build.Compiler, tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
-    """To g++ 12 a function that only does so has no effect: its calls were left out, which nothing but time tells."""
+@pytest.mark.skipif(
+    platform.machine() not in ("x86_64", "aarch64"), reason="prefetch instructions have other names here"
+)
+def test_prefetches_survive_optimisation(
+    compiler: build.Compiler, tmp_path: Path, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    """g++ 12 removes calls to a function that only prefetches. Nothing but a slower search would reveal that."""
     monkeypatch.delenv(build.FLAGS_VARIABLE, raising=False)
     source, made = build.RUNTIME / "search" / "states.cpp", tmp_path / "states.s"
     build._compile(compiler, build.RUNTIME_OPTIMISATION, ["-S", str(source), "-o", str(made)])
@@ -74,7 +80,9 @@ def _touch(arguments: list[str]) -> None:
     made.chmod(0o755)
 
 
-def test_the_user_chooses_how_much_is_optimised(compiler: build.Compiler, monkeypatch: pytest.MonkeyPatch) -> None:
+def test_the_users_flags_replace_the_optimisation_level(
+    compiler: build.Compiler, monkeypatch: pytest.MonkeyPatch
+) -> None:
     monkeypatch.delenv(build.FLAGS_VARIABLE, raising=False)
     assert compiler.flags("-O1")[-1] == "-O1"
     monkeypatch.setenv(build.FLAGS_VARIABLE, "-O3 -march=native")
@@ -92,15 +100,15 @@ def test_a_failing_compiler_leaves_nothing_behind(
 
 
 @pytest.mark.parametrize(
-    ("said", "told"),
+    ("output", "line"),
     [
         ("In file included from a.hpp:3,\n  from b.cpp:1:\nc.hpp:7:1: error: no\n  7 | x", "c.hpp:7:1: error: no"),
         ("ended by SIGKILL", "ended by SIGKILL"),
         ("", ""),
     ],
 )
-def test_a_message_has_the_line_that_tells_the_error(said: str, told: str) -> None:
-    assert build.told_in_a_line(build.CompilationFailed(said)) == told
+def test_the_first_error_line_is_reported(output: str, line: str) -> None:
+    assert build.first_error_line(build.CompilationFailed(output)) == line
 
 
 ENDLESS = """#!/bin/sh
@@ -144,10 +152,12 @@ def test_a_check_that_is_stopped_while_it_compiles_leaves_no_executable(
         process.kill()
         for compiler in tmp_path.glob("*.pid"):
             with suppress(ProcessLookupError):
-                os.kill(int(compiler.stem), signal.SIGKILL)  # which a check that was killed cannot do
+                os.kill(int(compiler.stem), signal.SIGKILL)  # a killed check cannot stop its compilers
     assert process.returncode == (130 if how is signal.SIGINT else -how), errors
     assert "Traceback" not in errors
-    assert not list(cache.glob("*.check")) + list(cache.glob("*.o")), "what a later check would take for whole"
+    assert not list(cache.glob("*.check")) + list(cache.glob("*.o")), (
+        "a later check would mistake these files for complete ones"
+    )
 
 
 def test_a_compiler_that_starts_while_the_others_are_stopped_ends_too(monkeypatch: pytest.MonkeyPatch) -> None:
@@ -169,7 +179,7 @@ def test_a_compiler_that_starts_while_the_others_are_stopped_ends_too(monkeypatc
 
 @pytest.fixture
 def gnu(compiler: build.Compiler, tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> build.Compiler:
-    """g++, with an empty cache and little to optimise."""
+    """Return g++, with an empty cache and optimisation turned off."""
     if not compiler.is_gnu:
         pytest.skip("the compiler is not g++")
     monkeypatch.setenv(CACHE_VARIABLE, str(tmp_path))
@@ -185,33 +195,35 @@ def test_headers_are_compiled_once_and_used(gnu: build.Compiler, tmp_path: Path)
     before = made.stat().st_mtime_ns
     assert build._headers(gnu) == arguments
     assert made.stat().st_mtime_ns == before
-    assert "! " in _said_of(gnu, arguments, tmp_path)  # as -H marks a header that was compiled before
+    assert "! " in _included_headers(gnu, arguments, tmp_path)  # -H marks a precompiled header with "!"
 
 
-def test_headers_of_other_flags_are_others(gnu: build.Compiler, monkeypatch: pytest.MonkeyPatch) -> None:
+def test_different_flags_get_a_different_precompiled_header(
+    gnu: build.Compiler, monkeypatch: pytest.MonkeyPatch
+) -> None:
     first = build._headers(gnu)
     monkeypatch.setenv(build.FLAGS_VARIABLE, "-O0 -DTRIAL_MISSES=2")
     assert build._headers(gnu) != first
 
 
-def test_foreign_headers_are_not_used(gnu: build.Compiler, tmp_path: Path) -> None:
+def test_an_invalid_precompiled_header_is_ignored(gnu: build.Compiler, tmp_path: Path) -> None:
     arguments = build._headers(gnu)
     made = Path(f"{arguments[-1]}.gch")
     made.write_bytes(b"not of this compiler" + made.read_bytes())
-    assert "! " not in _said_of(gnu, arguments, tmp_path)
+    assert "! " not in _included_headers(gnu, arguments, tmp_path)
 
 
-def _said_of(compiler: build.Compiler, arguments: list[str], folder: Path) -> str:
-    """What the compiler says of the headers that it reads; that it reads those of the runtime is sure."""
+def _included_headers(compiler: build.Compiler, arguments: list[str], folder: Path) -> str:
+    """Return the compiler's list of included headers, asserting that the runtime's headers are among them."""
     source = folder / "source.cpp"
     source.write_text("#ifndef LIKELY\n#error no headers\n#endif\n")
     command = [*compiler.command, *compiler.flags(""), *arguments, "-I", str(build.RUNTIME), "-H", "-fsyntax-only"]
-    shown = subprocess.run([*command, str(source)], capture_output=True, text=True, check=False)
-    assert shown.returncode == 0, shown.stderr
-    return shown.stderr
+    completed = subprocess.run([*command, str(source)], capture_output=True, text=True, check=False)
+    assert completed.returncode == 0, completed.stderr
+    return completed.stderr
 
 
-def test_where_the_headers_cannot_be_compiled_they_are_read(
+def test_plain_headers_are_used_if_precompiling_fails(
     gnu: build.Compiler, tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     monkeypatch.setattr(build, "_compile", _failing)
@@ -223,18 +235,18 @@ def _failing(_compiler: object, _optimisation: str, *_run: list[str]) -> None:
     raise build.CompilationFailed("no")
 
 
-def test_what_only_saves_time_is_left_out_where_it_fails(gnu: build.Compiler, tmp_path: Path) -> None:
+def test_a_failed_build_is_retried_without_speedups(gnu: build.Compiler, tmp_path: Path) -> None:
     source, made = tmp_path / "small.cpp", tmp_path / "small"
     source.write_text(SMALL)
     with pytest.raises(build.CompilationFailed):
         build._compile(gnu, "", ["-fno-such-flag", str(source), "-o", str(made)])
-    build._compile_sooner(gnu, ["-fno-such-flag"], [str(source), "-o", str(made)])
+    build._compile_with_fallback(gnu, ["-fno-such-flag"], [str(source), "-o", str(made)])
     assert subprocess.run([made], check=False).returncode == 0
 
 
-def test_a_linker_is_chosen_among_those_there_are(gnu: build.Compiler, monkeypatch: pytest.MonkeyPatch) -> None:
+def test_an_installed_fast_linker_is_chosen(gnu: build.Compiler, monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr(build.shutil, "which", lambda name: name if name == "ld.gold" else None)
-    assert build._linker(gnu) == ["-fuse-ld=gold", *build.SPARED_LINKING]
+    assert build._linker(gnu) == ["-fuse-ld=gold", *build.FAST_LINK_FLAGS]
     assert build._linker(build.Compiler(gnu.command, gnu.version)) == []
     monkeypatch.setenv(build.FLAGS_VARIABLE, "-O1 -fuse-ld=bfd")
     assert build._linker(gnu) == []
@@ -243,14 +255,14 @@ def test_a_linker_is_chosen_among_those_there_are(gnu: build.Compiler, monkeypat
     assert build._linker(gnu) == []
 
 
-def test_passes_are_spared_where_the_user_has_chosen_none(
+def test_passes_are_disabled_unless_the_user_sets_flags(
     compiler: build.Compiler, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     monkeypatch.delenv(build.FLAGS_VARIABLE, raising=False)
-    assert build.Compiler(compiler.command, "g++", True).sparing == build.SPARED_PASSES
-    assert build.Compiler(compiler.command, "clang").sparing == ()
+    assert build.Compiler(compiler.command, "g++", True).quick_build_flags == build.DISABLED_PASSES
+    assert build.Compiler(compiler.command, "clang").quick_build_flags == ()
     monkeypatch.setenv(build.FLAGS_VARIABLE, "-O2")
-    assert build.Compiler(compiler.command, "g++", True).sparing == ()
+    assert build.Compiler(compiler.command, "g++", True).quick_build_flags == ()
 
 
 def test_the_runtime_is_free_of_warnings(compiler: build.Compiler, tmp_path: Path) -> None:
@@ -263,8 +275,8 @@ def test_the_runtime_is_free_of_warnings(compiler: build.Compiler, tmp_path: Pat
         "-fsyntax-only",
         *map(str, build.RUNTIME_UNITS),
     ]
-    shown = subprocess.run(command, capture_output=True, text=True, check=False)
-    assert shown.returncode == 0, shown.stderr
+    completed = subprocess.run(command, capture_output=True, text=True, check=False)
+    assert completed.returncode == 0, completed.stderr
 
 
 def test_an_installed_package_brings_its_runtime(compiler: build.Compiler, tmp_path: Path) -> None:

@@ -1,4 +1,4 @@
-"""The queue of the compiled engine in files: the same figures, and an error where a file cannot be written."""
+"""Tests of the compiled engine's state queue: its order, spilling to disk, and write errors."""
 
 from __future__ import annotations
 
@@ -27,7 +27,7 @@ Late == ~(log = <<7, 1>> /\\ x = 3)
 ====
 """
 
-# The queue without a search. States are their places.
+# The queue without a search around it. Each state's single word is its rank.
 QUEUE = (
     """
 #include "search/frontier.cpp"
@@ -49,10 +49,10 @@ static void log_states(u32 worker, u64 first, u64 end) {
 """
 )
 
-# A level of three stretches: places 10 and 11 in the log of one worker, 20 in that of another, and 30, 31, 32 behind
-# the first in its log, of which the first was forgotten. The worker that takes the stretch at 10 is held there until
-# another has taken that at 20, which is held until the first has taken the last. Prints the states: their places.
-STRETCHES = """
+# A level of three segments: ranks 10 and 11 in worker 0's log, 20 in worker 1's, and 30 to 32 in worker 0's again, with
+# 30 superseded. The threads are synchronised so that one takes the first and last segments, and the other takes the
+# middle one. The program prints the states in level order.
+SEGMENTS = """
 static bool is_taken[5];
 
 static void take(u64 position, const Origin&) {
@@ -81,12 +81,13 @@ int main() {
 """
 
 
-def test_stretches_of_one_log_with_another_between_them(tmp_path: Path) -> None:
-    """Where as many states were forgotten as lie between, a run of states seemed to go on in the second stretch."""
-    assert output_of(QUEUE + STRETCHES, tmp_path) == ["10", "11", "20", "31", "32"]
+def test_segments_of_one_log_with_another_between_them(tmp_path: Path) -> None:
+    """Regression test: two segments of a log were joined if the superseded states matched the gap between them."""
+    assert output_of(QUEUE + SEGMENTS, tmp_path) == ["10", "11", "20", "31", "32"]
 
 
-# What one worker logs as one stretch, and another whose state may lie between; prints how that is found out.
+# Worker 0 logs one segment, and worker 1 logs a state whose rank may fall inside it. The program prints the fault, if
+# any.
 OUT_OF_ORDER = """
 int main() {
     start_frontier(2, false);
@@ -97,7 +98,7 @@ int main() {
     try {
         take_segments([](u64, const Origin&) {});
         end_level();
-        std::puts("well");
+        std::puts("ok");
     } catch (const Fault& fault) {
         std::puts(fault.what);
     }
@@ -105,14 +106,14 @@ int main() {
 """
 
 
-@pytest.mark.parametrize(("other", "told"), [(40, "well"), (20, "the queue is not in order")])
-def test_a_state_within_a_stretch_of_another_worker_is_a_contradiction(tmp_path: Path, other: int, told: str) -> None:
-    assert output_of(f"#define OTHER {other}\n{QUEUE}{OUT_OF_ORDER}", tmp_path) == told.split()
+@pytest.mark.parametrize(("other", "printed"), [(40, "ok"), (20, "the queue is not in order")])
+def test_overlapping_segments_are_an_internal_error(tmp_path: Path, other: int, printed: str) -> None:
+    assert output_of(f"#define OTHER {other}\n{QUEUE}{OUT_OF_ORDER}", tmp_path) == printed.split()
 
 
 @pytest.mark.parametrize("more", ["", "INVARIANT Late"])
 @pytest.mark.parametrize("options", [Options(), Options(keep_going=True), Options(record_graph=True)], ids=str)
-def test_a_queue_in_files_changes_nothing(tmp_path: Path, more: str, options: Options) -> None:
+def test_spilling_the_queue_does_not_change_the_result(tmp_path: Path, more: str, options: Options) -> None:
     posed = problem(tmp_path, f"INIT Init\nNEXT Next\nCHECK_DEADLOCK FALSE\n{more}\n", MODULE)
     expected = _facts(InterpretedEngine().check(posed, Limits(), None, options))
     for workers in (1, 3):
@@ -131,7 +132,7 @@ def test_a_file_that_cannot_be_made_is_an_error(tmp_path: Path, workers: int, mo
 
 @pytest.mark.parametrize("workers", [1, 2])
 def test_a_full_disk_is_an_error(tmp_path: Path, workers: int, monkeypatch: pytest.MonkeyPatch) -> None:
-    """As a file that may not grow, which any user can have."""
+    """Simulate a full disk with a file size limit, which needs no privileges."""
     posed = problem(tmp_path, "INIT Init\nNEXT Next\nCHECK_DEADLOCK FALSE\n", MODULE)
     limit_searches(monkeypatch, tmp_path, "-f 1")
     _assert_disk_error(CompiledEngine(workers).check(posed, Limits(), None, Options(queue_megabytes=0)), "too large")

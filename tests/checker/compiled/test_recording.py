@@ -1,4 +1,4 @@
-"""The behaviour graph that the compiled search records is the interpreter's, however it is stored."""
+"""The compiled search records the same behaviour graph as the interpreter, despite its compact storage."""
 
 from __future__ import annotations
 
@@ -17,7 +17,7 @@ from .pieces import output_of
 
 pytestmark = pytest.mark.usefixtures("compiler")
 
-# Word n of a state varies in 8 * n bits, at a place that depends on the block. Some batches end inside a block.
+# Word n of a state varies in 8 * n bits, at a bit offset that depends on the block. Some batches end inside a block.
 COMPRESSED = """
 #include "search/compressed.hpp"
 
@@ -59,7 +59,8 @@ def test_compressed_states_are_read_as_they_were_written(tmp_path):
     assert output_of(COMPRESSED, tmp_path) == ["45648", "0"]
 
 
-# Levels are large enough for several workers. Steps repeat, stay in place, and lead to earlier and later levels.
+# The levels are large enough for several workers. The steps include duplicates, self-loops, and edges to earlier and
+# later levels.
 TANGLE = r"""---- MODULE Tangle ----
 EXTENDS Integers
 VARIABLES x, y
@@ -77,8 +78,8 @@ Known == <>(y \in 0..2)
 """
 
 
-def steps_asked_for(monkeypatch):
-    """Collects the steps that each search has in its graph when it ends."""
+def collect_recorded_steps(monkeypatch):
+    """Return a list that receives the recorded steps of each compiled search when it ends."""
     found, leave = [], SearchProcess.__exit__
 
     def noted(process, *arguments):
@@ -92,10 +93,10 @@ def steps_asked_for(monkeypatch):
 
 
 @pytest.mark.parametrize("constraint", ["", "CONSTRAINT Low", "ACTION_CONSTRAINT Low"])
-def test_only_steps_that_add_nothing_are_left_out(constraint, tmp_path, monkeypatch):
+def test_only_redundant_steps_are_omitted(constraint, tmp_path, monkeypatch):
     posed = problem(tmp_path, f"SPECIFICATION Spec PROPERTY Known {constraint}", TANGLE)
     expected = InterpretedEngine().check(posed, options=Options(record_graph=True)).graph
-    recorded = steps_asked_for(monkeypatch)
+    recorded = collect_recorded_steps(monkeypatch)
     graph = CompiledEngine(3).check(posed, options=Options(record_graph=True)).graph
     assert (list(graph.origins), list(graph.targets)) == (list(expected.origins), list(expected.targets))
     assert [graph.actions[label] for label in graph.labels] == [expected.actions[label] for label in expected.labels]
@@ -130,7 +131,7 @@ Rests == <>[](x # 259)
 
 
 def test_the_first_early_check_waits_for_steps(tmp_path, monkeypatch):
-    """Initial states alone would show this violation too, since nothing is fair."""
+    """The spec has no fairness, so checking the initial states alone would already show the violation."""
     text = r"""---- MODULE Up ----
 EXTENDS Integers
 VARIABLE x

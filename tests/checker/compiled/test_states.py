@@ -1,4 +1,4 @@
-"""The tables of states of the compiled engine, with several workers that add to them at once."""
+"""Tests of the C++ runtime's seen set under concurrent insertions."""
 
 from __future__ import annotations
 
@@ -10,8 +10,8 @@ from .pieces import STATES_OF_ONE_WORD, output_of
 
 pytestmark = pytest.mark.usefixtures("compiler")
 
-# The tables without a search; now and then a worker gives way where it has found the slot that it is about to take, or
-# has taken it and not yet written to it. There may be no memory for larger tables.
+# The seen set without a search around it. Workers sometimes yield just before or just after claiming a slot, to provoke
+# races. Setting `is_memory_short` makes table growth fail.
 TABLES = (
     """
 #include <sched.h>
@@ -37,7 +37,7 @@ void* zeroed(u64 bytes) {
     return std::calloc(bytes, 1);
 }
 
-// Of what is not asked.
+// Definitions that only the linker needs.
 bool are_extra_words_values() { return false; }
 void canonicalise_extra_words(u64*) {}
 void start_frontier(u32, bool) {}
@@ -62,10 +62,9 @@ static Novelty add(u64 state, u64 rank) {
 """
 )
 
-# Each worker adds all states, in an order of its own, each at a place of its own; tables grow meanwhile. Prints how
-# many states there are, and how many things are other than they should be: a state that is new to two workers, or that
-# has not the least of its places at the end, or whose place was made less without one that was forgotten.
-# Also an id that two states share, or on which two workers disagree.
+# Each worker adds all states, in its own order and with its own ranks, while the tables grow. The program prints the
+# number of states, the number of errors, and whether the tables grew. Errors are: a state that is new to two workers, a
+# final rank that is not the least, a lowered rank whose old one was not superseded, and a shared or inconsistent id.
 ADDED_AT_ONCE = """
 constexpr u64 STATES = 1000003;  // a prime
 static StateId ids[WORKERS][STATES];
@@ -110,13 +109,14 @@ int main() {
 """
 
 
-def test_states_that_several_workers_add_at_once_are_kept_at_the_least_place(tmp_path: Path) -> None:
+def test_concurrent_insertions_keep_the_least_rank(tmp_path: Path) -> None:
     assert output_of(TABLES + ADDED_AT_ONCE, tmp_path) == ["1000003", "0", "1"]
 
 
-# Prints what becomes of the first state that there is no memory for, of the same once more, and once there is some.
+# Adds states until a table cannot grow. Then prints the outcome of adding that state again, first without memory and
+# then with it, and whether the level's size is right.
 MEMORY_IS_SHORT = """
-static void tell(u64 state) {
+static void print_outcome(u64 state) {
     try {
         std::printf("%d\\n", add(state, state) == Novelty::NEW);
     } catch (const Fault& fault) {
@@ -133,14 +133,14 @@ int main() {
         for (;; state++) add(state, state);
     } catch (const Fault&) {
     }
-    tell(state);
+    print_outcome(state);
     is_memory_short = false;
-    tell(state);
+    print_outcome(state);
     std::printf("%d", level_size() == state + 1);
 }
 """
 
 
-def test_where_there_is_no_memory_nobody_waits_for_it(tmp_path: Path) -> None:
-    """The lock of a table that could not grow was held for ever."""
+def test_a_failed_allocation_does_not_block_later_insertions(tmp_path: Path) -> None:
+    """Regression test: the lock of a table that failed to grow was never released."""
     assert output_of(TABLES + MEMORY_IS_SHORT, tmp_path) == ["out", "of", "memory", "1", "1"]

@@ -1,4 +1,4 @@
-"""What a compiler made is taken from the cache only where it is whole, and can be run."""
+"""The compiler cache returns a file only if it is intact and, for a program, executable."""
 
 from __future__ import annotations
 
@@ -6,7 +6,7 @@ import tempfile
 from pathlib import Path
 
 import pytest
-from comitia.checker.compiled.toolchain import cache as kept
+from comitia.checker.compiled.toolchain import cache as compiler_cache
 from comitia.checker.compiled.toolchain.cache import PROGRAM, find_or_make
 from comitia.model.caching import CACHE_VARIABLE
 
@@ -14,14 +14,14 @@ CONTENT = b"#!/bin/sh\nexit 0\n"
 
 
 class Maker:
-    """Makes a program, and counts how often."""
+    """Writes a small program and counts how often it is called."""
 
     def __init__(self) -> None:
         self.made = 0
 
     def __call__(self, place: Path, folder: Path) -> None:
         self.made += 1
-        (folder / "beside").write_text("what is written on the way")
+        (folder / "beside").write_text("a scratch file")
         place.write_bytes(CONTENT)
         place.chmod(0o755)
 
@@ -33,7 +33,7 @@ def cache(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> Path:
     return tmp_path / "cache"
 
 
-def test_what_is_whole_is_made_once(cache: Path) -> None:
+def test_an_intact_file_is_built_once(cache: Path) -> None:
     make = Maker()
     first = find_or_make("key", PROGRAM, make)
     assert find_or_make("key", PROGRAM, make) == first
@@ -46,7 +46,7 @@ def test_what_is_whole_is_made_once(cache: Path) -> None:
     [b"", CONTENT[:-1], CONTENT.replace(b"0", b"1"), CONTENT + b"\0"],
     ids=["empty", "truncated", "a bit", "longer"],
 )
-def test_what_is_damaged_is_made_again(cache: Path, damaged: bytes) -> None:
+def test_a_damaged_file_is_rebuilt(cache: Path, damaged: bytes) -> None:
     make = Maker()
     path = find_or_make("key", PROGRAM, make)
     path.write_bytes(damaged)
@@ -54,14 +54,14 @@ def test_what_is_damaged_is_made_again(cache: Path, damaged: bytes) -> None:
     assert (make.made, again.read_bytes(), list(cache.iterdir())) == (2, CONTENT, [again])
 
 
-def test_what_cannot_be_run_is_made_again(cache: Path) -> None:
+def test_a_program_that_is_not_executable_is_rebuilt(cache: Path) -> None:
     make = Maker()
     find_or_make("key", PROGRAM, make).chmod(0o644)
     assert find_or_make("key", PROGRAM, make).stat().st_mode & 0o111
     assert make.made == 2
 
 
-def test_another_process_may_make_the_same_meanwhile(cache: Path) -> None:
+def test_two_processes_may_build_the_same_file(cache: Path) -> None:
     make = Maker()
 
     def make_twice(place: Path, folder: Path) -> None:
@@ -72,7 +72,7 @@ def test_another_process_may_make_the_same_meanwhile(cache: Path) -> None:
     assert (make.made, path.read_bytes(), list(cache.iterdir())) == (2, CONTENT, [path])
 
 
-def test_a_cache_that_cannot_hold_programs_gives_way_to_a_temporary_folder(
+def test_an_unusable_cache_falls_back_to_a_temporary_folder(
     cache: Path, tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     cache.write_text("a file where a folder should be")
@@ -81,7 +81,7 @@ def test_a_cache_that_cannot_hold_programs_gives_way_to_a_temporary_folder(
     assert path.parent.parent == tmp_path
     assert path.parent.stat().st_mode & 0o077 == 0
     assert (find_or_make("key", PROGRAM, make), make.made) == (path, 1)
-    monkeypatch.setattr(kept, "ROOM_BYTES", 1 << 62)  # as on a full disk
+    monkeypatch.setattr(compiler_cache, "ROOM_BYTES", 1 << 62)  # simulate a full disk
     with pytest.raises(OSError, match="no folder where a program can be written and run"):
         find_or_make("another", PROGRAM, make)
 
