@@ -1,8 +1,8 @@
-"""A formula split into branches: acceptance conditions, and what is left for a tableau.
+r"""Splits a temporal formula into branches, each made of acceptance conditions and a remainder for the tableau.
 
-A behaviour satisfies the formula where it satisfies some branch. In each branch []<>p, <>[]p and <>[]p \\/ []<>q (p and
-q predicates of a step) are conditions on the edges that a behaviour takes infinitely often. Where []<>p stands within
-another formula there is a branch in which it holds, and one in which it does not.
+A behaviour satisfies the formula if it satisfies some branch. In a branch, the conjuncts []<>p, <>[]p and <>[]p \/
+[]<>q (for step predicates p and q) constrain the edges that a behaviour takes infinitely often. A []<>p that is nested
+in another formula gives two branches: one in which it holds and one in which it does not.
 """
 
 from __future__ import annotations
@@ -14,43 +14,46 @@ from . import formula as f
 from .formula import Always, And, Eventually, Formula, Or, is_immediate, is_suspendable
 
 MAX_BRANCHES = 256
-"""Conjunctions of disjunctions that would multiply to more branches are left to the tableau."""
+"""The limit on branches. A conjunction of disjunctions that would expand to more is left to the tableau."""
 
 
 class StreettPair(Struct, eq=True):
-    """Infinitely many steps with `request` need infinitely many with `response`."""
+    """A Streett condition: infinitely many `request` steps require infinitely many `response` steps."""
 
     request: Formula
     response: Formula
 
 
 class Branch(Struct, eq=True, frozen=False):
-    """A conjunction. `rest` must hold of the behaviour, or where `is_anywhere` of some suffix of it."""
+    """A conjunction of acceptance conditions and the formula `rest`.
+
+    `rest` must hold for the whole behaviour or, if `is_anywhere` is set, for some suffix of it.
+    """
 
     recurrent: list[Formula] = field(default_factory=list)
-    """Each holds of infinitely many steps."""
+    """Predicates that must each hold on infinitely many steps."""
     persistent: list[Formula] = field(default_factory=list)
-    """Each holds of all but finitely many steps."""
+    """Predicates that must each hold on all but finitely many steps."""
     pairs: list[StreettPair] = field(default_factory=list)
     rest: Formula = f.TRUE
     is_anywhere: bool = True
 
     @property
     def may_be_finite(self) -> bool:
-        """Whether a finite behaviour may satisfy it, however that goes on."""
+        """True if a finite prefix can satisfy this branch, however the behaviour continues."""
         conditions = self.recurrent or self.persistent or self.pairs
-        return not conditions and self.rest != f.TRUE and _is_met_in_time(self.rest)
+        return not conditions and self.rest != f.TRUE and _has_finite_witness(self.rest)
 
     def formulas(self) -> Iterator[Formula]:
-        """All that it speaks of."""
+        """Yield every formula in this branch."""
         yield from (*self.recurrent, *self.persistent, self.rest)
         for pair in self.pairs:
             yield from (pair.request, pair.response)
 
 
 def branches(formula: Formula) -> Iterator[Branch]:
-    """The branches of a formula; none where it is plainly unsatisfiable."""
-    # A property that quantifies over many instances has a branch for each: their tableau would be far larger.
+    """Return the branches of a formula. There are none if it is trivially unsatisfiable."""
+    # Allow one branch for each instance of a quantified property. A joint tableau for all would be far larger.
     parts = formula.parts if isinstance(formula, And) else (formula,)
     instances = max((len(part.parts) for part in parts if isinstance(part, Or)), default=0)
     return _branches(formula, max(MAX_BRANCHES, 2 * instances))
@@ -76,23 +79,23 @@ def _branches(formula: Formula, limit: int) -> Iterator[Branch]:
             yield branch
 
 
-def _is_met_in_time(formula: Formula) -> bool:
-    """Whether there is a way to satisfy the formula that ends."""
+def _has_finite_witness(formula: Formula) -> bool:
+    """Return True if a finite prefix can satisfy the formula."""
     match formula:
         case Always():
             return False
         case Eventually():
-            return _is_met_in_time(formula.body)
+            return _has_finite_witness(formula.body)
         case And():
-            return all(map(_is_met_in_time, formula.parts))
+            return all(map(_has_finite_witness, formula.parts))
         case Or():
-            return any(map(_is_met_in_time, formula.parts))
+            return any(map(_has_finite_witness, formula.parts))
         case _:
             return True
 
 
 def _suspendable_within(formula: Formula) -> Formula | None:
-    """Some []<>p that stands within the formula, or whose negation <>[]~p does."""
+    """Return a formula []<>p that occurs in `formula`, directly or negated as <>[]~p, or None."""
     match formula:
         case Always(Eventually(inner)) if is_immediate(inner):
             return formula
@@ -107,7 +110,7 @@ def _suspendable_within(formula: Formula) -> Formula | None:
 
 
 def _replaced(formula: Formula, condition: Formula, value: Formula) -> Formula:
-    """The formula where the condition, a []<>p, has that value."""
+    """Substitute `value` for `condition`, a formula []<>p, and the negated value for its negation."""
     match formula:
         case _ if formula == condition:
             return value
@@ -126,7 +129,7 @@ def _replaced(formula: Formula, condition: Formula, value: Formula) -> Formula:
 
 
 def _conjunctions(formula: Formula, limit: int) -> list[list[Formula]]:
-    """Lists of conjuncts, whose disjunction is the formula; at most `limit` where splitting is a choice."""
+    """Expand a formula into a disjunction of conjunct lists. Disjunctions that would exceed `limit` stay unexpanded."""
     if formula == f.FALSE:
         return []
     if isinstance(formula, And):
@@ -145,7 +148,7 @@ def _conjunctions(formula: Formula, limit: int) -> list[list[Formula]]:
 
 
 def _add_condition(branch: Branch, part: Formula) -> bool:
-    """Add a conjunct to the conditions of a branch, if it is one."""
+    """Add a conjunct to a branch as an acceptance condition. Return False if it does not have such a form."""
     match part:
         case Always(Eventually(inner)) if is_immediate(inner):
             branch.recurrent.append(inner)
@@ -163,7 +166,7 @@ def _add_condition(branch: Branch, part: Formula) -> bool:
 
 
 def _pair(formula: Formula) -> StreettPair | None:
-    """The pair of `<>[]p \\/ []<>q`, and of `<>[]p`s and `[]<>q`s with one p at most."""
+    """Return the Streett pair for a disjunction of `[]<>q` formulas and at most one `<>[]p`, otherwise None."""
     if not isinstance(formula, Or) or not is_suspendable(formula):
         return None
     persistent: list[Formula] = []

@@ -1,4 +1,4 @@
-"""What an engine asks after a complete search: is there a behaviour that violates a temporal property?"""
+"""Finds the behaviours that violate temporal properties. An engine calls this after its search."""
 
 from __future__ import annotations
 
@@ -15,7 +15,7 @@ if TYPE_CHECKING:
 
 
 class LivenessViolation(Struct, eq=True):
-    """A property, and a behaviour that violates it."""
+    """A temporal property and a behaviour that violates it."""
 
     obligation: Obligation
     lasso: Lasso
@@ -28,9 +28,9 @@ class LivenessViolation(Struct, eq=True):
 def violations(
     obligations: Sequence[Obligation], find: Callable[[Branch], Lasso | None]
 ) -> Iterator[LivenessViolation]:
-    """The properties that are violated, in order, each name once. Raises SpecError where an expression has no value.
+    """Yield the violated properties in order, each name once. Raises SpecError if an evaluation fails.
 
-    `find` gives a behaviour that satisfies a branch, where there is one.
+    `find` returns a behaviour that satisfies a branch, or None.
     """
     found: set[str] = set()
     for obligation in obligations:

@@ -1,6 +1,6 @@
-"""A directed graph with its edges in order of their sources, and the searches of scipy on it.
+"""A directed graph stored as edge arrays sorted by source, with graph searches from scipy.
 
-scipy takes a while to load: where no property is violated the compiled engine does without it.
+scipy is imported on first use, because it loads slowly and the compiled engine needs it only to report a violation.
 """
 
 from __future__ import annotations
@@ -18,7 +18,7 @@ if TYPE_CHECKING:
 
 
 class Digraph(Struct, frozen=False):
-    """Nodes 0 to `size` - 1; edge i runs from `sources[i]` to `targets[i]`, sources ascending."""
+    """A graph with nodes 0 to `size` - 1. Edge i runs from `sources[i]` to `targets[i]`, and `sources` is sorted."""
 
     size: int
     sources: Numbers
@@ -26,7 +26,7 @@ class Digraph(Struct, frozen=False):
 
     @staticmethod
     def of(size: int, sources: Numbers, targets: Numbers) -> tuple[Digraph, Numbers]:
-        """The graph of edges in any order, and for each of its edges the index it was given with."""
+        """Build a graph from unsorted edges. Also return the original index of each of its edges."""
         order = np.argsort(sources, kind="stable")
         return Digraph(size, sources[order], targets[order]), order
 
@@ -39,14 +39,14 @@ class Digraph(Struct, frozen=False):
         return csr_matrix((np.ones(len(targets), np.int8), targets, starts), shape=(self.size, self.size))
 
     def components(self, edges: Truths) -> tuple[int, Numbers]:
-        """How many strongly connected components the given edges make, and the component of each node."""
+        """Return the number of strongly connected components over the given edges, and each node's component."""
         from scipy.sparse.csgraph import connected_components
 
         count, labels = connected_components(self._matrix(edges), directed=True, connection="strong")
         return count, labels
 
     def breadth_first(self, start: int, edges: Truths | slice = slice(None)) -> tuple[Numbers, Numbers]:
-        """The nodes that can be reached, nearest first, and for each node the one before it on a shortest path."""
+        """Return the nodes reachable from `start`, nearest first, and each node's predecessor on a shortest path."""
         from scipy.sparse.csgraph import breadth_first_order
 
         return breadth_first_order(self._matrix(edges), start, directed=True, return_predecessors=True)

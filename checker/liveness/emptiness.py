@@ -1,7 +1,7 @@
-"""Is there a fair cycle? Strongly connected components, with edges removed until none or a fair one is left.
+"""Searches for fair cycles by computing strongly connected components and removing edges that no fair cycle can use.
 
-A component meets a recurrent condition where one of its edges does. Where it lacks the response of a pair, a fair cycle
-in it avoids the requests: those edges are removed, and the components that then remain are looked at in their turn.
+A component meets a recurrent condition if one of its edges does. If it lacks the response of a Streett pair, a fair
+cycle in it must avoid the pair's requests. Those edges are removed, and the remaining components are examined in turn.
 """
 
 from __future__ import annotations
@@ -14,14 +14,14 @@ from .product import Product
 
 
 class FairComponents(Struct, frozen=False):
-    """`edges` are those within fair components, `labels` the component of each node."""
+    """Fair components: `edges` marks the edges within them, and `labels` gives each node's component."""
 
     edges: Truths
     labels: Numbers
 
 
 def fair_components(product: Product, allowed: Truths) -> FairComponents | None:
-    """Components of allowed edges in which a cycle through all their edges is fair; None where there is none."""
+    """Return components of allowed edges in which a cycle through all edges is fair, or None if there are none."""
     digraph = product.digraph
     alive = product.lasting & allowed
     while alive.any():
@@ -30,7 +30,7 @@ def fair_components(product: Product, allowed: Truths) -> FairComponents | None:
         component = labels[digraph.sources]
 
         def among(edges: Truths, component: Numbers = component, count: int = count) -> Truths:
-            """The components that have some of these edges."""
+            """Mark the components that contain at least one of these edges."""
             found = np.zeros(count, bool)
             found[component[edges]] = True
             return found

@@ -1,9 +1,9 @@
-"""Temporal formulas in negation normal form: predicates on a state or a step, conjunction, disjunction, [] and <>.
+"""Temporal formulas in negation normal form: state and step predicates, conjunction, disjunction, [] and <>.
 
-The functions `conjunction`, `disjunction`, `always` and `eventually` build formulas and simplify them. What they bring
-out is the part of a formula that does not depend on where in a behaviour it is evaluated: []<>p and <>[]p for a
-predicate p, and connectives of those. It is moved out of temporal operators, since it needs no tableau; and all that
-stands under []<> or <>[] becomes such a part.
+A formula without temporal operators is called immediate. A Boolean combination of []<>p and <>[]p, for immediate p, is
+called suspendable: it has the same value at every position of a behaviour and needs no tableau. The constructors
+`conjunction`, `disjunction`, `always` and `eventually` simplify as they build. They move suspendable parts out of
+temporal operators, and rewrite everything under []<> or <>[] into suspendable form.
 """
 
 from __future__ import annotations
@@ -16,26 +16,26 @@ from ...model.structs import Struct, field
 
 
 class Kind(Enum):
-    """What an atom is a predicate of."""
+    """The kinds of predicate that an atom can be."""
 
     STATE = "state"
     STEP = "step"
     CHANGE = "change"
-    """Of a step: it changes the value of the atom's expression."""
+    """A step predicate that holds if the step changes the value of the atom's expression."""
 
 
 class Atom(Struct):
-    """A predicate that an engine evaluates. Atoms are the same where they are one object (see `translation`)."""
+    """A predicate that an engine evaluates. Atoms compare by identity; `translation` creates each one only once."""
 
     number: int
     kind: Kind
     expr: ir.Expr
     values: Mapping[ir.Local, object] = field(default_factory=dict)
-    """Values of the bound variables of quantifiers around the expression."""
+    """The values of the variables that enclosing quantifiers bind."""
     conditions: tuple[Atom, ...] = ()
-    """The atom is FALSE, and its expression not evaluated, where any of these is."""
+    """Guards: if any of them is FALSE, the atom is FALSE and its expression is not evaluated."""
     on_cycles: bool = False
-    """It only matters whether the atom holds infinitely often, so it counts as FALSE on steps outside of cycles."""
+    """If set, the atom counts as FALSE on steps outside cycles, because only its infinite recurrence matters."""
 
 
 class Literal(Struct, eq=True):
@@ -65,7 +65,7 @@ FALSE: Formula = Or(())
 
 
 def is_immediate(formula: Formula) -> bool:
-    """Whether the formula speaks of the first step of a behaviour alone."""
+    """Return True if a formula has no temporal operator, so that it depends only on a behaviour's first step."""
     match formula:
         case Literal():
             return True
@@ -76,7 +76,7 @@ def is_immediate(formula: Formula) -> bool:
 
 
 def is_of_states(formula: Formula) -> bool:
-    """Whether an immediate formula speaks of one state, and not of a step."""
+    """Return True if an immediate formula is a state predicate rather than a step predicate."""
     match formula:
         case Literal():
             return formula.atom.kind is Kind.STATE
@@ -87,7 +87,7 @@ def is_of_states(formula: Formula) -> bool:
 
 
 def is_suspendable(formula: Formula) -> bool:
-    """Whether the formula is of []<>p and <>[]p: it has the same value everywhere in a behaviour."""
+    """Return True for a Boolean combination of []<>p and <>[]p, which has the same value throughout a behaviour."""
     match formula:
         case Always(Eventually(inner)) | Eventually(Always(inner)):
             return is_immediate(inner)
@@ -98,7 +98,7 @@ def is_suspendable(formula: Formula) -> bool:
 
 
 def atoms(formula: Formula) -> Iterator[Atom]:
-    """The atoms of a formula, and those that they are conditional on."""
+    """Yield the atoms of a formula and their guards."""
     match formula:
         case Literal():
             yield formula.atom
@@ -177,9 +177,9 @@ def eventually(formula: Formula) -> Formula:
 
 
 def _infinitely_often(formula: Formula) -> Formula:
-    """[]<>F, of []<>p and <>[]p alone.
+    """Rewrite []<>F as a Boolean combination of []<>p and <>[]p.
 
-    Once []G holds it goes on to, and once <>G fails it goes on to: in the long run they are <>[]G and []<>G.
+    Once []G holds it holds for ever, and once <>G fails it fails for ever. So in the limit they equal <>[]G and []<>G.
     """
     match formula:
         case _ if is_immediate(formula):
@@ -193,7 +193,7 @@ def _infinitely_often(formula: Formula) -> Formula:
 
 
 def _settled(formula: Formula) -> Formula:
-    """The value that a formula has in the long run, if it has one; of an immediate formula, the formula."""
+    """Replace each temporal subformula by its value in the limit. Immediate parts stay unchanged."""
     match formula:
         case Always():
             return negation(_infinitely_often(negation(formula.body)))
@@ -208,7 +208,7 @@ def _settled(formula: Formula) -> Formula:
 
 
 def _all_infinitely_often(parts: list[Formula]) -> Formula:
-    """[]<>(F /\\ G /\\ …) where each part is settled: those that are mixed are distributed over."""
+    r"""Rewrite []<>(F /\ G /\ …) for results of `_settled`, distributing over disjunctions with temporal parts."""
     whole = conjunction(parts)
     if not isinstance(whole, And) or is_immediate(whole):
         return _infinitely_often(whole)
@@ -222,7 +222,7 @@ def _all_infinitely_often(parts: list[Formula]) -> Formula:
 
 
 def _flattened(formulas: Iterable[Formula], kind: type[And] | type[Or]) -> list[Formula]:
-    """The parts, those of nested formulas of the same kind in their place, each once."""
+    """Flatten nested formulas of the given kind into one list without duplicates."""
     parts: dict[Formula, None] = {}
     for formula in formulas:
         inner = _flattened(formula.parts, kind) if isinstance(formula, kind) else [formula]
@@ -231,13 +231,13 @@ def _flattened(formulas: Iterable[Formula], kind: type[And] | type[Or]) -> list[
 
 
 def _has_complements(parts: list[Formula]) -> bool:
-    """Whether distinct formulas include a literal and its negation."""
+    """Return True if a list of distinct formulas contains a literal and its negation."""
     found = [part.atom for part in parts if isinstance(part, Literal)]
     return len(set(found)) < len(found)
 
 
 def _joined(parts: list[Formula], kind: type[And] | type[Or]) -> Formula:
-    """One formula of the parts. Immediate ones beside others become one part: they are one predicate of a step."""
+    """Join the parts into one formula, grouping the immediate ones so that they form a single step predicate."""
     immediate = [part for part in parts if is_immediate(part)]
     if len(immediate) > 1 and len(immediate) < len(parts):
         parts = [kind(tuple(immediate)), *(part for part in parts if not is_immediate(part))]

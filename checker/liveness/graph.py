@@ -1,4 +1,4 @@
-"""The behaviour graph as arrays, and the value of immediate formulas on its edges."""
+"""The behaviour graph as numpy arrays, and the evaluation of non-temporal formulas on its states and edges."""
 
 from __future__ import annotations
 
@@ -16,15 +16,15 @@ Truths = NDArray[np.bool_]
 
 
 class BehaviourGraph(Struct, frozen=False):
-    """States by number, 0 to `size` - 1, and steps between them, one from each state to itself among them."""
+    """A graph of the states 0 to `size` - 1 and the steps between them, including a self-loop on every state."""
 
     size: int
     sources: Numbers
     targets: Numbers
     parents: Numbers
-    """For each state the one it was reached from first, on a shortest path; -1 for initial states."""
+    """Each state's predecessor on a shortest path from an initial state; -1 for initial states."""
     steps: Truths | None = None
-    """Where states stand for others, which edges are steps: one may lead to a state that its own stands for."""
+    """Under SYMMETRY or VIEW, marks the edges that are real steps. A self-loop may then lead to an equivalent state."""
 
     @property
     def initial(self) -> Numbers:
@@ -32,28 +32,28 @@ class BehaviourGraph(Struct, frozen=False):
 
     @property
     def stuttering(self) -> Truths:
-        """The edges by which nothing changes."""
+        """A mask of the edges that leave the state unchanged."""
         return self.sources == self.targets if self.steps is None else ~self.steps
 
 
 class Evaluator(Protocol):
-    """The engine's part: values of atoms. Raises SpecError where an expression has no value."""
+    """The interface through which an engine evaluates atoms. Its methods raise SpecError if an evaluation fails."""
 
     def on_states(self, atom: Atom) -> Truths:
-        """The value of a state predicate in every state."""
+        """Evaluate a state predicate in every state."""
         ...
 
     def on_edges(self, atom: Atom, edges: Numbers) -> Truths:
-        """The value of an action on the given edges (indices into the graph's)."""
+        """Evaluate an action on the edges with the given indices."""
         ...
 
     def changes(self, atom: Atom) -> Truths:
-        """For every edge whether the value of the atom's expression differs at its ends."""
+        """Return a mask of the edges that change the value of the atom's expression."""
         ...
 
 
 class Valuation(Struct, frozen=False):
-    """Immediate formulas as arrays over states (where no action is in them) or edges, each evaluated once."""
+    """Evaluates non-temporal formulas to Boolean arrays over states or edges, caching the result of each atom."""
 
     graph: BehaviourGraph
     evaluator: Evaluator

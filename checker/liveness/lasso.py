@@ -1,4 +1,4 @@
-"""From fair components to a short counterexample: the shortest way into one, and a small cycle in it that is fair."""
+"""Builds a short counterexample from fair components: a shortest path into one, then a small fair cycle in it."""
 
 from __future__ import annotations
 
@@ -15,21 +15,22 @@ from .product import Product, with_root
 
 
 class Lasso(Struct, eq=True):
-    """A shortest path to the state `start`, the edges of `stem`, then those of `cycle` for ever.
+    """A behaviour made of a shortest path to the state `start`, the edges of `stem`, and then `cycle` for ever.
 
-    Edges are indices into the graph's, and none is a stuttering step; with no cycle the behaviour ends in stuttering.
+    Edges are indices into the graph, and stuttering steps are omitted. An empty cycle means that the behaviour ends in
+    stuttering.
     """
 
     start: int
     stem: tuple[int, ...]
     cycle: tuple[int, ...]
     is_finite: bool = False
-    """Whether the behaviour violates the property once it has taken the stem, however it goes on."""
+    """True if the stem alone violates the property, however the behaviour continues."""
 
 
 def find_lasso(product: Product, graph: BehaviourGraph, *, is_anywhere: bool) -> Lasso | None:
-    """A behaviour that the product accepts; None where there is none. `is_anywhere`: entries have any prefix."""
-    prefix = None if product.satisfied is None else _way_in(product, graph, product.satisfied, is_anywhere)
+    """Return a behaviour that the product accepts, or None. With `is_anywhere`, any prefix may precede its entry."""
+    prefix = None if product.satisfied is None else _shortest_entry_path(product, graph, product.satisfied, is_anywhere)
     if prefix is not None:
         return Lasso(prefix[1][0] % graph.size, _stem(product, graph, prefix[1]), (), is_finite=True)
     components = fair_components(product, np.ones(len(product.steps), bool))
@@ -41,11 +42,11 @@ def find_lasso(product: Product, graph: BehaviourGraph, *, is_anywhere: bool) ->
 
 
 def _lasso(product: Product, graph: BehaviourGraph, components: FairComponents, is_anywhere: bool) -> tuple[int, Lasso]:
-    """A lasso into one of the components, and how long it is."""
+    """Return the length of a lasso into one of the components, and that lasso."""
     digraph = product.digraph
     targets = np.zeros(digraph.size, bool)
     targets[digraph.sources[components.edges]] = True
-    way = _way_in(product, graph, targets, is_anywhere)
+    way = _shortest_entry_path(product, graph, targets, is_anywhere)
     assert way is not None, "an entry leads to a fair component"
     length, nodes = way
     inside = components.edges & (components.labels[digraph.sources] == components.labels[nodes[-1]])
@@ -64,13 +65,15 @@ def _without_stuttering(graph: BehaviourGraph, edges: Numbers) -> Iterable[int]:
     return (int(edge) for edge in edges if not stuttering[edge])
 
 
-def _way_in(product: Product, graph: BehaviourGraph, goals: Truths, is_anywhere: bool) -> tuple[int, list[int]] | None:
-    """The nodes of the product from an entry to a goal, on a shortest path from an initial state; its length."""
+def _shortest_entry_path(
+    product: Product, graph: BehaviourGraph, goals: Truths, is_anywhere: bool
+) -> tuple[int, list[int]] | None:
+    """Find a shortest path from an initial state to a goal. Return its length and its nodes from the entry on."""
     digraph = product.digraph
     entries = np.flatnonzero(product.entries)
     first = entries
     if is_anywhere:
-        # Before it enters, a behaviour waits: a copy of the graph's breadth-first tree beside the product.
+        # To model the prefix before the entry, add a copy of the graph's breadth-first tree in front of the product.
         children = np.flatnonzero(graph.parents >= 0)
         sources = [digraph.sources, graph.parents[children] + digraph.size, entries % graph.size + digraph.size]
         targets = [digraph.targets, children + digraph.size, entries]
@@ -95,7 +98,7 @@ def _edge(digraph: Digraph, source: int, target: int) -> int:
 
 
 def _fair_cycle(product: Product, edges: Numbers, start: int) -> Numbers:
-    """Edges of a cycle through `start` within a component, of which `edges` are all."""
+    """Return the edges of a fair cycle through `start`. `edges` are all edges of its component."""
     inside = Digraph(product.digraph.size, product.digraph.sources[edges], product.digraph.targets[edges])
     needed = [condition[edges] for condition in product.recurrent]
     pairs = [(request[edges], response[edges]) for request, response in product.pairs]
@@ -108,7 +111,7 @@ def _fair_cycle(product: Product, edges: Numbers, start: int) -> Numbers:
 
 
 def _cycle(inside: Digraph, start: int, needed: list[Truths]) -> list[int]:
-    """A cycle with an edge of each of the needed kinds: always on to the nearest edge of a kind still missing."""
+    """Build a cycle that meets every needed condition, by always moving to the nearest edge that meets a new one."""
     cycle: list[int] = []
     current = start
     while missing := [condition for condition in needed if not condition[cycle].any()]:
@@ -120,7 +123,7 @@ def _cycle(inside: Digraph, start: int, needed: list[Truths]) -> list[int]:
 
 
 def _path(inside: Digraph, start: int, last: Truths) -> list[int]:
-    """A shortest path whose last edge is one of `last`."""
+    """Return a shortest path from `start` whose final edge is marked in `last`."""
     order, before = inside.breadth_first(start)
     rank = np.full(inside.size, len(order))
     rank[order] = np.arange(len(order))

@@ -1,4 +1,4 @@
-"""What an engine asks before it searches: the temporal properties of a problem, each as what violates it."""
+"""Prepares liveness checking before a search: turns each temporal property into the branches that violate it."""
 
 from __future__ import annotations
 
@@ -17,7 +17,7 @@ if TYPE_CHECKING:
 
 
 class Obligation(Struct, eq=True):
-    """A property, by the name that the configuration has for it, and the ways in which a behaviour may violate it."""
+    """A temporal property, with its name in the configuration and the ways in which a behaviour can violate it."""
 
     name: str
     span: Span | None
@@ -25,10 +25,10 @@ class Obligation(Struct, eq=True):
 
 
 def make_plan(problem: Problem, elements: Elements, constant_truth: ConstantTruth) -> list[Obligation]:
-    """The obligations of a problem, in order. Raises UnsupportedError for a formula that is not checked.
+    """Return an obligation for each temporal property. Raises UnsupportedError for a formula that cannot be checked.
 
-    `elements(bounds, values)` gives the values of the bound variables of a quantifier over constant sets,
-    `constant_truth(expr, values)` what a predicate is in every state, or None.
+    `elements(bounds, values)` enumerates the bindings of a quantifier over constant sets. `constant_truth(expr,
+    values)` returns the value of a constant predicate, or None if it is unknown.
     """
     from .branches import branches
     from .translation import Translation
@@ -39,12 +39,12 @@ def make_plan(problem: Problem, elements: Elements, constant_truth: ConstantTrut
     for item in problem.temporal_properties:
         violation = f.conjunction([*fairness, f.negation(translation.translate(item.expr))])
         obligations.append(Obligation(item.name, item.span, tuple(branches(violation))))
-    # As in TLC, what a finite behaviour violates comes first.
+    # As in TLC, properties that a finite behaviour can violate are checked first.
     return sorted(obligations, key=lambda one: not any(branch.may_be_finite for branch in one.violations))
 
 
 def atoms(obligations: Iterable[Obligation]) -> Iterator[Atom]:
-    """The predicates that decide whether an obligation is met, each once."""
+    """Yield each atom that the obligations depend on, once."""
     found: dict[Atom, None] = {}
     for obligation in obligations:
         for branch in obligation.violations:
@@ -54,7 +54,7 @@ def atoms(obligations: Iterable[Obligation]) -> Iterator[Atom]:
 
 
 def soundness_warnings(problem: Problem, *, is_symmetric: bool) -> Iterator[str]:
-    """What in the configuration may make the verdict on a temporal property wrong."""
+    """Yield a warning for each configuration setting that can make the verdict on a temporal property wrong."""
     if not problem.temporal_properties:
         return
     names = ", ".join(dict.fromkeys(item.name for item in problem.temporal_properties))

@@ -1,4 +1,4 @@
-"""The product of the behaviour graph with the tableau of a branch, and what its fair paths must meet."""
+"""Builds the product of the behaviour graph and a branch's tableau, with its acceptance conditions."""
 
 from __future__ import annotations
 
@@ -14,14 +14,14 @@ from .graph import BehaviourGraph, Numbers, Truths, Valuation
 from .tableau import Tableau, tableau
 
 MAX_EDGES = 60_000_000
-"""Some three gigabytes."""
+"""The largest supported product, which takes about three gigabytes."""
 
 
 class Product(Struct, frozen=False):
-    """Node `q * size + s` is the state s with the tableau's node q; `steps` gives the graph's edge of each edge.
+    """A product graph. Node `q * size + s` pairs tableau node q with state s; `steps` maps its edges to graph edges.
 
-    A path violates the property where it begins at an entry, from some point on takes `lasting` edges alone, infinitely
-    many of each array of `recurrent`, and of each pair either infinitely many of the second or finitely many of the
+    A path from an entry violates the property if it eventually takes only `lasting` edges, takes infinitely many edges
+    of each `recurrent` mask, and, for each pair, takes infinitely many of the second mask or finitely many of the
     first.
     """
 
@@ -32,11 +32,11 @@ class Product(Struct, frozen=False):
     recurrent: list[Truths]
     pairs: list[tuple[Truths, Truths]]
     satisfied: Truths | None = None
-    """The nodes at which a path violates the property, however it goes on; None where there can be none."""
+    """The nodes at which a path has violated the property however it continues; None if there can be none."""
 
 
 def product(branch: Branch, graph: BehaviourGraph, valuation: Valuation) -> Product:
-    """The product, its nodes that no path from an entry reaches without edges."""
+    """Build the product for a branch. Nodes that are unreachable from the entries get no edges."""
     satisfied: Truths | None = None
     if branch.rest == f.TRUE:
         digraph, steps = Digraph(graph.size, graph.sources, graph.targets), np.arange(len(graph.sources))
@@ -62,7 +62,7 @@ def product(branch: Branch, graph: BehaviourGraph, valuation: Valuation) -> Prod
 
 
 def _satisfied(automaton: Tableau, graph: BehaviourGraph, valuation: Valuation) -> Truths:
-    """The nodes at which nothing is left to be met, not even by the next step."""
+    """Mark the product nodes that leave no obligation, not even on the next step."""
     found = np.zeros(graph.size * len(automaton.nodes), bool)
     for number in automaton.last:
         literals = automaton.nodes[number].literals
@@ -74,7 +74,7 @@ def _satisfied(automaton: Tableau, graph: BehaviourGraph, valuation: Valuation) 
 def _joined(
     automaton: Tableau, branch: Branch, graph: BehaviourGraph, valuation: Valuation
 ) -> tuple[Digraph, Numbers, Truths]:
-    """The nodes and edges on which the literals hold, as far as entries reach; and the entries."""
+    """Return the reachable product edges on which the literals hold, their graph edges, and the entry nodes."""
     size, count = graph.size, len(automaton.nodes)
     holds = [valuation.on_states(_part(node.literals, of_states=True)) for node in automaton.nodes]
     leaves = [_leaving(valuation, node.literals, graph) for node in automaton.nodes]
@@ -108,13 +108,13 @@ def _part(literals: tuple[f.Formula, ...], *, of_states: bool) -> f.Formula:
 
 
 def _leaving(valuation: Valuation, literals: tuple[f.Formula, ...], graph: BehaviourGraph) -> Truths:
-    """The edges on which the literals that speak of steps hold."""
+    """Mark the edges that satisfy all step predicates among the literals."""
     part = _part(literals, of_states=False)
     return valuation.on_edges(part) if part != f.TRUE else np.ones(len(graph.sources), bool)
 
 
 def _reached(digraph: Digraph, entries: Truths) -> Truths:
-    """The nodes that some entry reaches."""
+    """Mark the nodes that are reachable from an entry."""
     found = np.zeros(digraph.size + 1, bool)
     order, _ = with_root(digraph, np.flatnonzero(entries)).breadth_first(digraph.size)
     found[order] = True
@@ -122,6 +122,6 @@ def _reached(digraph: Digraph, entries: Truths) -> Truths:
 
 
 def with_root(digraph: Digraph, first: Numbers) -> Digraph:
-    """The graph with one more node, the last, from which edges lead to the given nodes."""
+    """Return the graph with an extra last node that has an edge to each node in `first`."""
     root = np.full(len(first), digraph.size)
     return Digraph(digraph.size + 1, np.concatenate([digraph.sources, root]), np.concatenate([digraph.targets, first]))

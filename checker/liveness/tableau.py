@@ -1,10 +1,10 @@
-"""A tableau for a formula: an automaton over steps whose fair runs are the behaviours that satisfy it.
+"""Builds the tableau of a formula: an automaton over steps whose fair runs are the behaviours that satisfy it.
 
-A node is a way to meet a set of obligations now: literals that must hold of the current step, obligations that remain
-for what follows it, and the eventualities `<>F` that are put off rather than met. A run is fair where no eventuality
-is put off for ever.
+A node is one way to meet a set of obligations. It has literals that must hold on the current step, obligations for the
+rest of the behaviour, and the eventualities `<>F` that it postpones. A run is fair if no eventuality is postponed for
+ever.
 
-Sets of formulas are bit masks over the formulas met so far, each of which has a number.
+Formulas are numbered as they are encountered, and sets of formulas are bit masks.
 """
 
 from __future__ import annotations
@@ -27,11 +27,11 @@ class Tableau(Struct, frozen=False):
     initial: list[int] = field(default_factory=list)
     successors: list[list[int]] = field(default_factory=list)
     last: list[int] = field(default_factory=list)
-    """The nodes behind which nothing is left to be met."""
+    """The nodes that leave no further obligations."""
 
     @property
     def eventualities(self) -> list[Formula]:
-        """Those that some node postpones."""
+        """The eventualities that at least one node postpones."""
         return list(dict.fromkeys(item for node in self.nodes for item in node.postponed))
 
 
@@ -40,7 +40,7 @@ def tableau(formula: Formula) -> Tableau:
 
 
 class _Cover(Struct, eq=True):
-    """A way to meet obligations: masks of the literals, of what remains, and of the eventualities put off."""
+    """One way to meet obligations, as bit masks of literals, remaining obligations and postponed eventualities."""
 
     literals: int
     obligations: int
@@ -51,7 +51,7 @@ class _Cover(Struct, eq=True):
         return self.literals.bit_count() + self.obligations.bit_count() + self.postponed.bit_count()
 
     def subsumes(self, other: _Cover) -> bool:
-        """Whether every way to go on from `other` is one to go on from this."""
+        """Return True if this cover demands no more than `other`, which makes `other` redundant."""
         return not (
             self.literals & ~other.literals
             or self.obligations & ~other.obligations
@@ -63,7 +63,7 @@ MAX_NODES = 10_000
 
 
 class _Construction:
-    """Numbers each formula it meets; `parts` gives the numbers of what a formula consists of."""
+    """Builds a tableau. It numbers each formula, and `parts` holds the numbers of a formula's direct subformulas."""
 
     def __init__(self) -> None:
         self.numbers: dict[Formula, int] = {}
@@ -109,7 +109,7 @@ class _Construction:
         return tuple(self.formulas[number] for number in _numbers(mask))
 
     def _enter(self, obligations: int) -> list[int]:
-        """The nodes that meet the obligations, those that another one makes superfluous left out."""
+        """Return the nodes that meet the obligations, omitting those that another node subsumes."""
         found = self.known.get(obligations)
         if found is not None:
             return found
@@ -132,7 +132,7 @@ class _Construction:
             if not todo:
                 yield cover
                 continue
-            # What leaves no choice comes first: it may settle what does.
+            # Expand formulas without a choice first, since they may decide the ones that have a choice.
             place = next((index for index, item in enumerate(todo) if not self.is_choice[item]), 0)
             head, rest = todo[place], todo[:place] + todo[place + 1 :]
             is_met = met >> head & 1 or (self.is_choice[head] and any(met >> part & 1 for part in self.parts[head]))
@@ -143,7 +143,7 @@ class _Construction:
                 pending.extend((rest + new, met, choice) for new, choice in self._choices(head, met, cover))
 
     def _choices(self, number: int, met: int, cover: _Cover) -> Iterable[tuple[list[int], _Cover]]:
-        """The ways to meet one formula: what must be met besides, and the cover that results."""
+        """Return the ways to meet one formula, each as its additional obligations and the resulting cover."""
         parts, bit = [*self.parts[number]], 1 << number
         match self.formulas[number]:
             case And():
@@ -163,7 +163,7 @@ class _Construction:
 
 
 def _numbers(mask: int) -> Iterator[int]:
-    """The bits of a mask."""
+    """Yield the indices of the set bits of a mask."""
     while mask:
         lowest = mask & -mask
         yield lowest.bit_length() - 1

@@ -1,7 +1,7 @@
-"""Temporal formulas of the IR → formulas in negation normal form over atoms.
+"""Translates temporal formulas from the IR into negation normal form over atoms.
 
-Definitions are unfolded, quantifiers over constant sets written out, WF and SF replaced by what they stand for. An
-expression without temporal operators becomes one atom; atoms of the same expression are the same atom.
+Definitions are inlined, quantifiers over constant sets are expanded, and WF and SF are replaced by their definitions.
+An expression without temporal operators becomes one atom, and equal expressions share their atom.
 """
 
 from __future__ import annotations
@@ -25,14 +25,14 @@ Values = Mapping[ir.Local, object]
 Elements = Callable[[tuple[ir.Bound, ...], Values], Iterator[Values]]
 ConstantTruth = Callable[[ir.Expr, Values], bool | None]
 MAX_INSTANCES = 10_000
-"""Instances of a quantified temporal formula; with more it is refused."""
+"""The maximum number of instances of a quantified temporal formula."""
 
 
 class Translation:
-    """Translates formulas of one problem.
+    """Translates the temporal formulas of one problem.
 
-    `elements(bounds, values)` gives the values of the bound variables of a quantifier, one mapping for each instance;
-    `constant_truth(expr, values)` what a predicate is in every state, where that is known.
+    `elements(bounds, values)` yields one mapping of a quantifier's bound variables for each instance.
+    `constant_truth(expr, values)` returns the value of a constant predicate, or None if it is unknown.
     """
 
     def __init__(self, problem: Problem, elements: Elements, constant_truth: ConstantTruth) -> None:
@@ -40,24 +40,24 @@ class Translation:
         self.elements = elements
         self.constant_truth = constant_truth
         self.atoms: dict[object, Atom] = {}
-        self._made: dict[object, tuple[ir.Expr, tuple[object, ...]]] = {}
+        self._built: dict[object, tuple[ir.Expr, tuple[object, ...]]] = {}
         self._forms: dict[object, int] = {}
-        # Every instance of a quantifier asks about the same expressions.
+        # Cached, because every instance of a quantifier contains the same expressions.
         self._form_of = cache(self._form)
         self._level_of = cache(problem.levels.level_of)
 
-    def _made_once(self, make: Callable[..., ir.Expr], *parts: object) -> ir.Expr:
-        """What `make` makes of these parts: the same expression for all instances of a quantifier, with other values.
+    def _build_once(self, make: Callable[..., ir.Expr], *parts: object) -> ir.Expr:
+        """Return `make(*parts)`, cached by the identity of the parts.
 
-        An engine evaluates, or compiles, each expression once for all of them.
+        All instances of a quantifier then share one expression, so an engine compiles it only once.
         """
         key = (make, *map(id, parts))
-        if key not in self._made:
-            self._made[key] = (make(*parts), parts)
-        return self._made[key][0]
+        if key not in self._built:
+            self._built[key] = (make(*parts), parts)
+        return self._built[key][0]
 
     def translate(self, expr: ir.Expr) -> Formula:
-        """The formula of an expression. Raises UnsupportedError, located, for what has no place in it."""
+        """Translate an expression. Raises UnsupportedError, with a location, for a construct that cannot be checked."""
         return self._formula(expr, {}, ())
 
     # --- temporal operators -------------------------------------------------------------------------------------------
@@ -91,7 +91,7 @@ class Translation:
             case ir.Call():
                 definition = called_definition(self.problem, expr)
                 if definition is not None and not definition.is_recursive:
-                    return inner(self._made_once(unfold, expr, definition))
+                    return inner(self._build_once(unfold, expr, definition))
             case ir.Builtin(operator=operator) if operator.module is None:
                 result = self._connective(expr, inner)
                 if result is not None:
@@ -145,9 +145,9 @@ class Translation:
         return f.disjunction([step, Literal(change, False)])
 
     def _fairness(self, expr: ir.Fairness, values: Values, lets: tuple[ir.Let, ...]) -> Formula:
-        """WF_v(A) is []<>(~ENABLED <<A>>_v \\/ <<A>>_v), SF_v(A) is <>[]~ENABLED <<A>>_v \\/ []<><<A>>_v."""
+        r"""Expand WF_v(A) to []<>(~ENABLED <<A>>_v \/ <<A>>_v), and SF_v(A) to <>[]~ENABLED <<A>>_v \/ []<><<A>>_v."""
         change = self._change(expr.subscript, values, lets)
-        enabled = self._atom_of(Kind.STATE, self._made_once(_enabled, expr), values, lets)
+        enabled = self._atom_of(Kind.STATE, self._build_once(_enabled, expr), values, lets)
         disabled, step = (
             Literal(enabled, False),
             self._step(expr.action, values, lets, (change, enabled), on_cycles=True),
@@ -165,12 +165,12 @@ class Translation:
         *,
         on_cycles: bool = False,
     ) -> Formula:
-        """An action, by its body where it is defined by name: an engine may remember the value of each conjunct."""
+        """Return the literal for an action. A named action is inlined, so that an engine can memoise its conjuncts."""
         while isinstance(action, ir.Call):
             definition = called_definition(self.problem, action)
             if definition is None or definition.is_recursive:
                 break
-            action = self._made_once(unfold, action, definition)
+            action = self._build_once(unfold, action, definition)
         return Literal(self._atom_of(Kind.STEP, action, values, lets, conditions, on_cycles))
 
     def _change(self, subscript: ir.Expr, values: Values, lets: tuple[ir.Let, ...]) -> Atom:
@@ -180,7 +180,7 @@ class Translation:
 
     def _atom(self, expr: ir.Expr, values: Values, lets: tuple[ir.Let, ...]) -> Formula:
         level = self._level_of(expr)
-        # A condition such as `i # j` of instances of a quantifier, which decides whether there is a formula at all.
+        # Fold constant conditions such as `i # j`, which can eliminate a whole instance of a quantifier.
         truth = self.constant_truth(self._scoped(expr, lets), values) if level == Level.CONSTANT else None
         if truth is not None:
             return f.TRUE if truth else f.FALSE
@@ -202,18 +202,18 @@ class Translation:
         return self.atoms.setdefault(key, Atom(len(self.atoms), kind, expr, values, conditions, on_cycles))
 
     def _scoped(self, expr: ir.Expr, lets: tuple[ir.Let, ...]) -> ir.Expr:
-        """Put an expression within those of the LETs around it whose definitions it uses."""
+        """Wrap an expression in the enclosing LETs whose definitions it uses."""
         for let in reversed(lets):
-            expr = self._made_once(within, let, expr)
+            expr = self._build_once(within, let, expr)
         return expr
 
     def _form(self, expr: ir.Expr) -> tuple[int, set[Name]]:
-        """Return a number that expressions share if they are written alike, and the names that are free in them."""
+        """Return a number shared by all structurally equal expressions, and the expression's free names."""
         return self._forms.setdefault(_key(expr, {}), len(self._forms)), set(free_names(expr))
 
 
 def _key(value: Any, bound: dict[Name, int]) -> object:
-    """Build a key that is equal for expressions that differ only in their places and in the names that they bind."""
+    """Build a key that is equal for expressions that differ only in source locations and bound names."""
     match value:
         case ir.Node():
             for name in bound_by(value):
@@ -234,13 +234,13 @@ def _key(value: Any, bound: dict[Name, int]) -> object:
 
 
 def _enabled(fairness: ir.Fairness) -> ir.Expr:
-    """That a step is possible of which WF or SF speaks."""
+    """Build the expression `ENABLED <<A>>_v` for WF_v(A) or SF_v(A)."""
     step = ir.ActionSubscript(fairness.span, True, fairness.action, fairness.subscript)
     return ir.Enabled(fairness.span, step, fairness.own)
 
 
 def _unsupported(expr: ir.Expr) -> UnsupportedError:
-    """The error for a temporal formula of a form that is not checked."""
+    """Return the error for a temporal formula whose form is not supported."""
     match expr:
         case ir.UnboundedQuantifier(kind="\\AA" | "\\EE"):
             what, hint = f"the temporal quantifier {expr.kind}", "leave it out: check the formula for given variables"

@@ -1,6 +1,6 @@
-"""One small system under several fairness conditions, and what holds of it: a case for each form of a property.
+"""A small lift specification with several fairness conditions, and test cases for each form of temporal property.
 
-The verdicts are TLC's, save for the forms that it refuses.
+The expected verdicts are TLC's, except for the forms that TLC rejects or gets wrong.
 """
 
 from __future__ import annotations
@@ -131,7 +131,7 @@ OTHERS: tuple[tuple[str, str, bool], ...] = (
     ("Bare", "<><<Up>>_vars => <>(floor = 1)", True),
     ("Bare", "[][Up]_vars \\/ <><<~Up>>_vars", True),
     ("Bare", "<>[][Up]_vars => [][Up]_vars", False),
-    # TLC loses one of the negations, and takes constants wrongly
+    # TLC drops one of two negations, and mishandles constants
     ("Bare", "<>TRUE", True),
     ("Bare", "[]FALSE => <>(floor = 3)", True),
     ("Weak", "[]~~[]<>(floor = 1)", True),
@@ -142,11 +142,11 @@ OTHERS: tuple[tuple[str, str, bool], ...] = (
     ("Moving", r"\A n \in 1..2 : Numbered(n)!Fair", True),
     ("Moving", "[]<>(floor = 1) <=> <>[](floor = 1)", False),
 )
-"""What TLC refuses, or gets wrong, with the verdict: whether the formula holds."""
+"""Formulas that TLC rejects or gets wrong, each with a flag that says whether it holds."""
 
 
 def lift(folder: Path, spec: str, formulas: Sequence[str], statements: str = "") -> Target:
-    """The system under that specification, the formulas as its properties Prop0, Prop1, …"""
+    """Write the lift model with the given specification, and the formulas as properties Prop0, Prop1, …"""
     names = [f"Prop{index}" for index in range(len(formulas))]
     definitions = "".join(f"{name} == {formula}\n" for name, formula in zip(names, formulas, strict=True))
     (folder / "Light.tla").write_text(LIGHT, encoding="utf-8")

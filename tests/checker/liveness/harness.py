@@ -1,4 +1,4 @@
-"""Random systems of `differential.generator.systems` checked by an engine, and its counterexamples as lassos."""
+"""Helpers that check randomly generated systems with an engine and convert its counterexamples to lassos."""
 
 from __future__ import annotations
 
@@ -24,7 +24,7 @@ def results(
     formulas: Sequence[Formula],
     engine: Engine = InterpretedEngine(),  # noqa: B008
 ) -> list[CheckResult]:
-    """The result for each of the formulas as a property of the system."""
+    """Check each formula as a property of the system, and return the results."""
     path = folder / f"{NAME}.tla"
     path.write_text(module(NAME, system, formulas), encoding="utf-8")
     return [_check(path, f"PROPERTY F{index}", engine) for index in range(len(formulas))]
@@ -37,7 +37,7 @@ def _check(path: Path, statement: str, engine: Engine) -> CheckResult:
 
 
 def lasso_of(counterexample: Counterexample) -> Lasso:
-    """The behaviour of a counterexample; one that is finite goes on stuttering."""
+    """Convert a counterexample to a lasso. A finite counterexample stutters in its last state."""
     states = tuple((step.state["x"], step.state["y"]) for step in counterexample.steps)
     loop = len(states) - 1 if counterexample.loop is None else counterexample.loop
     return Lasso(states, loop)  # type: ignore[arg-type]

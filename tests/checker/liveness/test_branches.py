@@ -1,4 +1,4 @@
-"""Branches: which conditions a formula becomes, and that some branch holds where the formula does."""
+"""Tests that splitting a formula into branches gives the expected conditions and preserves its meaning."""
 
 from __future__ import annotations
 
@@ -27,12 +27,12 @@ def some_branch_holds(seed: int) -> None:
 
 
 @pytest.mark.parametrize("seed", range(300))
-def test_a_word_satisfies_the_formula_where_it_satisfies_a_branch(seed: int) -> None:
+def test_a_word_satisfies_the_formula_iff_it_satisfies_a_branch(seed: int) -> None:
     some_branch_holds(seed)
 
 
 @pytest.mark.parametrize("seed", range(100))
-def test_with_few_branches_too(seed: int, monkeypatch: pytest.MonkeyPatch) -> None:
+def test_a_low_branch_limit_preserves_the_meaning(seed: int, monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr(b, "MAX_BRANCHES", 3)
     some_branch_holds(seed)
 
@@ -60,7 +60,7 @@ def test_fairness_does_not_multiply_the_branches() -> None:
     assert len(list(branches(f.conjunction([many, Always(f.disjunction([P, Eventually(Q)]))])))) == 1
 
 
-def test_a_condition_within_a_formula_is_decided_on_both_ways() -> None:
+def test_a_nested_condition_is_split_into_both_cases() -> None:
     formula = Always(f.disjunction([P, Always(f.disjunction([Q, f.conjunction([WEAK, Eventually(A)])]))]))
     found = list(branches(formula))
     assert found

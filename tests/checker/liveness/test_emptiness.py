@@ -1,4 +1,4 @@
-"""Fair cycles in small graphs, found and missed, and how short the lassos are that lead to them."""
+"""Tests of the search for fair cycles in small graphs, and of the length of the resulting lassos."""
 
 from __future__ import annotations
 
@@ -16,7 +16,7 @@ from comitia.checker.liveness.product import Product
 Edges = list[tuple[int, int]]
 
 
-def truths(edges: Edges, chosen: Edges) -> Truths:
+def edge_mask(edges: Edges, chosen: Edges) -> Truths:
     return np.array([edge in chosen for edge in edges])
 
 
@@ -28,21 +28,21 @@ def product_of(
     pairs: list[tuple[Edges, Edges]] | None = None,
     lasting: Edges | None = None,
 ) -> Product:
-    """A product that is the graph itself: nodes are states, and every state is an entry."""
+    """Build a product that equals the graph: its nodes are the states, and every state is an entry."""
     edges.sort()
     sources, targets = (np.array(ends, np.int64) for ends in zip(*edges, strict=True))
     return Product(
         Digraph(size, sources, targets),
         np.arange(len(edges)),
         np.ones(size, bool),
-        truths(edges, edges if lasting is None else lasting),
-        [truths(edges, chosen) for chosen in recurrent or []],
-        [(truths(edges, request), truths(edges, response)) for request, response in pairs or []],
+        edge_mask(edges, edges if lasting is None else lasting),
+        [edge_mask(edges, chosen) for chosen in recurrent or []],
+        [(edge_mask(edges, request), edge_mask(edges, response)) for request, response in pairs or []],
     )
 
 
 def graph_of(product: Product) -> BehaviourGraph:
-    """The graph behind such a product, its only initial state 0."""
+    """Return the behaviour graph of a product from `product_of`, with 0 as its only initial state."""
     size, digraph = product.digraph.size, product.digraph
     order, before = digraph.breadth_first(0)
     parents = np.full(size, -1, np.int64)
@@ -52,7 +52,7 @@ def graph_of(product: Product) -> BehaviourGraph:
 
 
 def lasso_of(product: Product) -> tuple[list[int], list[int]] | None:
-    """The states up to the cycle, from the initial one, and those of the cycle; None where nothing is fair."""
+    """Return the states of a fair lasso's prefix and of its cycle, or None if there is no fair cycle."""
     graph = graph_of(product)
     found = find_lasso(product, graph, is_anywhere=True)
     if found is None:
@@ -72,8 +72,8 @@ def _states(found: Lasso, graph: BehaviourGraph) -> list[int]:
 STUTTERING: Edges = [(state, state) for state in range(6)]
 
 
-def test_nothing_is_asked_for() -> None:
-    """A behaviour may stutter in its first state."""
+def test_no_conditions() -> None:
+    """Without conditions, a behaviour may stutter in its first state."""
     assert lasso_of(product_of(2, [(0, 1), *STUTTERING[:2]])) == ([0], [])
 
 
@@ -95,7 +95,7 @@ def test_each_recurrent_condition_is_met() -> None:
     assert lasso_of(product_of(3, [(0, 1), (0, 2), *STUTTERING[:3]], recurrent=[[(1, 1)], [(2, 2)]])) is None
 
 
-def test_what_must_persist_may_fail_before_the_cycle() -> None:
+def test_a_persistent_condition_may_fail_before_the_cycle() -> None:
     edges = [(0, 1), (1, 0), (1, 2), *STUTTERING[:3]]
     assert lasso_of(product_of(3, edges, lasting=[(2, 2)])) == ([0, 1, 2], [])
     assert lasso_of(product_of(3, edges, lasting=[(0, 1), (1, 2)])) is None
@@ -113,7 +113,7 @@ def test_a_request_that_a_cycle_within_the_component_avoids() -> None:
 
 
 def test_avoiding_one_request_may_leave_another() -> None:
-    """Without (0, 1) only 1 and 2 are a component, and in that (1, 2) is requested."""
+    """Removing edge (0, 1) leaves the component {1, 2}, in which the request (1, 2) has no response."""
     edges = [(0, 1), (1, 0), (1, 2), (2, 1)]
     assert lasso_of(product_of(3, edges, pairs=[([(0, 1)], []), ([(1, 2)], [(1, 0)])])) is None
 
@@ -150,7 +150,7 @@ def subsets(count: int) -> list[Numbers]:
 
 
 def is_fair(product: Product, edges: Numbers) -> bool:
-    """Whether a path may take exactly these edges infinitely often, and is then fair."""
+    """Return True if some path takes exactly these edges infinitely often and is fair."""
     chosen = np.zeros(len(product.steps), bool)
     chosen[edges] = True
     _, labels = product.digraph.components(chosen)

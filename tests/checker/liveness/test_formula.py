@@ -1,4 +1,4 @@
-"""Negation normal form: what is brought out, and that nothing changes its meaning."""
+"""Tests that simplifying a temporal formula gives the expected normal form and preserves its meaning."""
 
 from __future__ import annotations
 
@@ -16,7 +16,7 @@ P_PERSISTS, Q_PERSISTS = Eventually(Always(P)), Eventually(Always(Q))
 
 
 @pytest.mark.parametrize("seed", range(300))
-def test_simplifying_changes_no_meaning(seed: int) -> None:
+def test_simplifying_preserves_the_meaning(seed: int) -> None:
     random = Random(seed)
     formula = random_formula(random, random.randint(1, 5))
     simple = simplified(formula)
@@ -28,7 +28,7 @@ def test_simplifying_changes_no_meaning(seed: int) -> None:
 
 
 @pytest.mark.parametrize("seed", range(100))
-def test_what_is_simple_stays_as_it_is(seed: int) -> None:
+def test_simplifying_is_idempotent(seed: int) -> None:
     random = Random(seed)
     simple = simplified(random_formula(random, random.randint(1, 5)))
     assert simplified(simple) == simple
@@ -60,11 +60,11 @@ def test_what_is_simple_stays_as_it_is(seed: int) -> None:
         (f.negation(f.disjunction([P, f.always(Q)])), And((NOT_P, Eventually(NOT_Q)))),
     ],
 )
-def test_what_is_brought_out(formula: Formula, expected: Formula) -> None:
+def test_normal_forms(formula: Formula, expected: Formula) -> None:
     assert formula == expected
 
 
-def test_what_needs_no_tableau() -> None:
+def test_suspendable_formulas() -> None:
     assert f.is_suspendable(And((P_RECURS, Or((Q_PERSISTS, Always(Eventually(A)))))))
     assert not f.is_suspendable(And((P_RECURS, P)))
     assert not f.is_suspendable(Always(Or((P, Eventually(Q)))))

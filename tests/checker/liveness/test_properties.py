@@ -1,4 +1,4 @@
-"""What holds of one small system under several fairness conditions, for each form that a property may have."""
+"""Checks each form of temporal property on a small lift specification under several fairness conditions."""
 
 from __future__ import annotations
 
@@ -33,8 +33,8 @@ def test_a_property(spec: str, formula: str, holds: bool, tmp_path: Path) -> Non
     assert result.verdict in ((Verdict.PASS,) if holds else (Verdict.PROPERTY, Verdict.ACTION))
 
 
-def test_conditions_that_are_constant_leave_nothing_of_instances_that_they_exclude(tmp_path: Path) -> None:
-    """Left in the formula, each would double what is to be looked at."""
+def test_constant_conditions_eliminate_quantifier_instances(tmp_path: Path) -> None:
+    """Each constant condition that stayed in the formula would double the number of cases to check."""
     settles = r"\E i, j \in 1..6 : i # j /\ <>[](floor = i /\ floor # j)"
     assert check(tmp_path, "Stuck", settles, statements="CHECK_DEADLOCK FALSE").verdict is Verdict.PASS
     assert check(tmp_path, "Moving", settles).verdict is Verdict.PROPERTY
@@ -43,7 +43,7 @@ def test_conditions_that_are_constant_leave_nothing_of_instances_that_they_exclu
     assert error is not None and isinstance(error, EvaluationError)
 
 
-def test_a_step_to_what_its_own_state_stands_for_is_no_stuttering(tmp_path: Path) -> None:
+def test_a_step_to_a_symmetric_state_closes_the_lasso(tmp_path: Path) -> None:
     module = r"""---- MODULE Turning ----
 EXTENDS TLC
 CONSTANTS a, b
@@ -68,7 +68,7 @@ def test_the_first_violated_property_is_named(tmp_path: Path) -> None:
 
 
 def test_a_property_with_a_part_of_each_kind(tmp_path: Path) -> None:
-    """Each part goes where it is checked, and the temporal one is looked at when the others have passed."""
+    """Each conjunct goes to its own check, and the temporal one is checked only after the others pass."""
     formula = 'floor = 0 /\\ [](floor < 3) /\\ [][Next]_vars /\\ []<>(door = "open")'
     result = check(tmp_path, "Moving", formula)
     assert (result.verdict, result.violated) == (Verdict.PROPERTY, "Prop0")
@@ -76,12 +76,12 @@ def test_a_property_with_a_part_of_each_kind(tmp_path: Path) -> None:
     assert (result.verdict, result.violated) == (Verdict.INVARIANT, "Prop0")
 
 
-def test_what_is_violated_before_is_reported_first(tmp_path: Path) -> None:
+def test_an_invariant_violation_is_reported_first(tmp_path: Path) -> None:
     result = check(tmp_path, "Bare", "<>(floor = 1)", statements="INVARIANT Odd")
     assert (result.verdict, result.violated) == (Verdict.INVARIANT, "Odd")
 
 
-def test_to_continue_reports_every_violated_property(tmp_path: Path) -> None:
+def test_keep_going_reports_every_violated_property(tmp_path: Path) -> None:
     options = Options(vacuity=False, keep_going=True)
     formulas = ("<>(floor = 1)", "[](floor < 2)", "[]<>(floor = 0)", "<>(floor = 0)", "<>(floor = 3)")
     result = check(tmp_path, "Weak", *formulas, statements="INVARIANT Odd", options=options)
@@ -95,7 +95,7 @@ def test_to_continue_reports_every_violated_property(tmp_path: Path) -> None:
     assert [one.counterexample.loop is None for one in result.violations] == [True, True, False, False]
 
 
-def test_to_continue_with_temporal_properties_alone(tmp_path: Path) -> None:
+def test_keep_going_with_only_temporal_properties(tmp_path: Path) -> None:
     options = Options(vacuity=False, keep_going=True)
     result = check(tmp_path, "Weak", "[]<>(floor = 0)", "<>(floor = 3)", options=options)
     assert (result.verdict, result.violated) == (Verdict.PROPERTY, "Prop0")
@@ -104,7 +104,7 @@ def test_to_continue_with_temporal_properties_alone(tmp_path: Path) -> None:
 
 
 def test_the_lasso_of_a_missing_response(tmp_path: Path) -> None:
-    """The lift goes to 1, where the door moves for ever."""
+    """The lift goes to floor 1, where the door opens and shuts for ever."""
     result = check(tmp_path, "Weak", "floor = 1 ~> floor = 2")
     found = result.counterexample
     assert found is not None
@@ -122,8 +122,8 @@ def test_the_lasso_of_a_liveness_property_without_fairness(tmp_path: Path) -> No
     )
 
 
-def test_enabled_of_an_instance_and_of_its_substitution_are_two_things(tmp_path: Path) -> None:
-    """In the module of the action `on` has any next value; FALSE, which stands for it, has none but FALSE."""
+def test_enabled_differs_inside_and_outside_an_instance(tmp_path: Path) -> None:
+    """Inside module Light, `on` can take any next value. After substituting FALSE for it, it cannot change."""
     assert check(tmp_path, "Bare", "[]<>Fixed!CanFlip => []<>ENABLED Fixed!Flip").verdict is Verdict.PROPERTY
     assert check(tmp_path, "Bare", "[]<>ENABLED Fixed!Flip => []<>Fixed!CanFlip").verdict is Verdict.PASS
 
@@ -137,8 +137,8 @@ def test_enabled_of_an_instance_and_of_its_substitution_are_two_things(tmp_path:
         ("WF_vars(floor = 1 /\\ door' = floor' + door /\\ UNCHANGED floor)", 2),
     ],
 )
-def test_an_expression_without_a_value(formula: str, steps: int, tmp_path: Path) -> None:
-    """The behaviour up to the state in which it has none is shown."""
+def test_an_evaluation_error_in_a_property(formula: str, steps: int, tmp_path: Path) -> None:
+    """The error report shows the behaviour up to the state in which the evaluation fails."""
     result = check(tmp_path, "Moving", formula)
     assert isinstance(result.error, EvaluationError)
     assert (result.exit_code, result.error.span is not None) == (77, True)
@@ -146,13 +146,13 @@ def test_an_expression_without_a_value(formula: str, steps: int, tmp_path: Path)
 
 
 @pytest.mark.parametrize("formula", [r"\A n \in 1..0 : <>(floor = n)", "<>TRUE", "floor = 1 ~> TRUE"])
-def test_what_nothing_can_violate(formula: str, tmp_path: Path) -> None:
+def test_a_trivially_true_property_gets_a_warning(formula: str, tmp_path: Path) -> None:
     warning = "Prop0: nothing can violate it, whatever the states are; does it quantify over an empty set?"
     assert check(tmp_path, "Weak", formula).warnings == (warning,)
     assert check(tmp_path, "Weak", "<>(floor = 1)").warnings == ()
 
 
-def test_a_search_cut_short_tells_of_what_it_found(tmp_path: Path) -> None:
+def test_a_limited_search_checks_the_states_it_found(tmp_path: Path) -> None:
     problem = load_problem(lift(tmp_path, "Weak", ["[]<>(floor = 0)"]))
     result = InterpretedEngine().check(problem, Limits(max_states=2))
     assert result.verdict is Verdict.INCOMPLETE
@@ -162,7 +162,7 @@ def test_a_search_cut_short_tells_of_what_it_found(tmp_path: Path) -> None:
     assert (result.verdict, result.violated) == (Verdict.PROPERTY, "Prop0")
 
 
-def test_a_postcondition_comes_after_them(tmp_path: Path) -> None:
+def test_a_postcondition_is_reported_after_temporal_properties(tmp_path: Path) -> None:
     statements = "POSTCONDITION Done"
     assert check(tmp_path, "Weak", "[]<>(floor = 1)", statements=statements).violated == "Done"
     result = check(tmp_path, "Weak", "[]<>(floor = 0)", statements=statements)
@@ -170,7 +170,7 @@ def test_a_postcondition_comes_after_them(tmp_path: Path) -> None:
     assert "the postcondition Done is FALSE" in result.warnings
 
 
-def test_a_deadlock_comes_before_them(tmp_path: Path) -> None:
+def test_a_deadlock_is_reported_before_temporal_properties(tmp_path: Path) -> None:
     result = check(tmp_path, "Stuck", "<>(floor = 1)", statements="CHECK_DEADLOCK TRUE")
     assert result.verdict is Verdict.DEADLOCK
     assert check(tmp_path, "Stuck", "<>(floor = 1)", statements="CHECK_DEADLOCK FALSE").verdict is Verdict.PASS
@@ -215,7 +215,7 @@ Rests == <>[][FALSE]_turn
     ],
 )
 @pytest.mark.parametrize("symmetry", ["", " SYMMETRY Same"])
-def test_a_step_to_an_image_of_a_state_is_no_stuttering(
+def test_a_step_to_a_symmetric_state_is_not_stuttering(
     statements: str, holds: bool, symmetry: str, tmp_path: Path
 ) -> None:
     config = f"CONSTANTS a = a b = b {statements}{symmetry}"

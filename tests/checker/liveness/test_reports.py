@@ -1,7 +1,7 @@
-"""What `comitia check` says of temporal properties, word for word: tests/testdata/liveness, each case one file.
+"""Golden tests of the output of `comitia check` for temporal properties, one file in testdata/liveness per case.
 
-`--regenerate` writes what is expected: the exit code, standard error, standard output but for its times, and of the
-counterexample in the JSON object the number of states and the loop.
+`--regenerate` rewrites the expected text: the exit code, standard error, standard output without timings, and the
+length and loop index of the JSON counterexample.
 """
 
 from __future__ import annotations
@@ -25,7 +25,7 @@ EXPECTED, OUTPUT = "expected", "out.json"
 TIMES = re.compile(r"; [\d.]+ s, [\d,]+ states/s, ")
 
 
-def said(result: Result, report: dict[str, Any]) -> str:
+def render_report(result: Result, report: dict[str, Any]) -> str:
     lines = [f"exit code {result.exit_code}", result.stderr.rstrip(), TIMES.sub("; ", result.stdout.rstrip())]
     if (trace := report["trace"]) is not None:
         lines.append(f"{len(trace['states'])} states, then that of index {trace.get('loop')} again")
@@ -38,7 +38,7 @@ def test_the_report(path: Path, tmp_path: Path, monkeypatch: pytest.MonkeyPatch,
     case.unpack(tmp_path, [name for name in case.files if name != EXPECTED])
     monkeypatch.chdir(tmp_path)
     result = CliRunner().invoke(main, case.command, catch_exceptions=False)
-    actual = said(result, json.loads((tmp_path / OUTPUT).read_text(encoding="utf-8")))
+    actual = render_report(result, json.loads((tmp_path / OUTPUT).read_text(encoding="utf-8")))
     if regenerate:
         case.files[EXPECTED] = actual
         case.write(path)
@@ -67,7 +67,7 @@ CHECK = "from comitia.checker.cli import main\nmain(standalone_mode=False)\nimpo
 
 
 @pytest.mark.parametrize(("formula", "is_loaded"), [("[](floor < 3)", False), ("[]<>(floor = 1)", True)])
-def test_arrays_are_loaded_for_temporal_properties_alone(formula: str, is_loaded: bool, tmp_path: Path) -> None:
+def test_numpy_is_imported_only_for_temporal_properties(formula: str, is_loaded: bool, tmp_path: Path) -> None:
     target = lift(tmp_path, "Weak", [formula])
     command = [sys.executable, "-c", CHECK, "check", str(target.module)]
     done = subprocess.run(command, capture_output=True, text=True, check=True)

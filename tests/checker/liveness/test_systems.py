@@ -1,4 +1,4 @@
-"""Random systems and formulas by brute force: what is violated has a fair lasso to show it, what holds has none."""
+"""Compares liveness verdicts on random systems with brute force: a property fails exactly if a fair lasso breaks it."""
 
 from __future__ import annotations
 
@@ -25,7 +25,9 @@ from ...differential.generator.systems import (
 from .harness import lasso_of, results
 
 FORMULAS, LENGTH, WALKS = 3, 5, 150
-"""Of each system: formulas, the length of all lassos that are tried, and how many random walks."""
+"""For each system: the number of formulas, the length up to which all lassos are tried, and the number
+of random walks.
+"""
 
 
 @pytest.mark.parametrize("seed", range(40))
@@ -40,7 +42,7 @@ def test_formulas_with_actions_anywhere(seed: int, tmp_path: Path) -> None:
 
 @pytest.mark.parametrize("seed", range(20))
 @pytest.mark.sampled(3)
-def test_while_the_search_goes_on(seed: int, tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
+def test_early_checks_during_the_search(seed: int, tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr(Run, "first_early_check", 1)
     monkeypatch.setattr(Run, "early_growth", 1)
     check(seed, tmp_path, free=seed % 2 == 0)
@@ -69,12 +71,12 @@ def verify(formula: Formula, result: CheckResult, system: System, fair: list[Las
         assert is_fair(lasso, system), f"{lasso} is not fair"
     if result.violations[0].is_of_prefix:
         length = len(lasso.states)
-        goes_on = (one for one in fair if unrolled(one, length) == lasso.states)
-        assert not any(holds(formula, one, system) for one in goes_on), f"{text(formula)} may hold after {lasso}"
+        continuations = (one for one in fair if unrolled(one, length) == lasso.states)
+        assert not any(holds(formula, one, system) for one in continuations), f"{text(formula)} may hold after {lasso}"
 
 
 def unrolled(lasso: Lasso, length: int) -> tuple[object, ...]:
-    """The first states of a behaviour."""
+    """Return the first `length` states of a lasso's behaviour."""
     at, states = 0, []
     for _ in range(length):
         states.append(lasso.states[at])
@@ -83,7 +85,7 @@ def unrolled(lasso: Lasso, length: int) -> tuple[object, ...]:
 
 
 def test_every_short_lasso_is_tried() -> None:
-    """Of x = 0 -> 1 -> 0 with y at 0: to stutter in either state, and the cycle, begun in either way round."""
+    """For the system x = 0 -> 1 -> 0, the lassos either stutter in one state or enter the cycle at either state."""
     first, second = (0, 0), (1, 0)
     system = System(frozenset({first}), {"A": frozenset({(first, second), (second, first)})}, {})
     assert set(all_lassos(system, 3)) == {

@@ -1,4 +1,4 @@
-"""The tableau, its product with a graph and the search for a fair cycle in that, on graphs that hold one path each."""
+"""Tests of the tableau, the product and the fair-cycle search together, on graphs that have a single path."""
 
 from __future__ import annotations
 
@@ -48,7 +48,7 @@ def test_the_words_of_the_branches_are_those_of_their_formula(seed: int) -> None
 
 
 def test_a_response_takes_two_nodes() -> None:
-    """Either nothing is owed, or Q is; P and Q decide which."""
+    """The only eventuality is <>Q. It is either pending or not, depending on P and Q."""
     automaton = tableau(RESPONSE)
     assert automaton.eventualities == [Eventually(Q)]
     assert {(node.literals, bool(node.postponed)) for node in automaton.nodes} == {

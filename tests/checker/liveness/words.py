@@ -1,7 +1,7 @@
-"""Random formulas over plain atoms, random words, and what a formula means on a word: no specification is involved.
+"""Random formulas and infinite words, with a reference semantics that needs no specification.
 
-A word is a lasso of letters; a letter is the set of atoms that are TRUE at its position, an action of the step that
-leaves it.
+A word is a lasso of letters. A letter is the set of atoms that are TRUE at its position; an action atom refers to the
+step that leaves the position.
 """
 
 from __future__ import annotations
@@ -22,12 +22,12 @@ ATOMS = tuple(
     Atom(number, kind, ir.Literal(NOWHERE, True)) for number, kind in enumerate((Kind.STATE, Kind.STATE, Kind.STEP))
 )
 P, Q, A = (Literal(atom) for atom in ATOMS)
-"""Two predicates of a state and an action."""
+"""Two state predicates and an action."""
 
 
 @dataclass(frozen=True, slots=True)
 class Word:
-    """After the last letter comes the one of index `loop`."""
+    """An infinite word: after the last letter, it continues at index `loop`."""
 
     letters: tuple[frozenset[Atom], ...]
     loop: int
@@ -61,7 +61,7 @@ def holds(formula: Formula, word: Word, position: int = 0) -> bool:
 
 
 def branch_holds(branch: Branch, word: Word) -> bool:
-    """Whether the word is one that the branch speaks of."""
+    """Return True if the word satisfies the branch."""
     again = range(word.loop, len(word.letters))
 
     def infinitely_often(formula: Formula) -> bool:
@@ -77,7 +77,7 @@ def branch_holds(branch: Branch, word: Word) -> bool:
 
 
 def random_formula(random: Random, depth: int) -> Formula:
-    """A formula made of nodes as they are, and not by the functions that simplify."""
+    """Return a random formula, built directly from nodes so that it is not simplified."""
     if depth <= 0 or random.random() < 0.1:
         return Literal(random.choice(ATOMS), random.random() < 0.5)
     if random.random() < 0.5:
@@ -106,7 +106,7 @@ def simplified(formula: Formula) -> Formula:
 
 @dataclass(frozen=True, slots=True)
 class LetterEvaluator:
-    """Gives atoms the values that the letters of states have."""
+    """Evaluates atoms by looking them up in each state's letter."""
 
     letters: tuple[frozenset[Atom], ...]
     graph: BehaviourGraph
@@ -122,7 +122,7 @@ class LetterEvaluator:
 
 
 def graph_of(word: Word) -> BehaviourGraph:
-    """The graph whose only path is the word."""
+    """Return the graph whose only path is the word."""
     positions = range(len(word.letters))
     targets = np.array([word.after(position) for position in positions])
     return BehaviourGraph(len(positions), np.array(positions), targets, np.array([-1, *positions[:-1]]))
