@@ -18,7 +18,7 @@ from ..analysis.conjuncts import entered, is_next, variables_of
 from ..liveness.branches import Branch
 from ..liveness.check import LivenessViolation
 from ..liveness.formula import Atom
-from ..liveness.graph import BehaviourGraph, Numbers, Truths, Valuation
+from ..liveness.graph import BehaviourGraph, BoolArray, Numbers, Valuation
 from ..liveness.lasso import Lasso, find_lasso
 from ..liveness.product import product
 from ..result import Counterexample
@@ -121,23 +121,23 @@ class Behaviours:
 
     # --- the evaluator of checker.liveness ----------------------------------------------------------------------------
 
-    def on_states(self, atom: Atom) -> Truths:
+    def on_states(self, atom: Atom) -> BoolArray:
         return self._truths(atom.expr, atom.values, np.arange(self.graph.size), on_steps=False)
 
-    def on_edges(self, atom: Atom, edges: Numbers) -> Truths:
+    def on_edges(self, atom: Atom, edges: Numbers) -> BoolArray:
         if is_next(self.program, atom.expr):
             real = self.labels[edges] != UNLABELLED
             real[~real] = self._truths(atom.expr, atom.values, edges[~real], on_steps=True)
             return real
         return self._truths(atom.expr, atom.values, edges, on_steps=True)
 
-    def changes(self, atom: Atom) -> Truths:
+    def changes(self, atom: Atom) -> BoolArray:
         unchanged = ir.Unchanged(atom.expr.span, atom.expr)
         return ~self._truths(unchanged, atom.values, np.arange(len(self.labels)), on_steps=True)
 
     # --- predicates ---------------------------------------------------------------------------------------------------
 
-    def _truths(self, expr: ir.Expr, values: Values, items: Numbers, *, on_steps: bool) -> Truths:
+    def _truths(self, expr: ir.Expr, values: Values, items: Numbers, *, on_steps: bool) -> BoolArray:
         """The value of a predicate on states, or on edges (`on_steps`), of the given numbers."""
         if isinstance(expr, ir.Junction):
             return self._junction(expr, values, items, on_steps)
@@ -150,7 +150,7 @@ class Behaviours:
                 return ~self._differ(variables, items)
         return self._evaluated(expr, values, items, on_steps=on_steps)
 
-    def _junction(self, expr: ir.Junction, values: Values, items: Numbers, on_steps: bool) -> Truths:
+    def _junction(self, expr: ir.Junction, values: Values, items: Numbers, on_steps: bool) -> BoolArray:
         result = np.full(len(items), expr.is_and)
         for part in expr.items:
             undecided = np.flatnonzero(result == expr.is_and)
@@ -159,7 +159,7 @@ class Behaviours:
             result[undecided] = self._truths(part, values, items[undecided], on_steps=on_steps)
         return result
 
-    def _evaluated(self, expr: ir.Expr, values: Values, items: Numbers, *, on_steps: bool) -> Truths:
+    def _evaluated(self, expr: ir.Expr, values: Values, items: Numbers, *, on_steps: bool) -> BoolArray:
         facts = self.program.analysis.facts(expr)
         if facts.impure:
             return self._each(expr, values, items, on_steps)
@@ -182,7 +182,7 @@ class Behaviours:
         truths[order] = self._each(expr, values, items[first[order]], on_steps)
         return truths[which]
 
-    def _each(self, expr: ir.Expr, values: Values, items: Numbers, on_steps: bool) -> Truths:
+    def _each(self, expr: ir.Expr, values: Values, items: Numbers, on_steps: bool) -> BoolArray:
         """The value on each item, none taken for another."""
         try:
             test = self._test(self.program, expr, values, on_steps)
@@ -234,7 +234,7 @@ class Behaviours:
 
     # --- components of states -----------------------------------------------------------------------------------------
 
-    def _differ(self, variables: Sequence[int], edges: Numbers) -> Truths:
+    def _differ(self, variables: Sequence[int], edges: Numbers) -> BoolArray:
         result = np.zeros(len(edges), bool)
         for index in variables:
             column = self._column(index)

@@ -14,7 +14,7 @@ from ...model.structs import Struct
 if TYPE_CHECKING:
     from scipy.sparse import csr_matrix
 
-    from .graph import Numbers, Truths
+    from .graph import BoolArray, Numbers
 
 
 class Digraph(Struct, frozen=False):
@@ -30,7 +30,7 @@ class Digraph(Struct, frozen=False):
         order = np.argsort(sources, kind="stable")
         return Digraph(size, sources[order], targets[order]), order
 
-    def _matrix(self, edges: Truths | slice) -> csr_matrix:
+    def _matrix(self, edges: BoolArray | slice) -> csr_matrix:
         from scipy.sparse import csr_matrix
 
         sources, targets = self.sources[edges], self.targets[edges]
@@ -38,14 +38,14 @@ class Digraph(Struct, frozen=False):
         np.cumsum(np.bincount(sources, minlength=self.size), out=starts[1:])
         return csr_matrix((np.ones(len(targets), np.int8), targets, starts), shape=(self.size, self.size))
 
-    def components(self, edges: Truths) -> tuple[int, Numbers]:
+    def components(self, edges: BoolArray) -> tuple[int, Numbers]:
         """Return the number of strongly connected components over the given edges, and each node's component."""
         from scipy.sparse.csgraph import connected_components
 
         count, labels = connected_components(self._matrix(edges), directed=True, connection="strong")
         return count, labels
 
-    def breadth_first(self, start: int, edges: Truths | slice = slice(None)) -> tuple[Numbers, Numbers]:
+    def breadth_first(self, start: int, edges: BoolArray | slice = slice(None)) -> tuple[Numbers, Numbers]:
         """Return the nodes reachable from `start`, nearest first, and each node's predecessor on a shortest path."""
         from scipy.sparse.csgraph import breadth_first_order
 

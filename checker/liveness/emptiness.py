@@ -9,18 +9,18 @@ from __future__ import annotations
 import numpy as np
 
 from ...model.structs import Struct
-from .graph import Numbers, Truths
+from .graph import BoolArray, Numbers
 from .product import Product
 
 
 class FairComponents(Struct, frozen=False):
     """Fair components: `edges` marks the edges within them, and `labels` gives each node's component."""
 
-    edges: Truths
+    edges: BoolArray
     labels: Numbers
 
 
-def fair_components(product: Product, allowed: Truths) -> FairComponents | None:
+def fair_components(product: Product, allowed: BoolArray) -> FairComponents | None:
     """Return components of allowed edges in which a cycle through all edges is fair, or None if there are none."""
     digraph = product.digraph
     alive = product.lasting & allowed
@@ -29,7 +29,7 @@ def fair_components(product: Product, allowed: Truths) -> FairComponents | None:
         alive &= labels[digraph.sources] == labels[digraph.targets]
         component = labels[digraph.sources]
 
-        def among(edges: Truths, component: Numbers = component, count: int = count) -> Truths:
+        def among(edges: BoolArray, component: Numbers = component, count: int = count) -> BoolArray:
             """Mark the components that contain at least one of these edges."""
             found = np.zeros(count, bool)
             found[component[edges]] = True

@@ -12,7 +12,7 @@ from .digraph import Digraph
 from .formula import And, Atom, Formula, Kind, Literal, Or, is_of_states
 
 Numbers = NDArray[np.int64]
-Truths = NDArray[np.bool_]
+BoolArray = NDArray[np.bool_]
 
 
 class BehaviourGraph(Struct, frozen=False):
@@ -23,7 +23,7 @@ class BehaviourGraph(Struct, frozen=False):
     targets: Numbers
     parents: Numbers
     """Each state's predecessor on a shortest path from an initial state; -1 for initial states."""
-    steps: Truths | None = None
+    steps: BoolArray | None = None
     """Under SYMMETRY or VIEW, marks the edges that are real steps. A self-loop may then lead to an equivalent state."""
 
     @property
@@ -31,7 +31,7 @@ class BehaviourGraph(Struct, frozen=False):
         return np.flatnonzero(self.parents < 0)
 
     @property
-    def stuttering(self) -> Truths:
+    def stuttering(self) -> BoolArray:
         """A mask of the edges that leave the state unchanged."""
         return self.sources == self.targets if self.steps is None else ~self.steps
 
@@ -39,15 +39,15 @@ class BehaviourGraph(Struct, frozen=False):
 class Evaluator(Protocol):
     """The interface through which an engine evaluates atoms. Its methods raise SpecError if an evaluation fails."""
 
-    def on_states(self, atom: Atom) -> Truths:
+    def on_states(self, atom: Atom) -> BoolArray:
         """Evaluate a state predicate in every state."""
         ...
 
-    def on_edges(self, atom: Atom, edges: Numbers) -> Truths:
+    def on_edges(self, atom: Atom, edges: Numbers) -> BoolArray:
         """Evaluate an action on the edges with the given indices."""
         ...
 
-    def changes(self, atom: Atom) -> Truths:
+    def changes(self, atom: Atom) -> BoolArray:
         """Return a mask of the edges that change the value of the atom's expression."""
         ...
 
@@ -57,11 +57,11 @@ class Valuation(Struct, frozen=False):
 
     graph: BehaviourGraph
     evaluator: Evaluator
-    _states: dict[Atom, Truths] = field(default_factory=dict)
-    _edges: dict[Atom, Truths] = field(default_factory=dict)
-    _cyclic: Truths | None = None
+    _states: dict[Atom, BoolArray] = field(default_factory=dict)
+    _edges: dict[Atom, BoolArray] = field(default_factory=dict)
+    _cyclic: BoolArray | None = None
 
-    def on_states(self, formula: Formula) -> Truths:
+    def on_states(self, formula: Formula) -> BoolArray:
         match formula:
             case Literal():
                 value = self._states.get(formula.atom)
@@ -75,7 +75,7 @@ class Valuation(Struct, frozen=False):
             case _:
                 raise AssertionError("not an immediate formula")
 
-    def on_edges(self, formula: Formula) -> Truths:
+    def on_edges(self, formula: Formula) -> BoolArray:
         if is_of_states(formula):
             return self.on_states(formula)[self.graph.sources]
         match formula:
@@ -91,14 +91,14 @@ class Valuation(Struct, frozen=False):
             case _:
                 raise AssertionError("not an immediate formula")
 
-    def _cyclic_edges(self) -> Truths:
+    def _cyclic_edges(self) -> BoolArray:
         if self._cyclic is None:
             sources, targets = self.graph.sources, self.graph.targets
             _, components = Digraph(self.graph.size, sources, targets).components(np.ones(len(sources), bool))
             self._cyclic = np.equal(components[sources], components[targets])
         return self._cyclic
 
-    def _on_edges(self, atom: Atom) -> Truths:
+    def _on_edges(self, atom: Atom) -> BoolArray:
         if atom.kind is Kind.CHANGE:
             return self.evaluator.changes(atom)
         relevant = self._cyclic_edges().copy() if atom.on_cycles else np.ones(len(self.graph.sources), bool)

@@ -10,7 +10,7 @@ import numpy as np
 from ...model.structs import Struct
 from .digraph import Digraph
 from .emptiness import FairComponents, fair_components
-from .graph import BehaviourGraph, Numbers, Truths
+from .graph import BehaviourGraph, BoolArray, Numbers
 from .product import Product, with_root
 
 
@@ -66,7 +66,7 @@ def _without_stuttering(graph: BehaviourGraph, edges: Numbers) -> Iterable[int]:
 
 
 def _shortest_entry_path(
-    product: Product, graph: BehaviourGraph, goals: Truths, is_anywhere: bool
+    product: Product, graph: BehaviourGraph, goals: BoolArray, is_anywhere: bool
 ) -> tuple[int, list[int]] | None:
     """Find a shortest path from an initial state to a goal. Return its length and its nodes from the entry on."""
     digraph = product.digraph
@@ -110,7 +110,7 @@ def _fair_cycle(product: Product, edges: Numbers, start: int) -> Numbers:
         needed = [*needed, *unanswered]
 
 
-def _cycle(inside: Digraph, start: int, needed: list[Truths]) -> list[int]:
+def _cycle(inside: Digraph, start: int, needed: list[BoolArray]) -> list[int]:
     """Build a cycle that meets every needed condition, by always moving to the nearest edge that meets a new one."""
     cycle: list[int] = []
     current = start
@@ -122,7 +122,7 @@ def _cycle(inside: Digraph, start: int, needed: list[Truths]) -> list[int]:
     return cycle
 
 
-def _path(inside: Digraph, start: int, last: Truths) -> list[int]:
+def _path(inside: Digraph, start: int, last: BoolArray) -> list[int]:
     """Return a shortest path from `start` whose final edge is marked in `last`."""
     order, before = inside.breadth_first(start)
     rank = np.full(inside.size, len(order))

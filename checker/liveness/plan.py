@@ -68,5 +68,5 @@ def soundness_warnings(problem: Problem, *, is_symmetric: bool) -> Iterator[str]
         if limit:
             yield (
                 f"{names}: the verdict on a temporal property may be wrong, as behaviours that leave the "
-                f"{keyword} {limit} are not looked at"
+                f"{keyword} {limit} are not checked"
             )

@@ -10,7 +10,7 @@ from . import formula as f
 from .branches import Branch
 from .digraph import Digraph
 from .formula import is_of_states
-from .graph import BehaviourGraph, Numbers, Truths, Valuation
+from .graph import BehaviourGraph, BoolArray, Numbers, Valuation
 from .tableau import Tableau, tableau
 
 MAX_EDGES = 60_000_000
@@ -27,17 +27,17 @@ class Product(Struct, frozen=False):
 
     digraph: Digraph
     steps: Numbers
-    entries: Truths
-    lasting: Truths
-    recurrent: list[Truths]
-    pairs: list[tuple[Truths, Truths]]
-    satisfied: Truths | None = None
+    entries: BoolArray
+    lasting: BoolArray
+    recurrent: list[BoolArray]
+    pairs: list[tuple[BoolArray, BoolArray]]
+    satisfied: BoolArray | None = None
     """The nodes at which a path has violated the property however it continues; None if there can be none."""
 
 
 def product(branch: Branch, graph: BehaviourGraph, valuation: Valuation) -> Product:
     """Build the product for a branch. Nodes that are unreachable from the entries get no edges."""
-    satisfied: Truths | None = None
+    satisfied: BoolArray | None = None
     if branch.rest == f.TRUE:
         digraph, steps = Digraph(graph.size, graph.sources, graph.targets), np.arange(len(graph.sources))
         entries, fulfilling = np.ones(graph.size, bool), []
@@ -61,7 +61,7 @@ def product(branch: Branch, graph: BehaviourGraph, valuation: Valuation) -> Prod
     return Product(digraph, steps, entries, lasting, recurrent, pairs, satisfied)
 
 
-def _satisfied(automaton: Tableau, graph: BehaviourGraph, valuation: Valuation) -> Truths:
+def _satisfied(automaton: Tableau, graph: BehaviourGraph, valuation: Valuation) -> BoolArray:
     """Mark the product nodes that leave no obligation, not even on the next step."""
     found = np.zeros(graph.size * len(automaton.nodes), bool)
     for number in automaton.last:
@@ -73,7 +73,7 @@ def _satisfied(automaton: Tableau, graph: BehaviourGraph, valuation: Valuation) 
 
 def _joined(
     automaton: Tableau, branch: Branch, graph: BehaviourGraph, valuation: Valuation
-) -> tuple[Digraph, Numbers, Truths]:
+) -> tuple[Digraph, Numbers, BoolArray]:
     """Return the reachable product edges on which the literals hold, their graph edges, and the entry nodes."""
     size, count = graph.size, len(automaton.nodes)
     holds = [valuation.on_states(_part(node.literals, of_states=True)) for node in automaton.nodes]
@@ -93,7 +93,7 @@ def _joined(
             if total > MAX_EDGES:
                 raise UnsupportedError(
                     f"a formula whose product with the states has more than {MAX_EDGES:,} edges is not supported",
-                    hint="split it: check conjuncts of a property as properties of their own",
+                    hint="check each conjunct of the property as a separate property",
                 )
             pieces.append((graph.sources[edges] + node * size, graph.targets[edges] + other * size, edges))
     sources, targets, steps = (np.concatenate(columns) for columns in zip(*pieces, strict=True))
@@ -107,13 +107,13 @@ def _part(literals: tuple[f.Formula, ...], *, of_states: bool) -> f.Formula:
     return f.And(tuple(item for item in literals if is_of_states(item) is of_states))
 
 
-def _leaving(valuation: Valuation, literals: tuple[f.Formula, ...], graph: BehaviourGraph) -> Truths:
+def _leaving(valuation: Valuation, literals: tuple[f.Formula, ...], graph: BehaviourGraph) -> BoolArray:
     """Mark the edges that satisfy all step predicates among the literals."""
     part = _part(literals, of_states=False)
     return valuation.on_edges(part) if part != f.TRUE else np.ones(len(graph.sources), bool)
 
 
-def _reached(digraph: Digraph, entries: Truths) -> Truths:
+def _reached(digraph: Digraph, entries: BoolArray) -> BoolArray:
     """Mark the nodes that are reachable from an entry."""
     found = np.zeros(digraph.size + 1, bool)
     order, _ = with_root(digraph, np.flatnonzero(entries)).breadth_first(digraph.size)

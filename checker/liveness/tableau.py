@@ -81,7 +81,7 @@ class _Construction:
             if len(self.covers) > MAX_NODES:
                 raise UnsupportedError(
                     f"a temporal formula whose tableau has more than {MAX_NODES:,} nodes is not supported",
-                    hint="split it: check conjuncts of a property as properties of their own",
+                    hint="check each conjunct of the property as a separate property",
                 )
             result.successors.append(self._enter(self.covers[len(result.successors)].obligations))
         result.nodes = [Node(self._formulas(cover.literals), self._formulas(cover.postponed)) for cover in self.covers]

@@ -28,7 +28,7 @@ from ...interpreted.search import Search, all_found
 from ...liveness.branches import Branch
 from ...liveness.check import LivenessViolation, violations
 from ...liveness.formula import Atom
-from ...liveness.graph import Numbers, Truths
+from ...liveness.graph import BoolArray, Numbers
 from ...liveness.lasso import Lasso
 from ...result import Counterexample
 from ..generate.temporal import key_of
@@ -268,26 +268,26 @@ class CompiledBehaviours(ReplayedBehaviours):
     recorded: RecordedGraph
     fairness: FairnessQuestions
 
-    def on_states(self, atom: Atom) -> Truths:
+    def on_states(self, atom: Atom) -> BoolArray:
         labelled = self.fairness.labelled.get(atom)
         if labelled is None:
             return Behaviours.on_states(self, atom)
         enabled = self._by_labels(atom)[: self.graph.size]
         return enabled if labelled.guard is None else enabled & self.on_states(labelled.guard)
 
-    def on_edges(self, atom: Atom, edges: Numbers) -> Truths:
+    def on_edges(self, atom: Atom, edges: Numbers) -> BoolArray:
         if atom in self.fairness.labelled:
             return self._by_labels(atom)[edges]
         return Behaviours.on_edges(self, atom, edges)
 
-    def _by_labels(self, atom: Atom) -> Truths:
+    def _by_labels(self, atom: Atom) -> BoolArray:
         bits = np.frombuffer(self.fairness.bits(self.fairness.labelled[atom]), np.uint8)
         return np.unpackbits(bits, bitorder="little").astype(np.bool_)
 
     def _numbered(self, index: int) -> Numbers:
         return self.recorded.column(index).astype(np.int64)
 
-    def _each(self, expr: ir.Expr, values: Values, items: Numbers, on_steps: bool) -> Truths:
+    def _each(self, expr: ir.Expr, values: Values, items: Numbers, on_steps: bool) -> BoolArray:
         number = self.fairness.questions.get(key_of(expr, values, on_steps=on_steps))
         if number is None:
             return Behaviours._each(self, expr, values, items, on_steps)

@@ -9,14 +9,14 @@ import numpy as np
 import pytest
 from comitia.checker.liveness.digraph import Digraph
 from comitia.checker.liveness.emptiness import fair_components
-from comitia.checker.liveness.graph import BehaviourGraph, Numbers, Truths
+from comitia.checker.liveness.graph import BehaviourGraph, BoolArray, Numbers
 from comitia.checker.liveness.lasso import Lasso, find_lasso
 from comitia.checker.liveness.product import Product
 
 Edges = list[tuple[int, int]]
 
 
-def edge_mask(edges: Edges, chosen: Edges) -> Truths:
+def edge_mask(edges: Edges, chosen: Edges) -> BoolArray:
     return np.array([edge in chosen for edge in edges])
 
 

@@ -13,7 +13,7 @@ import numpy as np
 from comitia.checker.liveness import formula as f
 from comitia.checker.liveness.branches import Branch
 from comitia.checker.liveness.formula import Always, And, Atom, Eventually, Formula, Kind, Literal, Or
-from comitia.checker.liveness.graph import BehaviourGraph, Numbers, Truths
+from comitia.checker.liveness.graph import BehaviourGraph, BoolArray, Numbers
 from comitia.model.semantics import ir
 from comitia.model.source import Source, Span
 
@@ -111,13 +111,13 @@ class LetterEvaluator:
     letters: tuple[frozenset[Atom], ...]
     graph: BehaviourGraph
 
-    def on_states(self, atom: Atom) -> Truths:
+    def on_states(self, atom: Atom) -> BoolArray:
         return np.array([atom in letter for letter in self.letters])
 
-    def on_edges(self, atom: Atom, edges: Numbers) -> Truths:
+    def on_edges(self, atom: Atom, edges: Numbers) -> BoolArray:
         return self.on_states(atom)[self.graph.sources[edges]]
 
-    def changes(self, atom: Atom) -> Truths:
+    def changes(self, atom: Atom) -> BoolArray:
         raise AssertionError("there is no atom of this kind")
 
 
