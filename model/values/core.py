@@ -5,7 +5,7 @@
 | integer                            | int (unbounded)                                                       |
 | TRUE, FALSE                        | the two `Bool` singletons: Python's `True == 1` would merge states    |
 | string                             | str                                                                   |
-| model value                        | an interned `ModelValue`, equal only to itself                         |
+| model value                        | an interned `ModelValue`, equal only to itself                        |
 | finite set                         | frozenset                                                             |
 | function, sequence, tuple, record  | a flat tuple `(domain, v1, …, vn)`: `domain` is an interned `Domain`  |
 | infinite or unexpanded set         | a `LazySet` (`values.sets`)                                           |
