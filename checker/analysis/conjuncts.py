@@ -7,6 +7,25 @@ from collections.abc import Iterator
 from ...model.semantics import ir
 from ..interpreted.program import Program
 
+MAX_KEY = 6
+"""The most variables that a cached conjunct may read. A longer key seldom recurs."""
+MIN_SIZE = 3
+"""A conjunct with fewer IR nodes is faster to evaluate than to look up."""
+
+
+def conjuncts(program: Program, expr: ir.Expr) -> Iterator[ir.Expr]:
+    """Yield the conjuncts of a predicate, looking through definitions without parameters."""
+    if isinstance(expr, ir.Junction) and expr.is_and:
+        for item in expr.items:
+            yield from conjuncts(program, item)
+        return
+    if isinstance(expr, ir.Call) and not expr.args:
+        target = program.resolve(expr.target)
+        if isinstance(target, ir.Definition) and not target.is_recursive and not program.analysis.is_let_bound(target):
+            yield from conjuncts(program, target.body)
+            return
+    yield expr
+
 
 def leaves(program: Program, expr: ir.Expr, *, on_steps: bool) -> Iterator[ir.Expr]:
     """The parts of a predicate that are evaluated, each on its own."""

@@ -20,7 +20,7 @@ from ...model.values import sets
 from ...model.values.core import Value
 from ...model.values.enumeration import LargeEnumeration, enumerating_at_most
 from ...model.values.order import ordered
-from .predicates import conjuncts
+from ..analysis.conjuncts import conjuncts
 from .program import Program
 from .runtime import EVALUATION_FAILURES
 

@@ -7,18 +7,15 @@ invariants of a state outside the model, or of a step that changes nothing they 
 
 from __future__ import annotations
 
-from collections.abc import Callable, Collection, Iterator, Sequence
+from collections.abc import Callable, Collection, Sequence
 
 from ...model.problem import NamedExpr
 from ...model.semantics import ir
 from ...model.structs import Struct
+from ..analysis.conjuncts import MAX_KEY, MIN_SIZE, conjuncts
 from .generate.writer import Writer
 from .program import Program, State
 
-MAX_KEY = 6
-"""Variables that a memoised conjunct may read: with more, a combination seldom recurs."""
-MIN_SIZE = 3
-"""Nodes below which evaluating costs less than looking up."""
 MEMO_LIMIT = 1_000_000
 """Combinations remembered for a conjunct before they are forgotten."""
 
@@ -102,20 +99,6 @@ def _write_conjunct(program: Program, writer: Writer, conjunct: ir.Expr, argumen
     writer.write(f"if r is None: r = {memo}.remember(k, {known}({arguments}))")
     failed = "not r" if square is None else f"not r and not {test}({arguments})"
     writer.write(f"if {failed}: return {index}")
-
-
-def conjuncts(program: Program, expr: ir.Expr) -> Iterator[ir.Expr]:
-    """The conjuncts of a predicate, through parameterless definitions."""
-    if isinstance(expr, ir.Junction) and expr.is_and:
-        for item in expr.items:
-            yield from conjuncts(program, item)
-        return
-    if isinstance(expr, ir.Call) and not expr.args:
-        target = program.resolve(expr.target)
-        if isinstance(target, ir.Definition) and not target.is_recursive and not program.analysis.is_let_bound(target):
-            yield from conjuncts(program, target.body)
-            return
-    yield expr
 
 
 def _key(program: Program, conjunct: ir.Expr, *, action: bool) -> str | None:

@@ -22,9 +22,9 @@ from ...model.problem import NamedExpr, Problem
 from ...model.properties import called_definition
 from ...model.semantics import ir
 from ...model.structs import Struct
+from ..analysis.conjuncts import conjuncts
 from ..codegen.coverage import Coverage, Point, place_of
 from .implied import has_types, implied_by_types
-from .predicates import conjuncts
 from .program import Program
 from .search import UNNAMED_ACTION, Search
 

@@ -12,12 +12,12 @@ from ....model.semantics import ir
 from ...codegen.bindings import Binding, Context
 from ...codegen.coverage import Coverage
 from ...codegen.paths import Entry, Instances
-from ...codegen.tree import Do, Expr, Let, Name, NextValue, Return, Statement, StateWord, call, join, prim, printed
+from ...codegen.tree import Do, Expr, Let, Name, NextValue, Return, Statement, StateWord, call, prim, printed
 from ...codegen.walk import LoopBody, Walk
 from ..optimise.layouts import Array, Enumeration, Layout
 from ..optimise.prefilters import choose_prefilter
 from .bits import word_count
-from .cpp import CURRENT_STATE, FALSE, NULLPTR, TRUE, UNSET, Cpp, Domain, atom, equality, type_of
+from .cpp import CURRENT_STATE, FALSE, NULLPTR, TRUE, UNSET, Cpp, Domain, atom, equality, method, type_of
 from .domains import field_domains, field_loops, loop_domain
 from .emitter import Emitter
 from .encoding import is_packed_directly, packed_value
@@ -52,7 +52,6 @@ class CppWalk(Walk):
         self.emitter.writer.do(effect)
 
     def call(self, invocation: Expr) -> None:
-        self.emitter.writer.declared.setdefault(str(invocation).partition("(")[0], "auto")
         if self.is_test:
             self.emitter.writer.when(invocation, Return(TRUE))
         else:
@@ -87,9 +86,7 @@ class CppWalk(Walk):
         (path,) = statements
         assert isinstance(path, Path)
         self._hoist_applications(path.statements)
-        invocation = (
-            None if self.is_test else outline(emitter.unit, title, path, writer.declared, is_init=emitter.is_init)
-        )
+        invocation = None if self.is_test else outline(emitter.unit, title, path, is_init=emitter.is_init)
         writer.add(path if invocation is None else Do(invocation))
 
     def last(self, emit: Callable[[], None]) -> None:
@@ -195,8 +192,8 @@ class CppWalk(Walk):
         emitter = self.emitter
         if emitter.is_init and not self.is_test:
             loop = emitter.writer.let(emitter.name("round", "InitialLoop"))
-            iterator = join(", ", [] if emitter.innermost is None else [emitter.innermost])
-            emitter.writer.when(prim("{}.skips({})", loop, iterator, op="skips"), CONTINUE)
+            iterator = [] if emitter.innermost is None else [emitter.innermost]
+            emitter.writer.when(method(loop, "skips", *iterator), CONTINUE)
 
     def instances(self, node: ir.Quantifier, context: Context) -> Instances:
         emitter, writer = self.emitter, self.emitter.writer
@@ -208,7 +205,7 @@ class CppWalk(Walk):
                 element = emitter.local(local, inner)
                 layouts.append(element.kind if isinstance(element.kind, Enumeration) else None)
                 word = element.boxed if layouts[-1] is None else call("packed", element.expr)
-                writer.do(prim("{}.add({})", rows, word, op="add"))
+                writer.do(method(rows, "add", word))
         count = prim("{}.size / {}", rows, len(names))
 
         def bind(index: Name) -> dict[object, Binding]:

@@ -18,7 +18,7 @@ TRACE_REGISTERS: Final = frozenset({"action", "stats"})
 """The arguments of TLCGet whose answers depend on the behaviour that leads to the current state."""
 
 
-def foreign_value(emitter: Emitter, operator: Operator, args: Args, context: Context) -> Cpp:
+def callback_value(emitter: Emitter, operator: Operator, args: Args, context: Context) -> Cpp:
     """Return the value of an operator that has no C++ implementation."""
     unit, key = emitter.unit, (operator.module, operator.name)
     register = register_name(key, args)

@@ -70,14 +70,6 @@ class Cpp(NamedTuple):
     simple: bool = False
 
     @property
-    def text(self) -> str:
-        return str(self.expr)
-
-    @property
-    def btext(self) -> str:
-        return str(self.boxed)
-
-    @property
     def type(self) -> str:
         return type_of(self.kind)
 
@@ -92,7 +84,7 @@ class Cpp(NamedTuple):
             return prim("{}.values[{}]", layout_name(self.kind), self.expr, op="enumerated")
         if isinstance(self.kind, Layout):
             return call("unpacked", layout_name(self.kind), self.expr)
-        return Const(self.expr) if isinstance(self.expr, str) else self.expr
+        return self.expr
 
 
 class Bits(NamedTuple):

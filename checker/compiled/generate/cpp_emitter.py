@@ -130,7 +130,7 @@ class CppEmitter(Emitter):
         if layout is not None:
             self._layouts[name] = layout
         if isinstance(layout, BitSet) and word_count(layout) > 1:
-            self._wide_values[name] = self.writer.let(self.name("v", type_of(layout)))
+            self._wide_values[name] = self.writer.let(self.name("v", type_of(layout), is_mutable=True))
 
     def _from_slot(self, slot: Name, emit: Callable[[], Cpp]) -> Cpp:
         """Fill a slot if it is empty, and return its value."""

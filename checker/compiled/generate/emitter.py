@@ -117,30 +117,6 @@ class Emitter(Binder[Cpp]):
     def name(self, hint: str = "w", type: str = "V", role: Role = Role.VALUE, *, is_mutable: bool = False) -> Name:
         return Name(self.unit.fresh(hint), type, role, is_mutable=is_mutable)
 
-    def fresh(self, hint: str = "w") -> str:
-        return self.unit.fresh(hint)
-
-    def test_text(self, *args, **kwargs) -> str:
-        return str(self.test(*args, **kwargs))
-
-    def number_text(self, *args, **kwargs) -> str:
-        return str(self.number(*args, **kwargs))
-
-    def branch_text(self, *args, **kwargs) -> str:
-        return str(self.branch(*args, **kwargs))
-
-    def callable_text(self, *args, **kwargs) -> str:
-        return str(self.callable(*args, **kwargs))
-
-    def thunk_text(self, *args, **kwargs) -> str:
-        return str(self.thunk(*args, **kwargs))
-
-    def chain_text(self, *args, **kwargs) -> str:
-        return str(self.chain(*args, **kwargs))
-
-    def truth_text(self, *args, **kwargs) -> str:
-        return str(self.truth(*args, **kwargs))
-
     def operand(self, boxed: Expr) -> Cpp:
         return Cpp(boxed, None, True)
 
@@ -208,7 +184,7 @@ class Emitter(Binder[Cpp]):
                     parts.append(test)
                     continue
                 if result is None:
-                    result = writer.let(self.name("q", "bool"), FALSE if is_and else TRUE)
+                    result = writer.let(self.name("q", "bool", is_mutable=True), FALSE if is_and else TRUE)
                 so_far = join(operator, parts)
                 blocks.enter_context(writer.if_(so_far if is_and else prim("!({})", so_far)))
                 writer.scopes[-1].update(scope)
@@ -230,7 +206,7 @@ class Emitter(Binder[Cpp]):
         if not then_statements and not else_statements:
             return Cpp(prim("({} ? {} : {})", condition, then.expr, otherwise.expr), kind)
         writer = self.writer
-        result = writer.let(self.name("w", then.type))
+        result = writer.let(self.name("w", then.type, is_mutable=True))
         with writer.if_(condition):
             writer.replay(then_statements)
             writer.set(result, then.expr)
@@ -257,7 +233,7 @@ class Emitter(Binder[Cpp]):
                 self._check(test, fail, None if coverage is None else coverage.conjunct(node, action))
 
     def _check(self, test: Expr, fail: Statement, point: Point | None) -> None:
-        if str(test) == "true":
+        if test == TRUE:
             if point is not None and point.is_counted:
                 self.record(point, holds=True)
         elif point is None:

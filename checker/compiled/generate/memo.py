@@ -47,7 +47,7 @@ def is_memoisable(unit: UnitBase, definition: ir.Definition) -> bool:
             and has_loop(program, definition.body)
             and not any(isinstance(node, ir.Enabled) for node in nodes_of(program, definition.body))
         )
-    if len(facts.reads) + len(definition.params) > MAX_WORDS or not is_known(unit, definition.body):
+    if len(facts.reads) + len(definition.params) > MAX_WORDS or not has_complete_facts(unit, definition.body):
         return False
     return any(isinstance(node, LOOPS) for node in nodes_of(program, definition.body))
 
@@ -58,7 +58,7 @@ def has_loop(program: Program, body: ir.Node) -> bool:
     return any(isinstance(node, LOOPS) or (isinstance(node, ir.Definition) and node.is_recursive) for node in nodes)
 
 
-def is_known(unit: UnitBase, body: ir.Node) -> bool:
+def has_complete_facts(unit: UnitBase, body: ir.Node) -> bool:
     """Test whether the `Facts` of an expression list everything that its value depends on.
 
     They do not for ENABLED, which walks an action. The facts of a call of a recursive LET operator may lack the names
@@ -153,7 +153,7 @@ class KeyBuilder:
         """Add the words that `node` depends on. Return False if there are too many, or they do not determine it."""
         if self.emitter.analysis.facts(node).impure:
             return False
-        return is_known(self.emitter.unit, node) and self._add_node(node, within)
+        return has_complete_facts(self.emitter.unit, node) and self._add_node(node, within)
 
     def _add_node(self, node: ir.Node, within: Context) -> bool:
         facts = self.emitter.analysis.facts(node)
@@ -316,7 +316,7 @@ def memoised_elements(emitter: Emitter, node: ir.Expr, context: Context) -> Expr
 def _look_up(emitter: Emitter, words: Sequence[Expr], emit: Callable[[], Expr], store: str = "memo_store") -> Name:
     writer, site = emitter.writer, emitter.unit.site()
     key = writer.let_array(emitter.name("k", "const V[]"), words)
-    value = writer.let(emitter.name("v"), call("memo_lookup", site, key))
+    value = writer.let(emitter.name("v", is_mutable=True), call("memo_lookup", site, key))
     outside, emitter.enclosing_key = emitter.enclosing_key, frozenset(words)
     with writer.if_(call("is_unset", value)):
         writer.set(value, call(store, site, key, emit()))

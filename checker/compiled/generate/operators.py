@@ -12,7 +12,7 @@ from ...codegen.tree import Const, Expr, call, prim
 from ...operators import Key, Row, row_of
 from ..optimise.expression_layouts import SET_OPERATIONS, known_value
 from .bit_sets import try_cardinality, try_inclusion, try_set_operation
-from .callbacks import foreign_value
+from .callbacks import callback_value
 from .cpp import Cpp, equality, failure
 from .emitter import Emitter, emits_test, emits_value
 from .functions import searched_item
@@ -52,7 +52,7 @@ def operator_value(emitter: Emitter, operator: Operator, args: Args, context: Co
     if row.cpp:
         arities = dict(operator.operator_params)
         return native_call(emitter, row, args, [arities.get(i, 0) for i in range(operator.arity)], context)
-    return foreign_value(emitter, operator, args, context)
+    return callback_value(emitter, operator, args, context)
 
 
 def native_call(emitter: Emitter, row: Row, args: Args, arities: Sequence[int], context: Context) -> Cpp:

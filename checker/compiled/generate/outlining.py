@@ -10,7 +10,6 @@ from collections.abc import Sequence
 from ...codegen.scopes import free_names
 from ...codegen.tree import Expr, Name, Prim, Statement, call, statements_in, subexpressions
 from ..optimise.layouts import MAX_BIT_SET_WORDS
-from .outlining_text import outlined
 from .printer import line_count
 from .unit_base import UnitBase
 from .writer import Writer
@@ -25,16 +24,14 @@ INITIAL_STATE_CALLS = frozenset({"skips", "holds_on_stack"})
 """The primitives by which Init enumerates and filters its candidates. A path that has one stays in Init."""
 
 
-def outline(unit: UnitBase, hint: str, path: Statement, known, *, is_init: bool) -> Expr | None:
+def outline(unit: UnitBase, hint: str, path: Statement, *, is_init: bool) -> Expr | None:
     """Move a finished path into a new function, and return the call. Return None if the path stays where it is."""
     if not unit.optimisations.outlining or (is_init and _enumerates_initial_states(path)):
         return None
-    found = outlined([path], known)
-    parameters = found and [Name(one, known[one]) for one in found.arguments.split(", ") if one]
+    parameters = parameters_of([path])
     if parameters is None:
         return None
     name, writer = unit.function_name(hint), Writer()
-    writer.has_raw = True
     with writer.func(name, "NOINLINE void", parameters):
         writer.add(path)
     unit.add_function(writer)

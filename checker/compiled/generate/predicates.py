@@ -6,19 +6,18 @@ function of the words of the few variables that it reads. Those words are the ke
 
 from __future__ import annotations
 
-import re
 from collections.abc import Sequence
 
 from ....model.problem import NamedExpr
 from ....model.semantics import ir
 from ....model.values.core import ModelValue
+from ...analysis.conjuncts import MAX_KEY, MIN_SIZE, conjuncts
 from ...codegen.bindings import Context
 from ...codegen.tree import Const, Expr, Func, Loop, Name, Prim, Return, call, join, prim, statements_in, subexpressions
-from ...interpreted.predicates import MAX_KEY, MIN_SIZE, conjuncts
 from ...interpreted.program import NO_VALUES, Values
 from .cpp import CURRENT_STATE, FALSE, NEXT_STATE, TRUE, atom
 from .cpp_emitter import CppEmitter
-from .printer import line_count, lines_of
+from .printer import line_count
 from .refinement import emit_mapped_test, mapping_of
 from .unit_base import UnitBase
 from .writer import Writer
@@ -125,14 +124,6 @@ def _key(unit: UnitBase, conjunct: ir.Expr) -> list[int] | None:
 
 def _is_cheap(test: Func) -> bool:
     """Test whether a function is as fast as a cache lookup: short, without inner loops, and only arithmetic."""
-    texts = lines_of([test])[1:]
-    called = {name for text in texts for name in re.findall(r"([A-Za-z_]\w*)\(", text)}
-    if True:
-        return (
-            len(texts) <= 12
-            and called <= CHEAP | {"if", "for"}
-            and not any(t.startswith("     ") and t.lstrip().startswith("for ") for t in texts)
-        )
     if line_count(test.body) > CHEAP_LINES:
         return False
     if any(isinstance(inner, Loop) for outer in test.body for inner in statements_in(outer.body)):

@@ -71,20 +71,11 @@ class Closure(Func):
         self.is_argument = is_argument
 
 
-class Raw(Statement):
-    __slots__ = ("text",)
-
-    def __init__(self, text: str) -> None:
-        self.text = text
-
-
-class RawBlock(Block):
-    __slots__ = ("end",)
-
-
 def source_of(function: Func) -> str:
     """Return the definition of a top-level function."""
-    return "\n".join(lines_of([function])) + "\n"
+    lines: list[str] = []
+    _print([function], "", lines)
+    return "\n".join(lines) + "\n"
 
 
 def prototype_of(function: Func) -> str:
@@ -96,13 +87,6 @@ def prototype_of(function: Func) -> str:
 def line_count(statements: Iterable[Statement]) -> int:
     """Return the number of lines that the statements take up when printed."""
     return sum(2 + line_count(one.statements) if isinstance(one, Block) else 1 for one in statements)
-
-
-def lines_of(statements: Iterable[Statement]) -> list[str]:
-    """Return the printed lines of the statements."""
-    lines: list[str] = []
-    _print(statements, "", lines)
-    return lines
 
 
 def _print(statements: Iterable[Statement], indent: str, lines: list[str]) -> None:
@@ -120,12 +104,9 @@ def _brackets(block: Block) -> tuple[str, str]:
     """Return the first and the last line of a block."""
     if isinstance(block, Path):
         return "do {", "} while (0);"
-    if block.header is None:
-        return "{", "}"
+    assert block.header is not None
     header = printed(block.header)
     match block:
-        case RawBlock():
-            return f"{header} {{", block.end
         case If():
             return f"if ({header}) {{", "}"
         case Loop():
@@ -150,8 +131,6 @@ def _line(statement: Statement) -> str:
             return "return;" if statement.value is None else f"return {printed(statement.value)};"
         case Group():
             return f"{{ {' '.join(map(_line, statement.statements))} }}"
-        case Raw():
-            return statement.text
         case _:
             raise AssertionError(f"C++ has no statement {type(statement).__name__}")
 

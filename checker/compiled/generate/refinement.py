@@ -18,12 +18,12 @@ from ..optimise.layouts import Layout
 from .bits import word_count
 from .cpp import CURRENT_STATE, NEXT_STATE
 from .cpp_emitter import CppEmitter
-from .memo import has_loop, is_known
+from .memo import has_complete_facts, has_loop
 from .packed import component
 from .unit_base import UnitBase
 from .writer import Writer
 
-MOST_MAPPED = 16
+MAX_MAPPED = 16
 """The most words that a mapped state may have. The runtime has the same limit."""
 
 
@@ -40,12 +40,12 @@ def mapping_of(unit: UnitBase, square: ir.ActionSubscript) -> RefinementMapping 
     if not unit.optimisations.refinement_cache or facts.impure or facts.free:
         return None
     functions = list(_state_functions(program, square.subscript))
-    if not functions or not is_known(unit, square) or not has_loop(program, square.action):
+    if not functions or not has_complete_facts(unit, square) or not has_loop(program, square.action):
         return None
     mapping = _read_by(program, square, functions)
     hides_variables = mapping.variables < facts.reads
     size = len(mapping.functions) + len(unit.words(mapping.variables))
-    return mapping if hides_variables and size <= MOST_MAPPED else None
+    return mapping if hides_variables and size <= MAX_MAPPED else None
 
 
 def _state_functions(program: Program, subscript: ir.Expr) -> Iterator[ir.Expr]:

@@ -85,7 +85,6 @@ class UnitBase(ABC):
         self.counts_all = self.is_ordered or (coverage is not None and coverage.everything)
         """True if every evaluation is observable, so that none may be skipped or repeated."""
         self.optimisations = optimisations.keeping_all_evaluations() if self.counts_all else optimisations
-        self.folds = self.optimisations.constant_folding
         self.folding = Folding(program, leaves_large=not self.counts_all)
         self.points: dict[int, int] = {}
         """The number of each coverage point in the generated code, by its index. Numbers follow the code's order."""
@@ -98,7 +97,7 @@ class UnitBase(ABC):
         self.ranges: dict[Expr, range] = {}
         """The range of each loop counter whose bounds are constant."""
         self.with_complete_facts: set[object] = set()
-        """The nodes that `memo.is_known` has accepted."""
+        """The nodes that `memo.has_complete_facts` has accepted."""
         self._label_numbers: dict[tuple[Label, Conditions], int] = {}
         self._counter = 0
         self._starts = [0]
@@ -156,7 +155,7 @@ class UnitBase(ABC):
     def add_function(self, writer: Writer) -> None:
         """Add the top-level function that a writer has finished."""
         function = writer.finished()
-        if is_verifying() and not writer.has_raw:
+        if is_verifying():
             verify([function])
         self._bodies.append(source_of(function))
         self.declare(prototype_of(function))

@@ -2,13 +2,11 @@
 
 from __future__ import annotations
 
-import re
 from collections.abc import Collection, Iterable, Iterator, Sequence
 from contextlib import AbstractContextManager, contextmanager
 
 from ...codegen.tree import (
     Block,
-    Const,
     Do,
     Expr,
     Func,
@@ -24,25 +22,14 @@ from ...codegen.tree import (
     join,
     prim,
 )
-from .printer import Closure, Construct, LetArray, Path, Raw, RawBlock, When, lines_of
+from .printer import Closure, Construct, LetArray, Path, When
 
 CLOSURE = "closure"
 """The key that marks the scope of a lambda that captures by copy, and so may outlive the function that creates it."""
-DECLARED = re.compile(
-    r"\b((?:const )?(?:V|i64|u64|u32|bool|Op|Thunk|Each|Subsets|FieldPrefilter|Collector|FunctionBuilder"
-    r"|DepthGuard|auto|Continuation<\w+>|Bits<\d>|CodesIn<\d>)[*&]*) (\w+)(\[\])?"
-)
-
-
-def _raw(value):
-    return Const(value) if isinstance(value, str) else value
 
 
 class Writer:
     """Appends statements to the innermost open block."""
-
-    indent = 0
-    has_raw = False
 
     def __init__(self) -> None:
         self.statements: list[Statement] = []
@@ -50,21 +37,13 @@ class Writer:
         """The number of open loops and paths within the innermost function."""
         self.scopes: list[dict[object, Expr]] = [{}]
         """For each open block, the lazy values that it has evaluated, and the expressions that hold them."""
-        self.declared: dict[str, str] = {}
 
     def add(self, statement: Statement) -> None:
-        self.has_raw |= isinstance(statement, (str, RawBlock))
-        if isinstance(statement, str):
-            statement = Raw(statement)
-        for type_, name, array in DECLARED.findall(lines_of([statement])[0]):
-            self.declared[name] = type_ + array
         self.statements.append(statement)
-
-    write = add
 
     def let(self, name: Name, value: Expr | None = None) -> Name:
         """Declare a name with its type, and return it."""
-        self.add(Let(name, _raw(value)))
+        self.add(Let(name, value))
         return name
 
     def let_array(self, name: Name, items: Iterable[Expr]) -> Name:
@@ -78,10 +57,10 @@ class Writer:
         return name
 
     def set(self, target: Expr, value: Expr) -> None:
-        self.add(Set(_raw(target), _raw(value)))
+        self.add(Set(target, value))
 
     def do(self, effect: Expr) -> None:
-        self.add(Do(_raw(effect)))
+        self.add(Do(effect))
 
     def mark_used(self, *names: Name) -> None:
         """Suppress the compiler's warnings about unused parameters."""
@@ -89,14 +68,14 @@ class Writer:
             self.do(prim("(void){}", name))
 
     def return_(self, value: Expr | None = None) -> None:
-        self.add(Return(_raw(value)))
+        self.add(Return(value))
 
     def when(self, condition: Expr, statement: Statement) -> None:
         """Write `if (condition) statement` on one line."""
-        self.add(When(_raw(condition), Raw(statement) if isinstance(statement, str) else statement))
+        self.add(When(condition, statement))
 
     def if_(self, condition: Expr) -> AbstractContextManager[None]:
-        return self._open(If(_raw(condition)), self.loops)
+        return self._open(If(condition), self.loops)
 
     def else_(self) -> AbstractContextManager[None]:
         return self._open(Block(prim("else")), self.loops)
@@ -131,7 +110,10 @@ class Writer:
         by_reference: bool = False,
         maybe_unused: Collection[Name] = (),
     ) -> AbstractContextManager[None]:
-        """Open a lambda that becomes the value of `name`, or the last argument of `maker(arguments..., lambda)`."""
+        """Open a lambda that becomes the value of `name`, or the last argument of `maker(arguments..., lambda)`.
+
+        It captures by copy unless `by_reference` is set.
+        """
         capture = "&" if by_reference else "="
         value = prim(f"[{capture}]({{}}) -> {result}", parameter_list(parameters, maybe_unused))
         if maker:
@@ -149,16 +131,6 @@ class Writer:
         self.scopes.pop()
         self.statements, self.loops = outside
 
-    def block(self, header: str, end: str = "}"):
-        block = RawBlock(Const(header) if header else None)
-        block.end = end
-        return self._open(block, self.loops + header.startswith(("for ", "do")))
-
-    def function(self, header: str, *, is_closure: bool = False, end: str = "};"):
-        block = RawBlock(Const(header))
-        block.end = end
-        return self._open(block, 0, Name("raw") if is_closure else None)
-
     @contextmanager
     def capture(self) -> Iterator[list[Statement]]:
         """Collect the statements that are written meanwhile, so that the caller can replay or discard them."""
@@ -166,7 +138,7 @@ class Writer:
         yield self.statements
         self.statements = outside
 
-    def replay(self, statements: Iterable[Statement], _deeper: int = 0) -> None:
+    def replay(self, statements: Iterable[Statement]) -> None:
         """Append captured statements."""
         self.statements.extend(statements)
 

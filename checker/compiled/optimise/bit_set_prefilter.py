@@ -42,7 +42,7 @@ def bit_set_prefilter(
     emitter: Emitter, bound: ir.Bound, body: ir.Expr, context: Context, action: str | None
 ) -> tuple[BitSetPrefilter, ir.Expr] | None:
     """Return the prefilter of a loop over a bit set and the rest of its body, or None if the loop has none."""
-    if not emitter.optimisations.bit_set_prefilter or not emitter.unit.folds:
+    if not emitter.optimisations.bit_set_prefilter or not emitter.optimisations.constant_folding:
         return None
     layout = layout_of(emitter, bound.set, context)
     if not isinstance(layout, BitSet) or not isinstance(element := layout.element, Enumeration):

@@ -43,7 +43,7 @@ class CallbackUse(Struct, eq=True):
     span: Span | None
 
 
-def is_foreign(operator: Operator) -> bool:
+def needs_callback(operator: Operator) -> bool:
     """Test whether a built-in operator is implemented only in Python."""
     row = row_of(operator)
     return row is not None and row.cpp is None
@@ -83,7 +83,7 @@ def callback_uses(program: Program, roots: Iterable[ir.Node], *, in_constants: b
         if isinstance(node, (ir.Call, ir.OperatorRef)):
             target = node.target
         args = node.args if isinstance(node, (ir.Builtin, ir.Call)) else ()
-        if isinstance(target, Operator) and is_foreign(target):
+        if isinstance(target, Operator) and needs_callback(target):
             yield CallbackUse(dependence_of(target, args), target.name, node.span)
         if isinstance(target, (ir.Definition, ir.Constant)):
             target = program.resolve(target)

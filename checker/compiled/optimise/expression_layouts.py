@@ -43,7 +43,7 @@ def known_value(emitter: Emitter, node: ir.Argument, context: Context) -> Value 
     if isinstance(node, ir.LocalRef):
         binding = context.env.get(node.local)
         return known_value(emitter, binding.expr, binding.context) if isinstance(binding, Deferred) else None
-    return emitter.constant_value(node) if emitter.unit.folds else None
+    return emitter.constant_value(node) if emitter.optimisations.constant_folding else None
 
 
 def layout_of(emitter: Emitter, node: ir.Argument, context: Context) -> Layout | None:
@@ -234,7 +234,7 @@ def constructor_of(emitter: Emitter, node: ir.Argument, element: Layout, context
             fields = tuple(enumerate(node.elements, 1))
         case _:
             return None
-    if not isinstance(element, Enumeration) or not element.is_comparable or not emitter.unit.folds:
+    if not isinstance(element, Enumeration) or not element.is_comparable or not emitter.optimisations.constant_folding:
         return None
     values = ((key, known_value(emitter, item, context)) for key, item in fields)
     known = {key: value for key, value in values if value is not None}

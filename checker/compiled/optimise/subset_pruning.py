@@ -12,7 +12,7 @@ from typing import TypeGuard
 from ....model.semantics import ir
 from ...codegen.bindings import Context, Deferred, Evaluated, InlineOperator
 from ..generate.emitter import Emitter
-from ..generate.memo import is_known
+from ..generate.memo import has_complete_facts
 from .leading_conjuncts import binary_operands, match_leading
 from .prefilter_plans import SubsetCondition, SubsetPruning
 
@@ -77,7 +77,7 @@ def _is_invariant(emitter: Emitter, subset: ir.Local, operand: ir.Expr, context:
         facts = emitter.analysis.facts(expr)
         if facts.primed or facts.impure or within.primed or (emitter.is_init and facts.state):
             return False
-        if not is_known(emitter.unit, expr):
+        if not has_complete_facts(emitter.unit, expr):
             return False
         for name in facts.free.difference(params):
             binding = within.env.get(name)

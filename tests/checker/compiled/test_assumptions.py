@@ -67,3 +67,8 @@ def test_no_compiler_is_needed(tmp_path, monkeypatch):
 def test_another_thread_interprets(tmp_path):
     with ThreadPoolExecutor(1) as pool:
         assert pool.submit(outcome, posed(tmp_path)).result() == (Verdict.PASS, "interpreted")
+
+
+def test_the_switch_leaves_assumptions_to_the_interpreter(tmp_path, monkeypatch):
+    monkeypatch.setenv("COMITIA_DISABLE", "compiled_assumptions")
+    assert outcome(posed(tmp_path)) == (Verdict.PASS, "interpreted")

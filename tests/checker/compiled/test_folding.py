@@ -3,10 +3,10 @@
 from __future__ import annotations
 
 import pytest
+from comitia.checker.analysis.conjuncts import conjuncts
 from comitia.checker.compiled.auto import AutoEngine
 from comitia.checker.compiled.optimise import folding
 from comitia.checker.interpreted import implied
-from comitia.checker.interpreted.predicates import conjuncts
 from comitia.checker.interpreted.program import Program
 from comitia.checker.result import Verdict
 

@@ -16,6 +16,7 @@ from comitia.checker.compiled.toolchain.translation import Translation
 from comitia.checker.engine import Options
 from comitia.checker.interpreted.engine import InterpretedEngine
 from comitia.model.diagnostics import UnsupportedModelError
+from comitia.model.structs import replace
 
 from ..interpreted.models import problem
 
@@ -60,6 +61,11 @@ WALK_CONFIG = "INIT Init\nNEXT Next\nINVARIANT Small\nCHECK_DEADLOCK FALSE\n"
 
 def test_a_short_unit_is_one_part() -> None:
     assert PIECES.parts(8) == [PIECES.text]
+
+
+def test_a_unit_that_may_not_be_split_is_one_part(monkeypatch: pytest.MonkeyPatch) -> None:
+    monkeypatch.setattr(translations, "PART_CHARACTERS", 1)
+    assert replace(PIECES, may_split=False).parts(8) == [PIECES.text]
 
 
 def test_parts_declare_everything_and_define_it_once(monkeypatch: pytest.MonkeyPatch) -> None:

@@ -1,0 +1,73 @@
+"""Switching off an optimisation of the C++ generator's core changes the code, but not the verdict or the counts."""
+
+from __future__ import annotations
+
+from pathlib import Path
+
+import pytest
+from comitia.checker.codegen.optimisations import DISABLE_VARIABLE
+from comitia.checker.compiled.engine import CompiledEngine, translation
+from comitia.checker.engine import Options
+from comitia.checker.interpreted.engine import InterpretedEngine
+from comitia.checker.result import Verdict
+
+from ..interpreted.models import problem
+
+MODULE = r"""---- MODULE Jobs ----
+EXTENDS Integers, FiniteSets, Sequences, TLC
+CONSTANT Workers
+VARIABLES phase, done, log
+vars == <<phase, done, log>>
+Limit == Cardinality(Workers) + 1
+TypeOK == phase \in [Workers -> {"idle", "busy"}] /\ done \in [Workers -> 0..Limit]
+Busy == {w \in Workers : phase[w] = "busy"}
+Init == phase = [w \in Workers |-> "idle"] /\ done = [w \in Workers |-> 0] /\ log = <<>>
+Start(w) == phase[w] = "idle" /\ done[w] < Limit /\ phase' = [phase EXCEPT ![w] = "busy"] /\ UNCHANGED <<done, log>>
+Finish(w) ==
+  /\ w \in Busy
+  /\ phase' = [phase EXCEPT ![w] = "idle"]
+  /\ done' = [done EXCEPT ![w] = @ + 1]
+  /\ log' = IF Len(log) < 2 THEN Append(log, w) ELSE <<w>>
+Next == \E w \in Workers : Start(w) \/ Finish(w)
+Spec == Init /\ [][Next]_vars /\ \A w \in Workers : WF_vars(Finish(w))
+Logged == \A i \in DOMAIN log : done[log[i]] > 0
+Refines == [][\E w \in Workers : Busy' = Busy \cup {w} \/ Busy' = Busy \ {w}]_Busy
+Rests == <>[](Busy = {})
+Symmetry == Permutations(Workers)
+===="""
+CONFIG = """SPECIFICATION Spec
+CONSTANT Workers = {a, b}
+INVARIANTS TypeOK Logged
+PROPERTY Refines
+CHECK_DEADLOCK FALSE
+"""
+LIVENESS, SYMMETRY = "PROPERTY Rests\n", "SYMMETRY Symmetry\n"
+
+
+@pytest.mark.usefixtures("compiler")
+@pytest.mark.parametrize(
+    ("switch", "more"),
+    [
+        ("constant_folding", LIVENESS),
+        ("packed_states", ""),
+        ("memoisation", ""),
+        ("invariant_cache", ""),
+        ("refinement_cache", ""),
+        ("outlining", ""),
+        ("fairness_labels", LIVENESS),
+        ("skipping_repeated_steps", ""),
+        ("symmetry_without_permuting", SYMMETRY),
+    ],
+)
+def test_a_switch_changes_only_the_code(
+    tmp_path: Path, monkeypatch: pytest.MonkeyPatch, switch: str, more: str
+) -> None:
+    monkeypatch.setattr("comitia.checker.compiled.generate.outlining.SHORTEST_LINES", 1)
+    posed, options = problem(tmp_path, CONFIG + more, MODULE), Options(vacuity=False)
+    expected, optimised = InterpretedEngine().check(posed, options=options), translation(posed, options)
+    monkeypatch.setenv(DISABLE_VARIABLE, switch)
+    assert translation(posed, options) != optimised
+    found = CompiledEngine(1).check(posed, options=options)
+    assert found.verdict == expected.verdict == Verdict.PASS
+    for count in ("generated", "distinct", "depth", "actions"):
+        assert getattr(found.stats, count) == getattr(expected.stats, count)
