@@ -43,7 +43,7 @@ class _States(InternTable):
         kind = type(value)
         if kind in ATOMS or kind in PERSISTENT_TYPES or id(value) in self._known or id(value) in self._recent:
             return value
-        found = self.examined(value)
+        found = self.normalised(value)
         if type(found) is frozenset and len(found) >= LARGE_SET:
             return PersistentSet.of(found)
         if type(found) is tuple and found[0].is_sequence and len(found) > LONG_SEQUENCE:
@@ -63,7 +63,7 @@ class _States(InternTable):
 
     def _domain(self, domain: Domain) -> None:
         if id(domain) not in self._known:
-            self.examined(domain.as_set)
+            self.normalised(domain.as_set)
             self._remember(domain)
 
     def union(self, a: Value, b: Value) -> Value:

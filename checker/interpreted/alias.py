@@ -1,8 +1,8 @@
-"""ALIAS: a counterexample shown as the record that the alias is in each of its states.
+"""ALIAS: replaces each state of a counterexample with the record that the alias evaluates to.
 
-As in TLC (tlc2/tool/impl/Tool.java, evalAlias) the alias is evaluated on a state and the one after it, the last state
-being followed by the one that it leads back to, or else by itself. Where its value is no record the state stays as it
-is; where it has none, the state is shown with a further variable that says why.
+As in TLC (tlc2/tool/impl/Tool.java, evalAlias), the alias is evaluated on a state and its successor. The successor of
+the last state is the start of the loop, or else the last state itself. If the result is not a record, the state is
+shown unchanged. If the evaluation fails, the state gets an extra variable with the error message.
 """
 
 from __future__ import annotations
@@ -25,7 +25,7 @@ ERROR_FIELD = "_ALIASEvalError"
 
 
 class Alias:
-    """The alias of a problem, compiled."""
+    """The compiled ALIAS expression of a model."""
 
     def __init__(self, program: Program, expr: ir.Expr) -> None:
         self.program = program
@@ -33,35 +33,35 @@ class Alias:
         self._value = _compile(program, expr)
 
     def shown(self, counterexample: Counterexample) -> Counterexample:
-        """The counterexample with aliases for states."""
+        """Return the counterexample with the alias applied to each state."""
         states = [tuple(step.state.values()) for step in counterexample.steps]
         if not states:
             return counterexample
         last = -1 if counterexample.loop is None else counterexample.loop
         steps: list[Step] = []
         registers = self.program.registers
-        for step, (state, following) in zip(counterexample.steps, pairwise([*states, states[last]]), strict=True):
+        for step, (state, successor) in zip(counterexample.steps, pairwise([*states, states[last]]), strict=True):
             registers.shown = counterexample.steps[: len(steps) + 1]
-            steps.append(replace(step, state=self._fields(step, state, following)))
+            steps.append(replace(step, state=self._fields(step, state, successor)))
         registers.shown = None
         return replace(counterexample, steps=tuple(steps))
 
-    def _fields(self, step: Step, state: State, following: State) -> dict[str, object]:
+    def _fields(self, step: Step, state: State, successor: State) -> dict[str, object]:
         try:
-            value = self._value(state, following)
+            value = self._value(state, successor)
         except EVALUATION_FAILURES as failure:
-            return {**step.state, ERROR_FIELD: self._explained(failure, state, following).message}
+            return {**step.state, ERROR_FIELD: self._explained(failure, state, successor).message}
         if not is_function(value) or not all(type(key) is str for key in value[0]):
             return step.state
         return {name: value[position] for name, position in value[0].items()} or step.state
 
-    def _explained(self, failure: Exception, state: State, following: State) -> SpecError:
+    def _explained(self, failure: Exception, state: State, successor: State) -> SpecError:
         checked = checked_program(self.program)
-        return reproduced(failure, self.program, checked, lambda: _compile(checked, self.expr)(state, following))
+        return reproduced(failure, self.program, checked, lambda: _compile(checked, self.expr)(state, successor))
 
 
 def _compile(program: Program, expr: ir.Expr) -> Callable[[State, State], Value]:
-    """A function from a step to the value of `expr`."""
+    """Compile `expr` to a function of the current and the next state."""
     emitter = program.emitter("s", "t")
     name = program.fresh("V").replace("_", "")
     emitter.writer.span = expr.span

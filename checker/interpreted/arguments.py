@@ -1,7 +1,7 @@
-"""The arguments of the actions in a counterexample: `Receive(m)` is shown with the message.
+"""Recovers the action arguments of a counterexample, so that `Receive(m)` is shown with the value of m.
 
-A search keeps the action of a step and not its arguments. So each step is looked up again among the successors of its
-state; of several that differ in their arguments alone the first one counts.
+The search stores only the action of each step. This module generates the successors of each state again to find the
+arguments. If several argument values give the same step, the first one is shown.
 """
 
 from __future__ import annotations
@@ -18,17 +18,17 @@ from .runtime import EVALUATION_FAILURES
 
 
 class _Found(Exception):
-    """The enumeration need not go on."""
+    """Raised to stop generating successors once the step is found."""
 
 
 def with_arguments(program: Program, result: CheckResult) -> CheckResult:
-    """The result with arguments in its counterexamples; without them where evaluating Next again has an effect."""
-    following = program.problem.next
+    """Add action arguments to the counterexamples, unless Next is impure and so cannot be evaluated again."""
+    next_action = program.problem.next
     found = [one for one in (result.counterexample, *(other.counterexample for other in result.violations)) if one]
     actions = {label.name for label in program.labels if label.parameters}
-    if following is None or not any(step.action in actions for one in found for step in one.steps):
+    if next_action is None or not any(step.action in actions for one in found for step in one.steps):
         return result
-    if program.analysis.facts(following).impure:
+    if program.analysis.facts(next_action).impure:
         return result
     lookup = _Lookup(Program(program.problem, registers=program.registers), actions)
     shown = {id(one): lookup.completed(one) for one in found}
@@ -42,11 +42,11 @@ class _Lookup:
         assert program.problem.next is not None
         self.program = program
         self.actions = actions
-        """Those with parameters."""
+        """The names of the actions that have parameters."""
         self.successors = program.compile_steps(program.problem.next)
 
     def completed(self, counterexample: Counterexample) -> Counterexample:
-        """The counterexample with arguments."""
+        """Return the counterexample with the arguments of each step filled in."""
         steps = counterexample.steps
         if counterexample.loop is None or not steps:
             return replace(counterexample, steps=tuple(self._steps(steps)))
@@ -72,7 +72,7 @@ class _Lookup:
                 found.update(zip(label.parameters, step[2], strict=True))
                 raise _Found
 
-        # An evaluation that fails after the step has been found is reported by the search.
+        # Ignore evaluation errors here: the search reports them.
         with suppress(_Found, SpecError, *EVALUATION_FAILURES):
             self.successors(before, look)
         return found

@@ -1,4 +1,4 @@
-"""From a failure of fast code to the located error behind it, by running what failed again in checked code."""
+"""Turns a failure in fast code into an error with a source location, by repeating the evaluation in checked code."""
 
 from __future__ import annotations
 
@@ -16,12 +16,12 @@ from .runtime import EVALUATION_FAILURES
 
 RECURSION_LIMIT = 20_000
 MAX_CALLS = 8
-"""Calls that led to an error that are told."""
+"""The maximum number of call-stack entries in an error message."""
 
 
 @contextmanager
 def prepared_interpreter() -> Iterator[None]:
-    """States are acyclic; specs recurse deeper than Python code."""
+    """Raise the recursion limit, as specs recurse deeply, and pause the garbage collector, as states are acyclic."""
     limit = sys.getrecursionlimit()
     sys.setrecursionlimit(max(limit, RECURSION_LIMIT))
     try:
@@ -32,16 +32,16 @@ def prepared_interpreter() -> Iterator[None]:
 
 
 def checked_program(program: Program) -> Program:
-    """The same problem in checked code."""
+    """Return a program for the same problem that generates checked code."""
     return Program(program.problem, checked=True, registers=program.registers)
 
 
 def reproduced(failure: Exception, program: Program, checked: Program, again: Callable[[], object]) -> SpecError:
-    """The located error behind `failure`, raised by code of `program`; `again` repeats the evaluation in `checked`."""
+    """Return the located error that explains `failure` in `program`. `again` repeats the evaluation in `checked`."""
     try:
         again()
     except SpecError as error:
-        return _placed(error, checked)
+        return _with_location(error, checked)
     except RecursionError as error:
         return EvaluationError(
             "the evaluation recurses too deeply",
@@ -49,13 +49,13 @@ def reproduced(failure: Exception, program: Program, checked: Program, again: Ca
             hint="a recursive definition may have no base case",
         )
     if isinstance(failure, EvaluationError):
-        # Nondeterministic operators (RandomElement, TLCGet) need not fail twice.
-        return _placed(failure, program)
+        # With nondeterministic operators (RandomElement, TLCGet), the second evaluation may succeed.
+        return _with_location(failure, program)
     raise AssertionError(f"fast code failed where checked code does not: {failure!r}") from failure
 
 
-def _placed(error: SpecError, program: Program) -> SpecError:
-    """An error with its place and the innermost of the calls that led there."""
+def _with_location(error: SpecError, program: Program) -> SpecError:
+    """Add the source location and the innermost calls to an error."""
     calls = program.calls(error.__traceback__)
     error.notes += [(f"in the call `{span.brief()}`", span) for span in calls[:MAX_CALLS]]
     if len(calls) > MAX_CALLS:
@@ -64,7 +64,7 @@ def _placed(error: SpecError, program: Program) -> SpecError:
 
 
 def constant_value(program: Program, expr: ir.Expr) -> Value:
-    """The value of a constant expression, or its located error."""
+    """Evaluate a constant expression. A failure is raised with its source location."""
     try:
         return program.evaluate(expr)
     except EVALUATION_FAILURES as failure:
@@ -73,7 +73,7 @@ def constant_value(program: Program, expr: ir.Expr) -> Value:
 
 
 def false_assumption(program: Program) -> ir.Assumption | None:
-    """The first ASSUME of the module that is FALSE."""
+    """Return the first ASSUME that is FALSE, or None if all hold."""
     for assumption in program.problem.module.assumptions:
         value = constant_value(program, assumption.expr)
         if value is FALSE:

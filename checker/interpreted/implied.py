@@ -1,9 +1,8 @@
-r"""Invariants that follow from the types of the variables, and so say nothing of the behaviours.
+r"""Finds invariants that follow from the variables' types alone, and so say nothing about the behaviours.
 
-The types are what the invariants themselves say: conjuncts `x \in S` and `x \subseteq S` of constant finite sets. A
-conjunct that reads only variables with such types is evaluated in every state of these types, reachable or not. Where
-it is TRUE in all of them it follows; where it is FALSE in one, has no value there, or there are more states than
-MAX_STATES, nothing is said of it.
+Types come from invariant conjuncts `x \in S` and `x \subseteq S`, where S is constant and finite. A conjunct that reads
+only typed variables is evaluated in every type-correct state, reachable or not, and is reported if it is TRUE in all of
+them. It is not reported if an evaluation fails or if there are more than MAX_STATES such states.
 """
 
 from __future__ import annotations
@@ -25,13 +24,16 @@ from .program import Program
 from .runtime import EVALUATION_FAILURES
 
 MAX_STATES = 10_000
-"""States in which one conjunct is evaluated."""
+"""The maximum number of states in which one conjunct is evaluated."""
 MAX_ALL_STATES = 50_000
-"""States in which all conjuncts together are evaluated."""
+"""The maximum number of evaluations for all conjuncts together."""
 
 
 class Implied(Struct, eq=True):
-    """What of an invariant follows from the types that the invariants `sources` give; `is_whole`: all of it does."""
+    """The conjuncts of an invariant that follow from the types given by the invariants named in `sources`.
+
+    `is_whole` is true if all of its conjuncts do.
+    """
 
     invariant: NamedExpr
     parts: tuple[ir.Expr, ...]
@@ -40,7 +42,7 @@ class Implied(Struct, eq=True):
 
 
 class _Types(Struct, frozen=False):
-    """By variable, the set of its values and the invariant that says so."""
+    """Maps each variable's index to its set of possible values and the invariant that declares this set."""
 
     program: Program
     found: dict[int, tuple[Value, str]] = field(default_factory=dict)
@@ -55,7 +57,7 @@ class _Types(Struct, frozen=False):
             with enumerating_at_most(MAX_STATES):
                 known = self.program.constant_value(elements)
         except LargeEnumeration:
-            return  # the compiled search has built this set itself
+            return  # too large to enumerate here, although the compiled search may have built it
         if known is None:
             return
         try:
@@ -64,10 +66,10 @@ class _Types(Struct, frozen=False):
             if is_counted and sets.is_finite(values) and sets.cardinality(values) <= MAX_STATES:
                 self.found.setdefault(variable.index, (values, invariant.name))
         except EvaluationError:
-            return  # what is no set, or a set whose elements do not compare
+            return  # not a set, or a set with incomparable elements
 
     def imply(self, part: ir.Expr) -> tuple[str, ...] | None:
-        """The invariants whose types a conjunct follows from; None where that is not known."""
+        """Return the names of the invariants whose types imply a conjunct, or None if no implication was shown."""
         facts = self.program.analysis.facts(part)
         reads = sorted(facts.reads)
         if not reads or facts.impure or facts.primed or any(index not in self.found for index in reads):
@@ -91,7 +93,7 @@ class _Types(Struct, frozen=False):
 
 
 def implied_by_types(program: Program) -> Iterator[Implied]:
-    """The invariants that are TRUE of every state of the right types, and the conjuncts of others that are."""
+    """Yield the invariants that have conjuncts which are TRUE in every type-correct state."""
     types = _Types(program)
     parts = {id(one): list(conjuncts(program, one.expr)) for one in program.problem.invariants}
     for invariant in program.problem.invariants:
@@ -107,12 +109,12 @@ def implied_by_types(program: Program) -> Iterator[Implied]:
 
 
 def has_types(program: Program) -> bool:
-    r"""Whether an invariant says `x \in S` of some variable, so that there is something to follow from."""
+    r"""Return True if some invariant has a type conjunct, `x \in S` or `x \subseteq S`."""
     return any(_membership(part) for one in program.problem.invariants for part in conjuncts(program, one.expr))
 
 
 def _membership(part: ir.Expr) -> tuple[ir.Variable, str, ir.Expr] | None:
-    r"""The parts of `x \in S` and `x \subseteq S`, x being a variable."""
+    r"""Match `x \in S` or `x \subseteq S` for a state variable x, and return x, the operator and S."""
     if not isinstance(part, ir.Builtin) or part.operator.module is not None or len(part.args) != 2:
         return None
     item, elements = part.args

@@ -1,8 +1,7 @@
-"""One object for each value that occurs in a state: equal components are identical, so that states are told apart, and
-predicates memoised, by the identities of their components.
+"""Interns the values in states, so that state comparison and memo tables can use object identity.
 
-A value is examined once, when it is first met: lazy sets and functions are expanded, and a set whose elements TLC would
-refuse to compare is refused here too.
+Each value is normalised once, on first sight: lazy sets and functions are expanded, and a set whose elements TLC could
+not compare is rejected.
 """
 
 from __future__ import annotations
@@ -17,16 +16,16 @@ from ...model.values.text import brief
 
 
 class InternTable(dict[Value, Value]):
-    """`table[value]` is the one object that stands for `value`; it lives as long as the table, and so does its id."""
+    """Maps each value to its canonical object. The table keeps that object alive, so its id stays valid."""
 
     def __missing__(self, value: Value) -> Value:
-        result = self.examined(value)
+        result = self.normalised(value)
         canonical = self.setdefault(result, result)
         self[value] = canonical
         return canonical
 
-    def examined(self, value: Value) -> Value:
-        """`value` as a state may hold it."""
+    def normalised(self, value: Value) -> Value:
+        """Return `value` in the fully expanded form that states store, or fail if no state may hold it."""
         kind = type(value)
         if kind in ATOMS:
             return value
@@ -51,7 +50,7 @@ class InternTable(dict[Value, Value]):
         return value if all(map(operator.is_, items, value[1:])) else (domain, *items)
 
     def _domain(self, domain: Domain) -> None:
-        """Raise the error for a domain that no state may hold."""
+        """Intern a function's domain, which fails if no state may hold it."""
         self[domain.as_set]
 
     def _set(self, value: frozenset[Value]) -> frozenset[Value]:

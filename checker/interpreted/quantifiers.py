@@ -1,5 +1,4 @@
-"""What is constant in temporal formulas, which are written out before anything is evaluated: the instances of a
-quantifier, and conditions."""
+"""Evaluates quantifier bounds and constant conditions, so that temporal formulas can be expanded in advance."""
 
 from __future__ import annotations
 
@@ -15,7 +14,7 @@ from .runtime import EVALUATION_FAILURES, components
 
 
 def instances(program: Program, bounds: Sequence[ir.Bound], values: Values) -> Iterator[Values]:
-    """The values of the bound variables of a quantifier over constant sets, in TLC's order."""
+    """Yield each assignment to the bound variables of a quantifier over constant sets, in TLC's order."""
     domains: list[list[tuple[tuple[ir.Local, Value], ...]]] = []
     for bound in bounds:
         elements = _elements(program, bound.set, values)
@@ -29,8 +28,11 @@ def instances(program: Program, bounds: Sequence[ir.Bound], values: Values) -> I
 
 
 def constant_truth(program: Program, expr: ir.Expr, values: Values) -> bool | None:
-    """What an expression is in every state, with these values of bound variables; None where that is not known, or it
-    has no value: an error only where it is reached."""
+    """Return the truth value of a constant condition, given the values of the bound variables.
+
+    Return None if the condition is not constant or its evaluation fails. A failure is reported only if the search
+    reaches the condition.
+    """
     program.verify(expr, values)
     facts = program.analysis.facts(expr)
     if facts.reads or facts.primed or facts.impure or not facts.free <= values.keys():

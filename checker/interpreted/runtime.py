@@ -1,7 +1,7 @@
-"""What generated code calls: the operators whose meaning does not fit into one inline Python expression.
+"""Support functions for generated Python: the operators that do not fit in one inline expression.
 
-Every function gets TLA+ values and gives one, or raises an EvaluationError without a place: the engine knows the place
-from the line of generated code that made the call.
+The functions take and return TLA+ values. They raise EvaluationError without a source location; the engine derives the
+location from the calling line of generated code.
 """
 
 from __future__ import annotations
@@ -46,13 +46,13 @@ T = TypeVar("T")
 
 
 FAILURES = (TypeError, KeyError, AttributeError, IndexError)
-"""What fast code raises, beside EvaluationError, where an operation does not apply; checked code says why."""
+"""The Python errors that fast code raises on ill-typed operands. A rerun in checked code gives the real message."""
 EVALUATION_FAILURES = (EvaluationError, RecursionError, *FAILURES)
-"""What evaluating compiled code may raise where the spec gives no value."""
+"""All exceptions that generated code may raise when an expression is undefined."""
 
 
 class Unset:
-    """Marks what has not been evaluated yet, and a variable that has no next value yet."""
+    """Marks an unevaluated thunk, or a variable whose next value is not yet assigned."""
 
     __slots__ = ()
 
@@ -64,7 +64,7 @@ UNSET = Unset()
 
 
 class Thunk:
-    """An argument that its operator may not need: evaluated at most once, when first asked for."""
+    """A lazy operator argument: it is evaluated on first use, and at most once."""
 
     __slots__ = ("compute", "value")
 
@@ -81,7 +81,7 @@ class Thunk:
 def where_needed(
     native: Callable[..., Value], arguments: Callable[[], tuple[Value, ...]], whole: Callable[[], Value]
 ) -> Value:
-    """A native function of arguments, or, where one of them has no value, what the definition makes of that."""
+    """Call `native` on the arguments. If one of them fails, evaluate the TLA+ definition, which may not need it."""
     try:
         values = arguments()
     except (EvaluationError, *FAILURES):
@@ -177,7 +177,7 @@ def less_or_equal(a: Value, b: Value) -> bool:
 
 
 def integer_range(low: Value, high: Value) -> range:
-    """`low..high` as the domain of a loop."""
+    """Return `low..high` as a Python range to loop over."""
     return range(_integer("..", low), _integer("..", high) + 1)
 
 
@@ -185,7 +185,7 @@ def integer_range(low: Value, high: Value) -> range:
 
 
 def as_function(value: Value) -> Value:
-    """The function as a flat tuple; an error for anything else."""
+    """Return a function as a flat tuple, or fail if the value is not a function."""
     value = expanded(value)
     if type(value) is not tuple:
         raise EvaluationError(f"{brief(value)} is not a function", expected="a function", got=kind_of(value))
@@ -193,12 +193,12 @@ def as_function(value: Value) -> Value:
 
 
 def as_updated(value: Value) -> Value:
-    """A function to which EXCEPT is applied: as a flat tuple, or by rule where its domain is infinite."""
+    """Prepare the operand of EXCEPT: expand it to a flat tuple, unless it is lazy with an infinite domain."""
     return value if isinstance(value, LazyFunction) and not is_finite(value.domain_set) else as_function(value)
 
 
 def apply(function: Value, argument: Value) -> Value:
-    """`function[argument]`, checked."""
+    """Evaluate `function[argument]` with type and domain checks."""
     if isinstance(function, LazyFunction):
         if not is_member(argument, function.domain_set):
             _outside_domain(function, argument)
@@ -215,12 +215,12 @@ def apply(function: Value, argument: Value) -> Value:
 
 
 def absent(argument: Value, function: Value) -> None:
-    """EXCEPT at an argument outside the domain changes nothing, unless TLC cannot tell that it is outside."""
+    """Handle an EXCEPT key outside the domain: do nothing, unless TLC could not compare it with the domain."""
     not_member(argument, function[0].as_set)
 
 
 def absent_index(argument: Value, value: Value) -> None:
-    """The same of what is a sequence, not a function that happens to be empty: TLC wants an index."""
+    """Handle an EXCEPT key outside a sequence's domain: TLC requires an integer."""
     if type(argument) is not int:
         raise EvaluationError(
             f"EXCEPT at {brief(argument)}, which is no index of the sequence {brief(value)}",
@@ -230,7 +230,7 @@ def absent_index(argument: Value, value: Value) -> None:
 
 
 SHOWN_FIELDS = 12
-"""Fields of a record that a message lists."""
+"""The maximum number of record fields that an error message lists."""
 
 
 def _outside_domain(function: Value, argument: Value) -> NoReturn:
@@ -267,7 +267,7 @@ def _outside_domain(function: Value, argument: Value) -> NoReturn:
 
 
 def require_member(argument: Value, domain: Value) -> None:
-    """The domain check of an application whose function is not made."""
+    """Check the domain for an inlined application, where the function value is never built."""
     if not is_member(argument, domain):
         raise EvaluationError(
             "a function is applied outside of its domain",
@@ -277,16 +277,16 @@ def require_member(argument: Value, domain: Value) -> None:
 
 
 def domain_set(function: Value) -> Value:
-    """`DOMAIN function`."""
+    """Return `DOMAIN function`."""
     if isinstance(function, LazyFunction):
-        # Those of a function that is written out are so too: whether this one has been since must not matter.
+        # Return the same domain as the expanded function would, so that an earlier expansion makes no difference.
         domain = function.domain_set
         return domain if type(domain) is Interval or not is_finite(domain) else domain_of(as_frozenset(domain)).as_set
     return as_function(function)[0].as_set
 
 
 def function_of(domain: Value, rule: Callable[[Value, Value], Value]) -> Value:
-    """`[x \\in domain |-> …]` by rule, evaluated argument by argument when first applied."""
+    r"""Build `[x \in domain |-> …]` as a lazy function, which evaluates each point on first use."""
     if type(domain) is not frozenset and not isinstance(domain, LazySet):
         raise not_enumerable(domain)
     function = LazyFunction(domain, lambda argument: rule(function, argument))
@@ -294,7 +294,7 @@ def function_of(domain: Value, rule: Callable[[Value, Value], Value]) -> Value:
 
 
 def function_over(domain: Value, rule: Callable[[Value, Value], Value]) -> Value:
-    """The same of a function that does not apply itself: by rule only where its domain is infinite."""
+    """Build a non-recursive function eagerly, or lazily if its domain is infinite."""
     if type(domain) is not frozenset and not is_finite(domain):
         return function_of(domain, rule)
     keys = domain_of(as_frozenset(domain))
@@ -302,14 +302,14 @@ def function_over(domain: Value, rule: Callable[[Value, Value], Value]) -> Value
 
 
 def product_domain(sets: tuple[Value, ...]) -> Value:
-    """The domain of a function of several arguments."""
+    """Return the Cartesian product that is the domain of a function of several arguments."""
     from ...model.values.sets import Product
 
     return Product(sets)
 
 
 def components(value: Value, count: int) -> Value:
-    """The tuple that a pattern `<<x, y>>` takes apart."""
+    """Return the value that a pattern such as `<<x, y>>` unpacks, or fail if it is not a tuple of `count`."""
     value = expanded(value)
     if type(value) is not tuple or value[0] is not sequence_domain(count):
         raise EvaluationError(
@@ -324,7 +324,10 @@ def components(value: Value, count: int) -> Value:
 
 
 def iterate(values: Value) -> Iterable[Value]:
-    """The elements in TLC's order. A lazy set is not expanded first, but a filter is tested throughout, as in TLC."""
+    """Iterate over a set in TLC's order.
+
+    Lazy sets are streamed, except filtered sets: as in TLC, their predicate is first evaluated on every element.
+    """
     if type(values) is frozenset or is_filter(values):
         return ordered(values)
     if type(values) is Interval:
@@ -336,31 +339,31 @@ def iterate(values: Value) -> Iterable[Value]:
 
 
 BUILT_LIMIT = 2_000_000
-"""Elements that a set may have when it is built one by one (`runtime/sets.hpp`)."""
+"""The maximum size of a set that is built element by element (as in `runtime/sets.hpp`)."""
 FEW_ELEMENTS = 64
-ELEMENTS_TOGETHER = 1024
+CHUNK_SIZE = 1024
 
 
 def bounded(domain: Iterable[Value], made: list[Value]) -> Iterable[Value]:
-    """The domain of a loop that fills `made`, which is an error once it has more than BUILT_LIMIT elements."""
+    """Wrap the domain of a loop that fills `made`, so that the loop fails once `made` exceeds BUILT_LIMIT."""
     if type(domain) is range:
         if domain.stop - domain.start < FEW_ELEMENTS:
             return domain
     elif type(domain) is tuple and len(domain) < FEW_ELEMENTS:
         return domain
-    return itertools.chain.from_iterable(_parts(domain, made))
+    return itertools.chain.from_iterable(_chunks(domain, made))
 
 
-def _parts(domain: Iterable[Value], made: list[Value]) -> Iterator[tuple[Value, ...]]:
+def _chunks(domain: Iterable[Value], made: list[Value]) -> Iterator[tuple[Value, ...]]:
     elements = iter(domain)
-    while part := tuple(itertools.islice(elements, ELEMENTS_TOGETHER)):
+    while part := tuple(itertools.islice(elements, CHUNK_SIZE)):
         few_enough(made)
         yield part
     few_enough(made)
 
 
 def repeatable(domain: Iterable[Value]) -> Iterable[Value]:
-    """The domain of a loop within another one over the same set."""
+    """Return the domain in a form that nested loops can iterate over more than once."""
     if type(domain) is range or type(domain) is tuple:
         return domain
     elements: list[Value] = []
@@ -369,7 +372,7 @@ def repeatable(domain: Iterable[Value]) -> Iterable[Value]:
 
 
 def few_enough(made: list[Value]) -> list[Value]:
-    """The elements from which a set is to be made, if there are not too many."""
+    """Return the elements collected for a set, or fail if there are more than BUILT_LIMIT."""
     if len(made) > BUILT_LIMIT:
         raise TooManyElements(
             f"cannot build a set of more than {BUILT_LIMIT:,} elements", hint="a quantifier needs no such set"
@@ -378,12 +381,12 @@ def few_enough(made: list[Value]) -> list[Value]:
 
 
 def tlc_conjunction_order(items: Sequence[T]) -> list[T]:
-    """The order in which TLC takes the instances of an action-level `\\A`: the first, then from the last backwards."""
+    r"""Order the instances of an action-level `\A` as TLC does: the first one, then the rest in reverse."""
     return [*items[:1], *items[:0:-1]]
 
 
 def is_changed(differ: Callable[[], bool]) -> bool:
-    """Whether a value differs from the one before; one of another kind does."""
+    """Return the result of `differ`, counting incomparable values as changed."""
     try:
         return differ()
     except EVALUATION_FAILURES:
@@ -411,7 +414,7 @@ def unassigned(name: str, is_next: bool) -> NoReturn:
 
 
 class PartialState(tuple[Any, ...]):
-    """A state that is being made, for a definition that may read what has a value already."""
+    """A state under construction. Reading a variable that is not yet assigned is an error."""
 
     names: tuple[str, ...]
     is_next: bool
@@ -432,7 +435,7 @@ class PartialState(tuple[Any, ...]):
 
 
 def as_sequence(operator: str, value: Value) -> Value:
-    """The sequence, with the items of a tuple."""
+    """Return a sequence in a form that can be indexed like a flat tuple, or fail if it is not a sequence."""
     if type(value) is PersistentSequence:
         return value
     value = expanded(value)
@@ -516,7 +519,7 @@ def select(value: Value, test: Callable[[Value], Value]) -> Value:
 
 
 def permuted(value: Value, mapping: dict[Value, Value]) -> Value:
-    """`value` with model values exchanged as `mapping` says."""
+    """Return `value` with its model values replaced according to `mapping`."""
     kind = type(value)
     if kind is tuple:
         domain = value[0]
@@ -541,6 +544,6 @@ def permuted(value: Value, mapping: dict[Value, Value]) -> Value:
 
 
 def pairs_of(function: Value) -> Iterator[tuple[Value, Value]]:
-    """The pairs of a function: argument, value."""
+    """Iterate over the (argument, value) pairs of a function."""
     function = as_function(function)
     return zip(function[0].keys_in_order, function[1:], strict=True)

@@ -1,17 +1,15 @@
-"""What an exhaustive search that found no violation never came by, and so says nothing about.
+"""Vacuity warnings: the parts of a specification that a passing exhaustive search never exercised.
 
-Found at the cost of a mark wherever a conjunct of an action holds or fails (`coverage`):
+The search only marks whether each action conjunct was TRUE or FALSE (see `coverage`). The warnings cover:
+- actions of Next that were never enabled, with the conjuncts that blocked them;
+- actions that assign variables but never change them;
+- conjuncts and conditions of other actions that were evaluated but never TRUE;
+- implications in invariants and action properties whose antecedent was evaluated but never TRUE;
+- invariant conjuncts that read no variable, and duplicate invariants;
+- invariants and conjuncts that hold in every type-correct state (see `implied`), if some invariant gives types.
 
-- actions of Next that were never enabled, with the conjuncts that held them up;
-- actions that give variables values, and never new ones;
-- conjuncts and conditions within other actions that were evaluated and never TRUE;
-- implications of invariants and action properties whose left side was never TRUE where it was evaluated;
-- conjuncts of invariants that depend on no variable, and invariants that are one and the same;
-- invariants, and conjuncts of them, that are TRUE of every state of the right types (`implied`). Where no invariant
-  gives types, that cannot be judged.
-
-Not covered: a branch that is never FALSE; an implication that stands behind a disjunct which is always TRUE counts as
-never tried.
+A condition that is never FALSE is not reported. An implication that follows an always-TRUE disjunct counts as never
+evaluated.
 """
 
 from __future__ import annotations
@@ -30,11 +28,11 @@ from .search import UNNAMED_ACTION, Search
 
 NO_TYPES = "no invariant gives the type of a variable (`x \\in S`), so invariants that always hold are not recognised"
 MAX_WARNINGS = 20
-"""Warnings that are shown: a screen of them."""
+"""The maximum number of warnings to show, about one screenful."""
 
 
 class Implication(Struct, eq=True):
-    """The left side of an `=>` in a predicate; `outer` are the left sides that it stands under."""
+    """The antecedent of an `=>` in a predicate. `outer` holds the antecedents of the enclosing implications."""
 
     antecedent: ir.Node
     predicate: str
@@ -42,9 +40,9 @@ class Implication(Struct, eq=True):
 
 
 def implications(problem: Problem) -> list[Implication]:
-    """Those of the invariants and action properties, through definitions, each once.
+    """Collect the implications in invariants and action properties, following definitions and skipping repeats.
 
-    What stands under ENABLED is an action: it is walked, not evaluated.
+    ENABLED is skipped, because its operand is enumerated as an action instead of evaluated as a predicate.
     """
     found: list[Implication] = []
     seen: set[int] = set()
@@ -67,7 +65,7 @@ def implications(problem: Problem) -> list[Implication]:
 
 
 def missing_arguments(coverage: Coverage) -> list[str]:
-    """EXCEPTs that changed nothing, since the function has no such argument: most often a misspelt field."""
+    """Return a warning for each EXCEPT whose key was outside the domain, which usually means a misspelt field."""
     return [
         f"EXCEPT changed nothing, since there is no such field or argument: {_text(point.node)}"
         for point in sorted(coverage.points.values(), key=place_of)
@@ -76,14 +74,14 @@ def missing_arguments(coverage: Coverage) -> list[str]:
 
 
 def vacuity_warnings(search: Search, found: Sequence[Implication]) -> list[str]:
-    """One line for everything that a search which passed never came by, and how many more there are beyond a screen.
+    """Return the vacuity warnings of a passing search. Those beyond MAX_WARNINGS are summarised in one line.
 
-    Coverage counts no longer what the search did once this has been called: invariants are evaluated in other states.
+    Read the coverage before calling this: it evaluates invariants in extra states, which changes the counts.
     """
     program, coverage = search.program, search.program.coverage
     assert coverage is not None
     never = {name for name, (generated, _) in search.stats.actions.items() if not generated}
-    told = [
+    warnings = [
         *_disabled_actions(program, coverage, never),
         *_changeless_actions(program, coverage, never),
         *_false_conjuncts(program, coverage, never),
@@ -93,8 +91,8 @@ def vacuity_warnings(search: Search, found: Sequence[Implication]) -> list[str]:
         *_implied_invariants(program),
         *_untyped(program),
     ]
-    more = len(told) - MAX_WARNINGS
-    return told if more <= 1 else [*told[:MAX_WARNINGS], f"{more} more things of this kind; --coverage shows all"]
+    more = len(warnings) - MAX_WARNINGS
+    return warnings if more <= 1 else [*warnings[:MAX_WARNINGS], f"{more} more things of this kind; --coverage shows all"]
 
 
 # --- actions ---------------------------------------------------------------------------------------------------------
@@ -136,17 +134,20 @@ def _false_conjuncts(program: Program, coverage: Coverage, never: set[str]) -> I
 
 
 def _never_true(program: Program, coverage: Coverage) -> list[Point]:
-    """The conjuncts of actions that were evaluated and never TRUE, one for each place."""
+    """Return the action conjuncts that were evaluated but never TRUE, one per source location."""
     true = {_key(point) for key, point in coverage.points.items() if coverage.true(point) or key in coverage.assigning}
     found: dict[object, Point] = {}
     for point in coverage.points.values():
         if point.action is not None and coverage.false(point) and _key(point) not in true:
             found.setdefault(_key(point), point)
-    return _most_telling(program, list(found.values()))
+    return _most_specific(program, list(found.values()))
 
 
-def _most_telling(program: Program, points: list[Point]) -> list[Point]:
-    """Without the calls of which one conjunct says enough, and without the conjuncts that several calls came by."""
+def _most_specific(program: Program, points: list[Point]) -> list[Point]:
+    """Choose between reporting a call and reporting the conjuncts inside the called definition.
+
+    A conjunct replaces the calls around it, unless several separate calls reach it. Then the calls are reported.
+    """
     reached = {
         point.index: _reached(program.problem, point.node) for point in points if isinstance(point.node, ir.Call)
     }
@@ -164,12 +165,12 @@ def _most_telling(program: Program, points: list[Point]) -> list[Point]:
         for point in points
         if sum(not calls_around(call, around[point.index]) for call in around[point.index]) <= 1
     ]
-    told = {call.index for point in kept for call in around[point.index]}
-    return [point for point in kept if point.index not in told]
+    covered = {call.index for point in kept for call in around[point.index]}
+    return [point for point in kept if point.index not in covered]
 
 
 def _reached(problem: Problem, node: ir.Node) -> set[int]:
-    """What is below a node, and in the definitions that it calls or hands on."""
+    """Return the ids of a node's descendants, including the bodies of definitions that they call or pass on."""
     pending, seen = ir.children(node), set[int]()
     if isinstance(node, ir.Call) and (definition := called_definition(problem, node)) is not None:
         pending.append(definition.body)
@@ -188,12 +189,12 @@ def _reached(problem: Problem, node: ir.Node) -> set[int]:
 
 
 class _Constants:
-    """Which expressions of Next depend on constants alone, whatever their parameters and bound variables stand for."""
+    """Finds the expressions of Next that depend only on constants, looking through parameters and bound variables."""
 
     def __init__(self, program: Program) -> None:
         self.program = program
         self.meanings: dict[object, list[ir.Node]] = {}
-        """What parameters and bound variables stand for, or are chosen from."""
+        """Maps each parameter to its arguments, and each bound variable to the sets that it ranges over."""
         pending: list[ir.Node | None] = [program.problem.next]
         seen: set[int] = set()
         while pending:
@@ -233,7 +234,7 @@ def _key(point: Point) -> tuple[str | None, str]:
 
 
 def _untried_implications(program: Program, coverage: Coverage, found: Sequence[Implication]) -> Iterator[str]:
-    """An implication within one that is reported is not reported again."""
+    """Yield a warning for each antecedent that was never TRUE, unless an enclosing one is reported."""
     untried = {
         id(one.antecedent): one
         for one in found
@@ -275,14 +276,14 @@ def _implied_invariants(program: Program) -> Iterator[str]:
 
 
 def _untyped(program: Program) -> Iterator[str]:
-    """Where no invariant gives types, whether one follows from them cannot be judged."""
+    """Warn that the check for type-implied invariants was skipped, because no invariant gives a type."""
     reads = any(program.analysis.facts(invariant.expr).reads for invariant in program.problem.invariants)
     if reads and not has_types(program):
         yield NO_TYPES
 
 
 def _meaning(problem: Problem, invariant: NamedExpr) -> ir.Expr:
-    """What is left of a predicate when definitions without parameters are followed."""
+    """Return the body of an invariant after following calls of parameterless definitions."""
     expr = invariant.expr
     while isinstance(expr, ir.Call) and not expr.args:
         definition = called_definition(problem, expr)
@@ -292,7 +293,7 @@ def _meaning(problem: Problem, invariant: NamedExpr) -> ir.Expr:
     return expr
 
 
-# --- words -----------------------------------------------------------------------------------------------------------
+# --- formatting ------------------------------------------------------------------------------------------------------
 
 
 def _quoted(coverage: Coverage, points: Iterable[Point]) -> str:
@@ -300,5 +301,5 @@ def _quoted(coverage: Coverage, points: Iterable[Point]) -> str:
 
 
 def _text(node: ir.Node, before: str = "") -> str:
-    """An expression as it stands in the specification, on one line, with its place."""
+    """Quote an expression's source text on one line, followed by its location."""
     return f"`{before}{node.span.brief()}` ({node.span.place})"

@@ -315,7 +315,7 @@ def _values(batch: list[str], folder: Path) -> list[str | None]:
     for number in range(len(batch)):
         try:
             value = program.evaluate(problem.module.definitions[f"E{number}"].body)
-            found.append(values.show(InternTable().examined(value)))
+            found.append(values.show(InternTable().normalised(value)))
         except (SpecError, RecursionError, *FAILURES):
             found.append(None)
     return found

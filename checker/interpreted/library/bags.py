@@ -1,6 +1,7 @@
-"""Bags and BagsExt.
+"""The Bags and BagsExt modules.
 
-As TLC's overrides (tlc2/module/Bags.java) have them, also of functions that are no bags: what they refuse is refused.
+On functions that are not bags, these operators accept and reject the same arguments as TLC's overrides
+(tlc2/module/Bags.java).
 """
 
 from __future__ import annotations
@@ -19,7 +20,7 @@ from ..runtime import as_function, pairs_of
 
 
 def _counts(operator: str, value: Value, *, least: int | None = None) -> dict[Value, int]:
-    """The pairs of a function to integers, none below `least`."""
+    """Return an integer-valued function as a dict. Fail if a count is below `least`."""
     value = _function(operator, value)
     if not all(type(n) is int and (least is None or n >= least) for n in value[1:]):
         raise _no_bag(operator, value)
@@ -27,7 +28,7 @@ def _counts(operator: str, value: Value, *, least: int | None = None) -> dict[Va
 
 
 def _function(operator: str, value: Value) -> Value:
-    """A function, whatever its values are: TLC looks at them where it needs them."""
+    """Require a function, but leave its values unchecked: TLC checks a count only when it uses it."""
     value = expanded(value)
     if not is_function(value):
         raise _no_bag(operator, value)
@@ -43,7 +44,7 @@ def _no_bag(operator: str, value: Value) -> EvaluationError:
 
 
 def _count(element: Value, bag: Value) -> int | None:
-    """What a bag has at `element`; None where it is not in its domain."""
+    """Return the number of copies of `element` in a bag, or None if it is outside the bag's domain."""
     domain = as_function(bag)[0]
     if element not in domain:
         not_member(element, domain.as_set)

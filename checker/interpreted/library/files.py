@@ -1,8 +1,8 @@
-"""Json, CSV and IOUtils: values read from files and written to them, the environment, other programs.
+"""The Json, CSV and IOUtils modules: file I/O, environment variables and external programs.
 
-Names of files are relative to the working directory, as in TLC; one that is read and is not there is looked for beside
-the root module too. Files are written as TLC writes them. Other programs are run only where the user allows it, by the
-environment variable COMITIA_IOEXEC: a specification from elsewhere is not to run what it likes, while TLC runs it.
+As in TLC, paths are relative to the working directory. An input file that is not found there is also looked up next to
+the root module. Output files have TLC's format. Unlike TLC, Comitia runs external programs only if COMITIA_IOEXEC is
+set, so that an untrusted specification cannot execute arbitrary commands.
 """
 
 from __future__ import annotations
@@ -35,35 +35,35 @@ def _failed(operator: str, path: str, error: OSError) -> EvaluationError:
 
 
 class Files:
-    """The files of one run; `folder` is that of the root module."""
+    """The file operators of one run. `folder` is the directory of the root module."""
 
     def __init__(self, folder: Path | None = None) -> None:
         self.folder = folder
 
-    def found(self, path: str) -> Path:
-        """Where a file to be read is."""
+    def resolve(self, path: str) -> Path:
+        """Resolve the path of an input file: try the working directory, then the root module's directory."""
         asked = Path(path)
         if self.folder is None or asked.exists():
             return asked
         beside = asked.parent.parts
         if beside and self.folder.absolute().parts[-len(beside) :] == beside:
-            return self.folder / asked.name  # the path is one from the root of the project
+            return self.folder / asked.name  # the path is relative to the project root
         return self.folder / asked
 
     def read(self, operator: str, path: Value, encoding: str = "utf-8") -> str:
         name = _text(operator, path)
         try:
-            return self.found(name).read_text(encoding)
+            return self.resolve(name).read_text(encoding)
         except (UnicodeDecodeError, LookupError) as error:
             raise EvaluationError(f"{operator}: {name} cannot be read as {encoding}") from error
         except OSError as error:
             raise _failed(operator, name, error) from error
 
     def lines(self, operator: str, path: Value) -> list[str]:
-        """The lines of a text file, saved with whatever line ends and mark of its encoding."""
+        """Return the lines of a text file. Any line ending and a byte order mark are accepted."""
         name = _text(operator, path)
         try:
-            source = decode(self.found(name).read_bytes(), name)
+            source = decode(self.resolve(name).read_bytes(), name)
         except InputError as error:
             raise EvaluationError(f"{operator}: {error.message}", hint=error.hint) from error
         except OSError as error:
@@ -110,7 +110,7 @@ class Files:
 
     def csv_write(self, template: Value, values: Value, path: Value) -> Value:
         items = [show(item) for item in as_sequence("CSVWrite", values)[1:]]
-        return self.write("CSVWrite", path, filled(_text("CSVWrite", template), items) + "\n", "a")
+        return self.write("CSVWrite", path, java_format(_text("CSVWrite", template), items) + "\n", "a")
 
     def csv_write_record(self, value: Value, delimiter: Value, headers: Value, path: Value) -> Value:
         between = _text("CSVWriteRecord", delimiter)
@@ -123,7 +123,7 @@ class Files:
     def csv_read(self, columns: Value, delimiter: Value, path: Value) -> Value:
         names = [_text("CSVRead", name) for name in as_sequence("CSVRead", columns)[1:]]
         between = re.compile(_text("CSVRead", delimiter))
-        if not self.found(_text("CSVRead", path)).exists():
+        if not self.resolve(_text("CSVRead", path)).exists():
             return sequence(())
         rows: list[Value] = []
         for number, line in enumerate(self.lines("CSVRead", path), 1):
@@ -136,7 +136,7 @@ class Files:
         return sequence(rows)
 
     def csv_records(self, path: Value) -> Value:
-        if not self.found(_text("CSVRecords", path)).exists():
+        if not self.resolve(_text("CSVRecords", path)).exists():
             return 0
         return len(self.lines("CSVRecords", path))
 
@@ -147,7 +147,7 @@ class Files:
 
         from . import streams
 
-        data = streams.written(value)
+        data = streams.encode(value)
         name = _text("IOSerialize", path)
         try:
             Path(name).parent.mkdir(parents=True, exist_ok=True)
@@ -163,13 +163,13 @@ class Files:
 
         name = _text("IODeserialize", path)
         try:
-            data = self.found(name).read_bytes()
+            data = self.resolve(name).read_bytes()
             return streams.read(gzip.decompress(data) if compressed is TRUE else data, name)
         except OSError as error:
             raise _failed("IODeserialize", name, error) from error
 
     def serialize(self, value: Value, destination: Value, options: Value) -> Value:
-        """A string as it is (format TXT), or a sequence as lines of JSON (NDJSON)."""
+        """Write a string verbatim (format TXT), or a sequence as one JSON value per line (format NDJSON)."""
         given = dict(pairs_of(options))
         modes = set(as_sequence("Serialize", given.get("openOptions", sequence(())))[1:])
         mode = "a" if "APPEND" in modes else "x" if "CREATE_NEW" in modes else "w"
@@ -185,7 +185,7 @@ class Files:
         return _outcome(0, "", "")
 
     def deserialize(self, source: Value, options: Value) -> Value:
-        """The content of a text file."""
+        """Read a text file, and return a record with its content as `stdout` or the error as `stderr`."""
         given = dict(pairs_of(options))
         if given.get("format") != "TXT":
             raise _unknown_format("Deserialize", given.get("format"))
@@ -208,9 +208,9 @@ def _outcome(exit_value: int, stdout: str, stderr: str) -> Value:
     return record({"exitValue": exit_value, "stdout": ranked(stdout), "stderr": ranked(stderr)})
 
 
-def filled(template: str, items: Sequence[str]) -> str:
-    """Java's String.format as far as strings go: `%s` is the next item, `%2$s` the second."""
-    following = iter(items)
+def java_format(template: str, items: Sequence[str]) -> str:
+    """Apply the string subset of Java's String.format: `%s` takes the next item, `%2$s` the second."""
+    remaining = iter(items)
 
     def item(match: re.Match[str]) -> str:
         if match[0] == "%%":
@@ -218,7 +218,7 @@ def filled(template: str, items: Sequence[str]) -> str:
         if match[0] == "%n":
             return "\n"
         try:
-            return items[int(match[1]) - 1] if match[1] else next(following)
+            return items[int(match[1]) - 1] if match[1] else next(remaining)
         except (IndexError, StopIteration):
             raise EvaluationError(
                 f"the template {brief(template)} has no value for {match[0]}", got=f"{len(items)} values"
@@ -235,7 +235,7 @@ def environment() -> Value:
 
 
 def to_integer(text: Value) -> Value:
-    """`atoi`."""
+    """Parse a string of decimal digits (IOUtils' `atoi`)."""
     if type(text) is not str or not re.fullmatch(r"[+-]?[0-9]+", text):
         raise EvaluationError(f"atoi of {brief(text)}", expected="a string of digits", got=kind_of(text))
     return int(text)
@@ -252,7 +252,7 @@ def _words(operator: str, value: Value) -> list[str]:
     return [_text(operator, item) for item in as_sequence(operator, value)[1:]]
 
 
-def _executed(operator: str, command: list[str], variables: dict[str, str] | None = None) -> Value:
+def _execute(operator: str, command: list[str], variables: dict[str, str] | None = None) -> Value:
     if not os.environ.get(EXEC_VARIABLE):
         raise UnsupportedError(
             f"{operator} would run {brief(sequence(command))}",
@@ -275,19 +275,19 @@ def _variables(operator: str, value: Value) -> dict[str, str]:
 
 
 def io_exec(command: Value) -> Value:
-    return _executed("IOExec", _words("IOExec", command))
+    return _execute("IOExec", _words("IOExec", command))
 
 
 def io_env_exec(variables: Value, command: Value) -> Value:
-    return _executed("IOEnvExec", _words("IOEnvExec", command), _variables("IOEnvExec", variables))
+    return _execute("IOEnvExec", _words("IOEnvExec", command), _variables("IOEnvExec", variables))
 
 
 def io_exec_template(template: Value, parameters: Value) -> Value:
     items = _words("IOExecTemplate", parameters)
-    return _executed("IOExecTemplate", [filled(word, items) for word in _words("IOExecTemplate", template)])
+    return _execute("IOExecTemplate", [java_format(word, items) for word in _words("IOExecTemplate", template)])
 
 
 def io_env_exec_template(variables: Value, template: Value, parameters: Value) -> Value:
     items = _words("IOEnvExecTemplate", parameters)
-    command = [filled(word, items) for word in _words("IOEnvExecTemplate", template)]
-    return _executed("IOEnvExecTemplate", command, _variables("IOEnvExecTemplate", variables))
+    command = [java_format(word, items) for word in _words("IOEnvExecTemplate", template)]
+    return _execute("IOEnvExecTemplate", command, _variables("IOEnvExecTemplate", variables))

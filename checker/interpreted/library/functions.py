@@ -1,4 +1,4 @@
-"""Functions: ranges, inverses and folds."""
+"""The community module Functions: ranges, inverses and folds."""
 
 from __future__ import annotations
 
@@ -15,13 +15,13 @@ Binary = Callable[[Value, Value], Value]
 
 
 def as_range(value: Value) -> Value:
-    """`Range(f)`."""
+    """Return `Range(f)`, the set of a function's values."""
     return frozenset(as_function(value)[1:])
 
 
 def is_injective(value: Value) -> Value:
     if isinstance(value, RecordSet):
-        values = value.sets  # TLC takes a set of records for the record of its sets
+        values = value.sets  # TLC treats the record set [a: S] as the record [a |-> S] here
     else:
         value = expanded(value)
         if type(value) is not tuple:
@@ -36,7 +36,7 @@ def is_injective(value: Value) -> Value:
 
 
 def anti_function(value: Value) -> Value:
-    """The inverse on the range; where a value is taken several times, its first argument counts."""
+    """Invert a function on its range. If several arguments map to one value, the first argument wins."""
     value = as_function(value)
     pairs: dict[Value, Value] = {}
     for key, item in zip(value[0].keys_in_order, value[1:], strict=True):

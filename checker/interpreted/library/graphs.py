@@ -1,4 +1,4 @@
-"""Relation, Graphs, UndirectedGraphs, TransitiveClosure, GraphViz and VectorClocks: what is reached from where."""
+"""The graph modules: Relation, Graphs, UndirectedGraphs, TransitiveClosure, GraphViz and VectorClocks."""
 
 from __future__ import annotations
 
@@ -13,9 +13,9 @@ from ..runtime import apply, as_function, as_sequence, iterate, pairs_of, truth
 from .tlc import fingerprint
 
 Arcs = dict[Value, list[Value]]
-"""Node → the nodes to which an edge leads."""
+"""Adjacency lists: maps each node to its direct successors."""
 Ends = Callable[[Value], tuple[Value, Value] | None]
-"""The two nodes of an edge; None for what cannot be an edge, which joins nothing."""
+"""Returns the two endpoints of an edge, or None for a malformed edge, which is then ignored."""
 
 
 def _of_pair(edge: Value) -> tuple[Value, Value] | None:
@@ -29,7 +29,7 @@ def _of_set(edge: Value) -> tuple[Value, Value] | None:
 
 
 def _parts(operator: str, graph: Value) -> tuple[frozenset[Value], frozenset[Value]]:
-    """The nodes and the edges of a graph."""
+    """Return the nodes and the edges of a graph record."""
     graph = expanded(graph)
     fields = dict(pairs_of(graph)) if is_function(graph) else {}
     if not is_set(fields.get("node")) or not is_set(fields.get("edge")):
@@ -55,7 +55,7 @@ def _arcs(operator: str, graph: Value, ends: Ends, *, both_ways: bool = False) -
 
 
 def _reached(start: Iterable[Value], arcs: Arcs) -> set[Value]:
-    """The nodes of `start`, and all to which a path leads from them."""
+    """Return all nodes that are reachable from `start`, including those in `start`."""
     found = set(start)
     waiting = list(found)
     while waiting:
@@ -82,7 +82,7 @@ def _are_connected(m: Value, n: Value, arcs: Arcs) -> Value:
 
 
 def _table(nodes: frozenset[Value], reached: dict[Value, set[Value]]) -> Value:
-    """A boolean function of pairs of nodes."""
+    """Return the TLA+ function that maps `<<m, n>>` to TRUE if n is in `reached[m]`, else to FALSE."""
     return function({sequence((m, n)): boolean(n in reached[m]) for m in nodes for n in nodes})
 
 
@@ -90,7 +90,7 @@ def _table(nodes: frozenset[Value], reached: dict[Value, set[Value]]) -> Value:
 
 
 def _after_a_step(arcs: Arcs) -> dict[Value, set[Value]]:
-    """Node → the nodes to which a path of one edge at least leads."""
+    """Map each node to the nodes that it reaches by a path of at least one edge."""
     return {node: _reached(targets, arcs) for node, targets in arcs.items()}
 
 
@@ -114,7 +114,7 @@ def is_connected(relation: Value, values: Value) -> Value:
 
 
 def warshall(relation: Value) -> Value:
-    """The transitive closure of a set of pairs."""
+    """Return the transitive closure of a set of pairs."""
     arcs: Arcs = {}
     for pair in iterate(relation):
         found = _of_pair(pair)
@@ -201,7 +201,7 @@ def connected_components(graph: Value) -> Value:
 
 
 def dot_digraph(graph: Value, node_label: Callable[[Value], Value], edge_label: Callable[[Value], Value]) -> Value:
-    """Nodes are told apart by hashes of their values, which are not those of TLC."""
+    """Render a graph in DOT. Node ids are hashes of the node values, and differ from TLC's ids."""
     nodes, edges = _parts("DotDiGraph", graph)
     lines = [f"{fingerprint(node)}[label={show(node_label(node))}];" for node in ordered(nodes)]
     for edge in ordered(edges):
@@ -220,7 +220,10 @@ def causal_order(
     node: Callable[[Value], Value],
     domain: Callable[[Value], Value],
 ) -> Value:
-    """The entries of a log so that each comes after those its clock knows of. Clocks count without gaps, from 1."""
+    """Sort a log so that each entry follows all entries that its vector clock covers.
+
+    Each node's clock must count from 1 without gaps.
+    """
     logs: dict[Value, list[tuple[int, Value, Value]]] = {}
     for entry in as_sequence("CausalOrder", log)[1:]:
         owner, known = node(entry), clock(entry)

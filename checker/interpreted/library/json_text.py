@@ -1,7 +1,8 @@
-"""Values as JSON and back, as TLC's Json module has them (tlc2/module/Json.java).
+"""Converts values to and from JSON, as TLC's Json module does (tlc2/module/Json.java).
 
-Sets and sequences become arrays; records and other functions objects, whose keys are strings or the text of a value;
-model values their name. A number that is read loses its fraction, as in TLC; null is no value.
+Sets and sequences become arrays. Records and other functions become objects; a key that is not a string is printed in
+TLA+ syntax. A model value becomes its name. On input, numbers are truncated to integers, as in TLC, and null is an
+error.
 """
 
 from __future__ import annotations
@@ -34,7 +35,7 @@ def to_json_object(value: Value) -> Value:
 
 
 def text_of(value: Value) -> str:
-    """JSON without a blank in it."""
+    """Return a value as compact JSON, without whitespace."""
     return json.dumps(_data(value), ensure_ascii=False, separators=(",", ":"))
 
 
@@ -58,9 +59,9 @@ def _data(value: Value) -> Any:
 
 
 def value_of(text: str, where: str) -> Value:
-    """The value of a JSON text; `where` says in a message where it stands."""
+    """Parse JSON text into a value. `where` names the input in error messages."""
     try:
-        return _value(json.loads(text, parse_float=_whole, parse_constant=_no_number), where)
+        return _value(json.loads(text, parse_float=_truncate, parse_constant=_no_number), where)
     except json.JSONDecodeError as error:
         raise EvaluationError(f"{where} is not JSON: {error.msg}") from error
     except RecursionError as error:
@@ -69,8 +70,8 @@ def value_of(text: str, where: str) -> Value:
         raise EvaluationError(f"{where} has a number that is too long", expected=f"{MAX_DIGITS:,} digits") from error
 
 
-def _whole(text: str) -> int:
-    """A number with a point or an exponent without its fraction. Raises OverflowError where it is very large."""
+def _truncate(text: str) -> int:
+    """Truncate a number with a decimal point or exponent to an integer. Raise OverflowError if it is too long."""
     from decimal import Decimal  # slow to import
 
     number = Decimal(text)

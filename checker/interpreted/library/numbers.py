@@ -29,7 +29,7 @@ def _bits(symbol: str, combine: Callable[[int, int], int]) -> Callable[[Value, V
 
 
 def _with_counters(combine: Callable[[Value, Value], Value]) -> Callable[[Value, Value, Value, Value], Value]:
-    """The operator of four parameters by which the module that others have defines the one of two."""
+    """Adapt a binary operator to the four-parameter helper of the community Bitwise module, ignoring its counters."""
     return lambda a, b, _n, _m: combine(a, b)
 
 
@@ -51,7 +51,7 @@ def shift_right(value: Value, places: Value) -> Value:
 
 
 def choose(n: Value, k: Value) -> Value:
-    """The binomial coefficient; 0, as in TLC, where the definition has no value."""
+    """Return the binomial coefficient. As in TLC it is 0 for k > n, where the TLA+ definition is undefined."""
     return math.comb(_natural("choose", n), _natural("choose", k))
 
 
@@ -68,7 +68,7 @@ def reduced(fraction: Value) -> Value:
 
 
 def chi_square(expected: Value, actual: Value, alpha: Value) -> Value:
-    """Whether Pearson's test lets the hypothesis stand that `actual` is distributed as `expected`."""
+    """Return TRUE unless Pearson's test rejects the hypothesis that `actual` is distributed like `expected`."""
     wanted = [_natural("ChiSquare", count) for count in as_function(expected)[1:]]
     found = [_natural("ChiSquare", count) for count in as_function(actual)[1:]]
     try:
@@ -85,8 +85,10 @@ def chi_square(expected: Value, actual: Value, alpha: Value) -> Value:
 
 
 def _upper_tail(degrees: int, statistic: float) -> float:
-    """The probability that a chi-square variable of so many degrees of freedom is larger (Abramowitz and Stegun,
-    26.4.4 and 26.4.5)."""
+    """Return the probability that a chi-square variable exceeds `statistic`.
+
+    The formulas are 26.4.4 and 26.4.5 of Abramowitz and Stegun.
+    """
     half = statistic / 2
     if degrees % 2 == 0:
         return math.exp(-half) * sum(half**k / math.factorial(k) for k in range(degrees // 2))

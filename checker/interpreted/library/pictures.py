@@ -1,4 +1,4 @@
-"""SVG: pictures as text, and places for the nodes of graphs."""
+"""The SVG module: renders elements as text and lays out the nodes of graphs."""
 
 from __future__ import annotations
 
@@ -12,7 +12,7 @@ from ..runtime import apply, as_function, as_sequence, pairs_of
 
 
 def element_text(element: Value) -> Value:
-    """`SVGElemToString`."""
+    """Render an element and its children as SVG markup (`SVGElemToString`)."""
     fields = dict(pairs_of(element))
     for name in ("name", "attrs", "children", "innerText"):
         if name not in fields:
@@ -25,7 +25,7 @@ def element_text(element: Value) -> Value:
 
 
 def _children(value: Value) -> tuple[Value, ...]:
-    """Children stand in any function; a child may be a sequence of elements itself, as SVGDoc puts them."""
+    """Flatten the children of an element. Any function may hold them, and SVGDoc nests them in sequences."""
     children: list[Value] = []
     for child in as_function(value)[1:]:
         if as_function(child)[0].is_sequence:
@@ -63,13 +63,13 @@ def point_on_line(start: Value, end: Value, parts: Value) -> Value:
 
 
 def nodes_of_graph(nodes: Value, edges: Value, options: Value) -> Value:
-    """Rows from top to bottom, each node below those that lead to it; not the places that TLC's library finds."""
+    """Lay out a graph in rows, each node below its predecessors. The coordinates differ from TLC's."""
     items = ordered(nodes)
     width, height = (_number(apply(options, name)) for name in ("view_width", "view_height"))
     rows = dict.fromkeys(items, 0)
     pairs = [as_sequence("NodesOfDirectedMultiGraph", edge)[1:3] for edge in ordered(edges)]
     for _ in items:
-        # After as many rounds as there are nodes only those on a cycle would still move.
+        # One round per node is enough: after that, only nodes on a cycle would still move.
         for origin, target in pairs:
             if origin != target and origin in rows and target in rows:
                 rows[target] = min(len(items) - 1, max(rows[target], rows[origin] + 1))

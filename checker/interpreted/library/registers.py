@@ -1,7 +1,7 @@
-"""What TLC's operators have beside values: the registers of TLCSet, the figures of the run, random choices, output.
+"""TLC's stateful operators: TLCSet registers, run statistics, random choices and printing.
 
-One object is shared by all code of a run. A search or simulation shows itself to it while it runs (`searching`), so
-that TLCGet knows its figures, and Trace the behaviour so far.
+All code of a run shares one `Registers` object. A search or simulation attaches itself with `searching`, so that TLCGet
+can read its statistics and Trace the current behaviour.
 """
 
 from __future__ import annotations
@@ -39,48 +39,51 @@ from ..runtime import as_function, pairs_of, truth
 from .files import Files
 
 NAMED_PREFIX = "s:"
-"""Strings that begin so are registers like numbers; other strings name figures of the run."""
+"""The prefix of named registers. TLCGet treats strings without a prefix as queries about the run."""
 PROPERTY_PREFIX = "-D"
-"""Strings that begin so are properties, which TLC takes from the Java command line."""
+"""The prefix of Java system properties, which TLC takes from the JVM's command line."""
 MAX_INT = 2**31 - 1
 
 
 class Run(Protocol):
-    """A search or simulation under way."""
+    """The view of a running search or simulation that TLCGet and Trace need."""
 
     stats: Stats
     examining: bool
 
     @property
     def level(self) -> int:
-        """That of the state being expanded; 0 while there is none."""
+        """The level of the state being expanded, or 0 if no state is being expanded."""
         ...
 
     @property
     def waiting(self) -> int:
-        """States found and not expanded yet."""
+        """The number of states that were found but not yet expanded."""
         ...
 
     @property
     def is_filling(self) -> bool:
-        """Whether the level after the one being expanded holds a state."""
+        """True if the search has already found a state of the next level."""
         ...
 
     @property
     def initial_count(self) -> int: ...
 
     def so_far(self) -> Counterexample | None:
-        """The behaviour to the state being expanded or examined."""
+        """Return the behaviour that leads to the state being expanded or checked."""
         ...
 
 
 class Registers:
-    """`problem` and `actions` are the specification and the actions of Next, once there is one (`describe`)."""
+    """The mutable state behind TLCGet, TLCSet and the random operators of one run.
+
+    `describe` sets `problem` and `actions`, which lists the actions of Next.
+    """
 
     def __init__(self, seed: int = 0) -> None:
         self.values: dict[Value, Value] = {}
         self.properties: dict[str, str] = {"tlc2.tool.impl.Tool.cdot": "true"}
-        """Those by which a specification asks what the checker can do: `\\cdot` is an option in TLC."""
+        r"""Emulated Java system properties. Specifications read this one to learn that `\cdot` is supported."""
         self.seed = seed
         self.random = random.Random(seed)
         self.started = time.monotonic()
@@ -90,31 +93,31 @@ class Registers:
         self.run: Run | None = None
         self.is_searching = False
         self.is_simulation = False
-        """Whether random behaviours are checked: assumptions may ask before there is a run."""
+        """True in simulation mode. It is stored here because an ASSUME may read it before the run starts."""
         self.in_step = False
-        """Whether a predicate of a step is being evaluated: its first state counts as the current one."""
+        """True while an action-level predicate is evaluated. The step's source state is then the current state."""
         self.shown: Sequence[Step] | None = None
-        """The states of a counterexample up to the one for which an ALIAS is evaluated."""
+        """While an ALIAS is evaluated: the counterexample up to and including the current state."""
         self.in_temporal = False
-        """Whether a temporal property is being evaluated, on states that come from anywhere in the search."""
+        """True while a temporal property is evaluated. Its states have no defined level then."""
         self.found_then: tuple[int, int] | None = None
-        """How many distinct states there were, and how many on the queue, when that state had been expanded."""
+        """For temporal properties: the distinct and queued state counts just after the current state was expanded."""
         self.composed = 0
-        """States between the two parts of a composed action, found since they were last counted (`take_composed`)."""
+        """The number of intermediate states of composed actions since the last call of `take_composed`."""
         self.is_exiting = False
-        """Whether the specification has asked for the end of the run, by TLCSet("exit", TRUE)."""
+        """True once the specification has requested the end of the run with TLCSet("exit", TRUE)."""
         self.counterexample: Counterexample | None = None
-        """The violation that was found, for a POSTCONDITION."""
+        """The violation that was found, which a POSTCONDITION may read."""
 
     def describe(self, problem: Problem, actions: Callable[[], Iterable[tuple[str, Span | None]]]) -> None:
-        """Say what the run is about: once, by the program whose code it runs."""
+        """Record the problem and its actions. Only the first call has an effect."""
         if self.problem is None:
             self.problem, self.actions = problem, actions
             self.files.folder = _folder(problem)
 
     @contextmanager
     def searching(self, run: Run) -> Iterator[None]:
-        """The run whose figures count, while it lasts and after it."""
+        """Attach `run` as the source of statistics. It stays attached afterwards, for the POSTCONDITION."""
         self.run = run
         self.is_searching = True
         try:
@@ -124,7 +127,7 @@ class Registers:
 
     @contextmanager
     def temporal(self) -> Iterator[None]:
-        """Temporal properties are evaluated meanwhile."""
+        """Mark the enclosed block as the evaluation of temporal properties."""
         self.in_temporal = True
         try:
             yield
@@ -133,7 +136,7 @@ class Registers:
             self.found_then = None
 
     def take_composed(self) -> int:
-        """How many states composed actions have led through since the last call."""
+        """Return and reset the number of intermediate states of composed actions."""
         composed, self.composed = self.composed, 0
         return composed
 
@@ -141,10 +144,10 @@ class Registers:
 
     def get(self, key: Value) -> Value:
         if type(key) is str and not key.startswith((NAMED_PREFIX, PROPERTY_PREFIX)):
-            figure = _FIGURES.get(key)
-            if figure is None:
-                raise EvaluationError(f"TLCGet({show(key)}) is not known", expected=f"one of {', '.join(_FIGURES)}")
-            return figure(self)
+            query = _QUERIES.get(key)
+            if query is None:
+                raise EvaluationError(f"TLCGet({show(key)}) is not known", expected=f"one of {', '.join(_QUERIES)}")
+            return query(self)
         if type(key) is str and key.startswith(PROPERTY_PREFIX):
             return self.properties.get(key.removeprefix(PROPERTY_PREFIX), key)
         if key not in self.values:
@@ -153,7 +156,7 @@ class Registers:
         return self.values[key]
 
     def get_primed(self, key: Value) -> Value:
-        """TLCGet under a prime: the level is that of the next state."""
+        """Evaluate a primed TLCGet: "level" refers to the next state, and other keys are unaffected."""
         return self.level() + 1 if key == "level" else self.get(key)
 
     def get_or_default(self, key: Value, default: Value) -> Value:
@@ -195,10 +198,10 @@ class Registers:
     def print_possible(self) -> Value:
         return self.print_value(self.possible_counts())
 
-    # --- figures ------------------------------------------------------------------------------------------------------
+    # --- run statistics -----------------------------------------------------------------------------------------------
 
     def level(self) -> int:
-        """The length of the behaviour to the current state; 0 where there is none (constants, Init)."""
+        """Return the length of the behaviour up to the current state, or 0 in constants and in Init."""
         if self.shown is not None:
             return len(self.shown)
         if self.in_temporal:
@@ -229,7 +232,7 @@ class Registers:
         return int(time.monotonic() - self.started)
 
     def _all(self) -> Value:
-        """Every numbered register: the values it has for the workers, of which there is one."""
+        """Map each numbered register to its per-worker values. There is always exactly one worker."""
         return function({key: sequence([value]) for key, value in self.values.items() if type(key) is int})
 
     def _all_named(self) -> Value:
@@ -268,7 +271,7 @@ class Registers:
         return record(fields)
 
     def _revision(self) -> Value:
-        from importlib.metadata import PackageNotFoundError, version  # which takes long to import
+        from importlib.metadata import PackageNotFoundError, version  # slow to import
 
         try:
             release = version("comitia")
@@ -277,14 +280,14 @@ class Registers:
         return record({"count": 0, "timestamp": 0, "date": "1970-01-01T00:00:00.0Z", "tag": release, "calver": release})
 
     def _action(self) -> Value:
-        """The action that led to the current state, where that is known."""
+        """Describe the action that led to the current state, or "UnnamedAction" if it is unknown."""
         steps = self.shown if self.shown is not None else self._behaviour()
         if not steps or steps[-1].action is None:
             return _described("UnnamedAction", None)
         return _described(steps[-1].action, steps[-1].span)
 
     def _spec(self) -> Value:
-        """What the configuration makes of the specification: sets of records of a name and a location."""
+        """Return TLCGet("spec"): the name and location of each configured action, invariant and property."""
         problem = self.problem
         assert problem is not None
 
@@ -317,14 +320,14 @@ class Registers:
         return steps[:-1] if self.in_step and self.run.examining else steps
 
     def trace(self) -> Value:
-        """The states from an initial one to the current one, as records."""
+        """Return the states from the initial one to the current one, as a sequence of records."""
         steps = self.shown if self.shown is not None else self._behaviour()
         if not steps:
             raise EvaluationError("Trace outside of a behaviour: there is no current state")
         return sequence(record(dict(step.state)) for step in steps)
 
     def counterexample_value(self) -> Value:
-        """The violation as a graph: numbered states, and actions between them."""
+        """Return the counterexample as a graph of numbered states and the actions between them."""
         found = self.counterexample
         states = (
             []
@@ -347,10 +350,10 @@ class Registers:
         print(f"{show(out)}  {show(value)}", file=sys.stderr)
         return value
 
-    # --- chance -------------------------------------------------------------------------------------------------------
+    # --- randomness ---------------------------------------------------------------------------------------------------
 
     def random_element(self, values: Value) -> Value:
-        """An element, each with the same chance; sets of functions, records and tuples are not expanded for it."""
+        """Pick an element uniformly at random, without expanding sets of functions, records or tuples."""
         match values:
             case FunctionSet():
                 return function({key: self.random_element(values.range) for key in ordered(values.domain)})
@@ -377,14 +380,14 @@ class Registers:
         return frozenset(self.random.sample(ordered(values), size))
 
     def _random_elements(self, size: int, values: LazySet) -> Value:
-        """Different random elements of a set that may be too large to expand."""
+        """Pick `size` distinct random elements of a set that may be too large to expand."""
         found: dict[Value, None] = {}
         while len(found) < size:
             found[self.random_element(values)] = None
         return frozenset(found)
 
     def random_set_of_subsets(self, picks: Value, size: Value, values: Value) -> Value:
-        """As many random subsets, of so many elements on average; equal ones are one."""
+        """Draw `picks` random subsets with `size` elements on average. Duplicates collapse into one."""
         elements = ordered(values)
         if type(picks) is not int or not 0 <= picks <= 2 ** len(elements):
             raise EvaluationError(
@@ -404,7 +407,7 @@ class Registers:
 
 
 def _folder(problem: Problem) -> Path | None:
-    """That of the root module, as far as its definitions tell."""
+    """Return the root module's directory, judging by its first declaration that comes from a file."""
     for item in (*problem.module.variables, *problem.module.constants.values(), *problem.module.assumptions):
         if item.span is not None and item.span.source.path is not None:
             return item.span.source.path.parent
@@ -421,7 +424,7 @@ def _require_index(operator: str, key: Value) -> None:
 
 
 def _described(name: str, span: Span | None) -> Value:
-    """The record of a name and a location, as TLC describes actions and properties."""
+    """Return a record with a name and a location, in TLC's format for actions and properties."""
     if span is None:
         numbers, module = (0, 0, 0, 0), "--unknown--"
     else:
@@ -432,7 +435,7 @@ def _described(name: str, span: Span | None) -> Value:
     return record({"name": name, "location": location})
 
 
-_FIGURES: dict[str, Callable[[Registers], Value]] = {
+_QUERIES: dict[str, Callable[[Registers], Value]] = {
     "level": Registers.level,
     "diameter": Registers._diameter,
     "distinct": Registers._distinct,
@@ -447,4 +450,4 @@ _FIGURES: dict[str, Callable[[Registers], Value]] = {
     "all": Registers._all,
     "all:named": Registers._all_named,
 }
-"""The strings that TLCGet knows (tlc2/module/TLCGetSet.java)."""
+"""The queries that TLCGet supports (tlc2/module/TLCGetSet.java)."""

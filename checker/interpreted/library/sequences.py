@@ -1,6 +1,6 @@
-"""SequencesExt: from and to sets, searching, changing, prefixes and suffixes, folds, parts and their replacement.
+"""The SequencesExt module: conversions, searching, editing, prefixes, suffixes, folds and subsequences.
 
-A string is a sequence to some of these operators, as to TLC's.
+As in TLC, some of these operators also accept strings.
 """
 
 from __future__ import annotations
@@ -21,7 +21,7 @@ Test = Callable[[Value], Value]
 
 
 def _items(operator: str, value: Value) -> tuple[Value, ...]:
-    """The elements of a sequence."""
+    """Return the elements of a sequence, or fail if the value is not a sequence."""
     return as_sequence(operator, value)[1:]
 
 
@@ -59,7 +59,7 @@ def set_to_all_k_permutations(values: Value) -> Value:
 
 
 class ShortSequences(LazySet):
-    """`SeqOf(S, n)`: the sequences over S of length n at most."""
+    """The lazy set `SeqOf(S, n)`: all sequences over S of length at most n."""
 
     __slots__ = ("base", "most")
 
@@ -103,7 +103,7 @@ def seq_of(values: Value, most: Value) -> Value:
     return ShortSequences(values, _number("SeqOf", most))
 
 
-# --- questions -------------------------------------------------------------------------------------------------------
+# --- queries ---------------------------------------------------------------------------------------------------------
 
 
 def contains(value: Value, item: Value) -> Value:
@@ -136,7 +136,7 @@ def select_last_in_sub_seq(value: Value, low: Value, high: Value, test: Test) ->
 
 
 def _places(operator: str, value: Value, low: Value, high: Value) -> range:
-    """low..high, which must lie within the sequence."""
+    """Return the indices low..high, or fail if they are out of the sequence's bounds."""
     places = range(_number(operator, low), _number(operator, high) + 1)
     size = len(value) - 1
     if places and not 1 <= low <= high <= size:
@@ -153,7 +153,7 @@ def _first(test: Test, places: Iterator[tuple[int, Value]] | enumerate[Value]) -
     return 0
 
 
-# --- sequences that differ a little ----------------------------------------------------------------------------------
+# --- editing ---------------------------------------------------------------------------------------------------------
 
 
 def cons(item: Value, value: Value) -> Value:
@@ -232,7 +232,7 @@ def longest_common_prefix(values: Value) -> Value:
 
 
 def _common(rows: list[Value]) -> int:
-    """How many elements all rows begin with together."""
+    """Return the length of the longest common prefix of the rows."""
     size = 0
     for column in zip(*rows, strict=False):
         if not all(equal(item, column[0]) for item in column[1:]):
@@ -272,7 +272,7 @@ def fold_right_domain(op: Binary, value: Value, base: Value) -> Value:
     return result
 
 
-# --- several sequences, parts, and their replacement -----------------------------------------------------------------
+# --- flattening, zipping and subsequences ----------------------------------------------------------------------------
 
 
 def flatten_seq(values: Value) -> Value:
@@ -329,7 +329,7 @@ def replace_all_sub_seqs(new: Value, old: Value, value: Value) -> Value:
 
 
 def _occurrence(items: tuple[Value, ...], part: tuple[Value, ...], start: int) -> int | None:
-    """The first index from `start` on at which `part` is found."""
+    """Return the first index at or after `start` where `part` occurs in `items`, or None."""
     for place in range(start, len(items) - len(part) + 1):
         if all(equal(x, y) for x, y in zip(items[place : place + len(part)], part, strict=True)):
             return place

@@ -1,4 +1,4 @@
-"""FiniteSets, FiniteSetsExt and Folds: folds, extremes, subsets of one size."""
+"""The FiniteSets, FiniteSetsExt and Folds modules: folds, minimum and maximum, and subsets of a given size."""
 
 from __future__ import annotations
 
@@ -23,7 +23,7 @@ def finite(value: Value) -> Value:
 
 
 def map_then_fold_set(op: Binary, base: Value, f: Unary, choose: Unary, values: Value) -> Value:
-    """`choose` says which element of those that are left comes next; the last one is folded first."""
+    """Map `f` over a set and fold the results. `choose` picks the next element; the last pick is folded first."""
     left = frozenset(iterate(values))
     chosen: list[Value] = []
     while left:
@@ -102,7 +102,7 @@ def minimum(values: Value) -> Value:
 
 
 class SubsetsOfSize(LazySet):
-    """`kSubset(k, S)`."""
+    """The lazy set `kSubset(k, S)`: all subsets of S with exactly k elements."""
 
     __slots__ = ("base", "k")
 
@@ -123,7 +123,7 @@ class SubsetsOfSize(LazySet):
         count = cardinality(self.base)
         if not 0 <= self.k <= count:
             return 0
-        power_size(count, min(self.k, count - self.k))  # which is no less, and tells where there are too many
+        power_size(count, min(self.k, count - self.k))  # fails if this upper bound on the size is too large
         return math.comb(count, self.k)
 
     def describe(self) -> str:

@@ -1,8 +1,8 @@
-"""TLC's binary form of values (tlc2/value/ValueOutputStream.java), for IOSerialize and IODeserialize.
+"""TLC's binary value format (tlc2/value/ValueOutputStream.java), for IOSerialize and IODeserialize.
 
-A value is a byte that says its kind, then its parts. Strings carry their number in TLC's table, which a reader of
-another process ignores. A record, function, set, tuple or string takes the next number of a table of its own as it is
-met, and may be referred to by it later. Model values are numbers there, so that they cannot be exchanged.
+A value is a tag byte followed by its contents. A string carries its index in the writer's intern table, which the
+reader ignores. Records, functions, sets, tuples and strings are numbered in order of appearance, and later values may
+refer back to them by number. Model values cannot be exchanged, because TLC stores only a process-local index.
 """
 
 from __future__ import annotations
@@ -20,8 +20,8 @@ _NO_NUMBER = -1
 _MAX_SHORT = 0x7FFF
 
 
-def written(value: Value) -> bytes:
-    """The bytes of a value."""
+def encode(value: Value) -> bytes:
+    """Encode a value in TLC's binary format."""
     out = bytearray()
     _write(out, value)
     return bytes(out)
@@ -75,7 +75,7 @@ def _write_function(out: bytearray, value: Value) -> None:
 
 
 def read(data: bytes, where: str) -> Value:
-    """The value that `data` begins with; `where` names the file in a message."""
+    """Decode the first value in `data`. `where` names the file in error messages."""
     reader = _Reader(data)
     try:
         return reader.value()
@@ -87,7 +87,7 @@ class _Reader:
     def __init__(self, data: bytes) -> None:
         self.data = data
         self.position = 0
-        self.met: list[Value] = []
+        self.seen: list[Value] = []
 
     def take(self, format_: str) -> int:
         (number,) = struct.unpack_from(">" + format_, self.data, self.position)
@@ -110,16 +110,16 @@ class _Reader:
         if kind == INTERVAL:
             return frozenset(range(self.take("i"), self.take("i") + 1))
         if kind == REFERENCE:
-            return self.met[self.natural()]
-        place = len(self.met)
-        self.met.append(None)
-        self.met[place] = {
+            return self.seen[self.natural()]
+        place = len(self.seen)
+        self.seen.append(None)
+        self.seen[place] = {
             STRING: self.string, RECORD: self.record, SET: self.set, TUPLE: self.tuple, FUNCTION: self.function
         }[kind]()  # fmt: skip
-        return self.met[place]
+        return self.seen[place]
 
     def string(self) -> Value:
-        self.position += 8  # the number in the table of the process that wrote it
+        self.position += 8  # skip the string's index in the writer's intern table
         size = self.take("i")
         self.position += size
         return ranked(self.data[self.position - size : self.position].decode("latin-1"))
@@ -127,11 +127,11 @@ class _Reader:
     def name(self) -> str:
         kind = self.take("B")
         if kind == REFERENCE:
-            return self.met[self.natural()]
-        self.met.append(None)
-        place = len(self.met) - 1
-        self.met[place] = self.string()
-        return self.met[place]
+            return self.seen[self.natural()]
+        self.seen.append(None)
+        place = len(self.seen) - 1
+        self.seen[place] = self.string()
+        return self.seen[place]
 
     def record(self) -> Value:
         return record({self.name(): self.value() for _ in range(abs(self.take("i")))})

@@ -1,4 +1,4 @@
-"""TLC and TLCExt, as far as they are functions of values; `registers` has what depends on the run."""
+"""The operators of TLC and TLCExt that need no run state. The others are in `registers`."""
 
 from __future__ import annotations
 
@@ -26,19 +26,19 @@ from ..runtime import FAILURES, as_function, as_sequence, equal, pairs_of, truth
 
 
 class AssertionViolated(EvaluationError):
-    """TLC's Assert was FALSE."""
+    """Raised when the condition of TLC's Assert is not TRUE."""
 
     kind = "assert"
     exit_code = 14
 
 
 def single(key: Value, item: Value) -> Value:
-    """`key :> item`."""
+    """Return the one-point function `key :> item`."""
     return (domain_of(frozenset((key,))), item)
 
 
 def merge(a: Value, b: Value) -> Value:
-    """`a @@ b`: the left function wins."""
+    """Return `a @@ b`. Where the domains overlap, `a` wins."""
     return function({**dict(pairs_of(b)), **dict(pairs_of(a))})
 
 
@@ -48,7 +48,7 @@ def permutations(values: Value) -> Value:
 
 
 def sort_sequence(value: Value, before: Callable[[Value, Value], Value]) -> Value:
-    """Insertion, as in TLC: what a comparison does that is no strict order depends on it."""
+    """Sort by insertion, as TLC does. The algorithm matters when `before` is not a strict order."""
     result: list[Value] = []
     for item in as_sequence("SortSeq", spelled(value))[1:]:
         place = len(result)
@@ -59,7 +59,7 @@ def sort_sequence(value: Value, before: Callable[[Value, Value], Value]) -> Valu
 
 
 def evaluated(value: Value) -> Value:
-    """TLCEval and the like: nothing about the value stays unevaluated, where that is possible."""
+    """Expand a lazy function or a finite lazy set, for TLCEval and similar operators."""
     if isinstance(value, LazySet) and is_finite(value):
         return as_frozenset(value)
     return expanded(value)
@@ -76,7 +76,7 @@ def model_value_of(name: Value) -> Value:
 
 
 def assert_equal(a: Value, b: Value) -> Value:
-    """TLCExt's AssertEq: like `=`, and reports a difference."""
+    """Compare like `=`, and print both values if they differ (TLCExt's AssertEq)."""
     if not equal(a, b):
         print(f"AssertEq: {show(a)} is not equal to {show(b)}", file=sys.stderr)
         return FALSE
@@ -84,7 +84,10 @@ def assert_equal(a: Value, b: Value) -> Value:
 
 
 def fails(compute: Callable[[], Value]) -> Value:
-    """TLCExt's AssertError: whether an evaluation fails. TLC compares the message too; ours have other words."""
+    """Return TRUE if the evaluation fails (TLCExt's AssertError).
+
+    TLC also compares the error message. Comitia does not, because its messages are worded differently.
+    """
     try:
         compute()
     except (EvaluationError, RecursionError, *FAILURES):
@@ -108,12 +111,12 @@ def java_time() -> Value:
 
 
 def done(_value: Value) -> Value:
-    """TLCDefer: what is put off until the step is taken has been done by now."""
+    """Return TRUE for TLCDefer, whose argument has already been evaluated."""
     return TRUE
 
 
 def fingerprint(value: Value) -> Value:
-    """TLCFP: 32 bits that tell values apart, not those of TLC, which differ from run to run."""
+    """Return a 32-bit hash of a value (TLCFP). It does not match TLC's, which varies between runs."""
     import hashlib
 
     digest = hashlib.blake2b(show(value).encode(), digest_size=4).digest()
@@ -121,7 +124,7 @@ def fingerprint(value: Value) -> Value:
 
 
 def to_trace(counterexample: Value) -> Value:
-    """The states of a CounterExample, in order."""
+    """Return the states of a CounterExample value as a sequence."""
     pairs = dict(pairs_of(counterexample))
     if "state" not in pairs or "action" not in pairs:
         raise EvaluationError(

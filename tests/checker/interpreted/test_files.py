@@ -6,7 +6,7 @@ from pathlib import Path
 
 import pytest
 from comitia.checker.interpreted.library import streams
-from comitia.checker.interpreted.library.files import EXEC_VARIABLE, Files, filled
+from comitia.checker.interpreted.library.files import EXEC_VARIABLE, Files, java_format
 from comitia.checker.interpreted.library.json_text import text_of, value_of
 from comitia.checker.result import CheckResult, Verdict
 from comitia.model.diagnostics import EvaluationError
@@ -131,9 +131,9 @@ def test_csv(tmp_path: Path) -> None:
 
 
 def test_templates() -> None:
-    assert filled("%2$s-%s-%s-%%", ["a", "b"]) == "b-a-b-%"
+    assert java_format("%2$s-%s-%s-%%", ["a", "b"]) == "b-a-b-%"
     with pytest.raises(EvaluationError, match="no value for %s"):
-        filled("%s", [])
+        java_format("%s", [])
 
 
 def test_binary_form() -> None:
@@ -143,7 +143,7 @@ def test_binary_form() -> None:
         record({"a": 1, "b": record({"a": 2})}),
         function({0: "x", 5: "y"}),
     ]
-    assert [streams.read(streams.written(value), "file") for value in values] == values
+    assert [streams.read(streams.encode(value), "file") for value in values] == values
 
 
 def test_binary_form_of_tlc() -> None:
@@ -160,7 +160,7 @@ def test_what_is_no_binary_form() -> None:
     with pytest.raises(EvaluationError, match="no value that TLC wrote"):
         streams.read(b"\x63", "file")
     with pytest.raises(EvaluationError, match="no model values"):
-        streams.written(model_value("mv"))
+        streams.encode(model_value("mv"))
 
 
 def test_serialized_text(tmp_path: Path) -> None:
