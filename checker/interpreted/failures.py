@@ -59,7 +59,7 @@ def _with_location(error: SpecError, program: Program) -> SpecError:
     calls = program.calls(error.__traceback__)
     error.notes += [(f"in the call `{span.brief()}`", span) for span in calls[:MAX_CALLS]]
     if len(calls) > MAX_CALLS:
-        error.notes.append((f"{len(calls) - MAX_CALLS} more calls led there", None))
+        error.notes.append((f"{len(calls) - MAX_CALLS} outer calls are not shown", None))
     return error.located(program.locate(error.__traceback__))
 
 

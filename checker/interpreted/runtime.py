@@ -111,7 +111,7 @@ def equal(a: Value, b: Value) -> bool:
 def _integer(symbol: str, value: Value) -> int:
     if type(value) is not int:
         raise EvaluationError(
-            f"`{symbol}` needs integers, and {brief(value)} is none", expected="an integer", got=kind_of(value)
+            f"`{symbol}` needs integers, not {brief(value)}", expected="an integer", got=kind_of(value)
         )
     return value
 
@@ -163,7 +163,7 @@ def power(a: Value, b: Value) -> int:
 def _compared(value: Value) -> int:
     if type(value) is not int:
         raise EvaluationError(
-            f"only integers are less or greater, and {brief(value)} is none", expected="an integer", got=kind_of(value)
+            f"only integers can be ordered, not {brief(value)}", expected="an integer", got=kind_of(value)
         )
     return value
 
@@ -223,7 +223,7 @@ def absent_index(argument: Value, value: Value) -> None:
     """Handle an EXCEPT key outside a sequence's domain: TLC requires an integer."""
     if type(argument) is not int:
         raise EvaluationError(
-            f"EXCEPT at {brief(argument)}, which is no index of the sequence {brief(value)}",
+            f"EXCEPT at {brief(argument)}, which is not an index of the sequence {brief(value)}",
             expected="an integer",
             got=kind_of(argument),
         )
@@ -442,7 +442,7 @@ def as_sequence(operator: str, value: Value) -> Value:
     if type(value) is not tuple or not value[0].is_sequence:
         hint = "Cardinality counts the elements of a set" if operator == "Len" and is_set(value) else None
         raise EvaluationError(
-            f"{operator} needs a sequence, and {brief(value)} is none",
+            f"{operator} needs a sequence, not {brief(value)}",
             expected="a sequence",
             got=kind_of(value),
             hint=hint,

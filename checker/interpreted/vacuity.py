@@ -67,7 +67,7 @@ def implications(problem: Problem) -> list[Implication]:
 def missing_arguments(coverage: Coverage) -> list[str]:
     """Return a warning for each EXCEPT whose key was outside the domain, which usually means a misspelt field."""
     return [
-        f"EXCEPT changed nothing, since there is no such field or argument: {_text(point.node)}"
+        f"EXCEPT had no effect, because there is no such field or argument: {_text(point.node)}"
         for point in sorted(coverage.points.values(), key=place_of)
         if isinstance(point.node, ir.Update) and coverage.true(point)
     ]
@@ -92,7 +92,11 @@ def vacuity_warnings(search: Search, found: Sequence[Implication]) -> list[str]:
         *_untyped(program),
     ]
     more = len(warnings) - MAX_WARNINGS
-    return warnings if more <= 1 else [*warnings[:MAX_WARNINGS], f"{more} more things of this kind; --coverage shows all"]
+    return (
+        warnings
+        if more <= 1
+        else [*warnings[:MAX_WARNINGS], f"{more} more warnings of this kind; --coverage shows all"]
+    )
 
 
 # --- actions ---------------------------------------------------------------------------------------------------------
@@ -113,7 +117,7 @@ def _disabled_actions(program: Program, coverage: Coverage, never: set[str]) -> 
             were = "was" if len(points) == 1 else "were"
             yield f"{what} was never enabled: {_quoted(coverage, points)} {were} never TRUE"
         else:
-            yield f"{what} was never enabled: there was nothing to choose its variables from"
+            yield f"{what} was never enabled: the sets that it chooses from were always empty"
 
 
 def _changeless_actions(program: Program, coverage: Coverage, never: set[str]) -> Iterator[str]:
@@ -262,17 +266,17 @@ def _equal_invariants(problem: Problem) -> Iterator[str]:
     for invariant in problem.invariants:
         first = names.setdefault(id(_meaning(problem, invariant)), invariant.name)
         if first != invariant.name:
-            yield f"the invariants {first} and {invariant.name} are one and the same"
+            yield f"the invariants {first} and {invariant.name} are identical"
 
 
 def _implied_invariants(program: Program) -> Iterator[str]:
     for implied in implied_by_types(program):
         name, sources = implied.invariant.name, " and ".join(implied.sources)
         if implied.is_whole:
-            yield f"the invariant {name} holds in every state of the types of {sources}, reachable or not"
+            yield f"the invariant {name} holds in every state allowed by {sources}, reachable or not"
         else:
             for part in implied.parts:
-                yield f"in the invariant {name}, {_text(part)} holds in every state of the types of {sources}"
+                yield f"in the invariant {name}, {_text(part)} holds in every state allowed by {sources}"
 
 
 def _untyped(program: Program) -> Iterator[str]:

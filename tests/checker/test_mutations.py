@@ -200,8 +200,8 @@ def test_a_changed_model_is_checked_or_refused(seed: int, tmp_path: Path, mutant
 
 EXTREMES = {
     "number": ("9" * 5000, "this number is too long"),
-    "power": ("2 ^ 20000 + {}", "`+` needs integers, and {} is none"),
-    "binary": ("\\b" + "1" * 20000 + " + {}", "`+` needs integers, and {} is none"),
+    "power": ("2 ^ 20000 + {}", "`+` needs integers, not {}"),
+    "binary": ("\\b" + "1" * 20000 + " + {}", "`+` needs integers, not {}"),
     "large": ("(2 ^ 20000)[1]", f"{2**20000 // 10**5862}… is applied to 1: it is not a function"),
     "sum": (" + ".join(["x"] * 1001), "expressions are nested more than 1,000 deep"),
     "long sum": (" + ".join(["x"] * 9000), "expressions are nested more than 1,000 deep"),

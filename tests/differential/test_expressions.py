@@ -97,7 +97,7 @@ def value_of(program: Program, body: object) -> str:
     failures = (SpecError, RecursionError) if program.checked else (SpecError, RecursionError, *FAILURES)
     try:
         # TLC brings a value that it prints into normal form, which a set of incomparable elements has not.
-        return normalise(values.show(InternTable().examined(program.evaluate(body))))
+        return normalise(values.show(InternTable().normalised(program.evaluate(body))))
     except failures:
         return "error"
     except (AssertionError, SyntaxError, NameError, *FAILURES) as bug:

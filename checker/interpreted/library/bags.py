@@ -37,7 +37,7 @@ def _function(operator: str, value: Value) -> Value:
 
 def _no_bag(operator: str, value: Value) -> EvaluationError:
     return EvaluationError(
-        f"{operator} needs a bag, and {brief(value)} is none",
+        f"{operator} needs a bag, not {brief(value)}",
         expected="a function to positive integers",
         got=kind_of(value),
     )
@@ -52,7 +52,7 @@ def _count(element: Value, bag: Value) -> int | None:
     count = as_function(bag)[domain[element]]
     if type(count) is not int:
         raise EvaluationError(
-            f"a bag has numbers of copies, and {brief(count)} is none", expected="an integer", got=kind_of(count)
+            f"the counts of a bag must be integers, not {brief(count)}", expected="an integer", got=kind_of(count)
         )
     return count
 
@@ -162,9 +162,7 @@ def _integer_counts(operator: str, bag: Value) -> dict[int, int]:
     counts = _counts(operator, bag, least=1)
     for element in counts:
         if type(element) is not int:
-            raise EvaluationError(
-                f"{operator} needs a bag of integers, and {brief(element)} is none", got=kind_of(element)
-            )
+            raise EvaluationError(f"{operator} needs a bag of integers, not {brief(element)}", got=kind_of(element))
     return counts
 
 

@@ -26,7 +26,7 @@ _PLACEHOLDER = re.compile(r"%(?:(\d+)\$)?s|%%|%n")
 
 def _text(operator: str, value: Value) -> str:
     if type(value) is not str:
-        raise EvaluationError(f"{operator} needs a string, and {brief(value)} is none", got=kind_of(value))
+        raise EvaluationError(f"{operator} needs a string, not {brief(value)}", got=kind_of(value))
     return value
 
 

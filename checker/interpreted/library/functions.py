@@ -26,7 +26,7 @@ def is_injective(value: Value) -> Value:
         value = expanded(value)
         if type(value) is not tuple:
             raise EvaluationError(
-                f"IsInjective needs a function, and {brief(value)} is none", expected="a function", got=kind_of(value)
+                f"IsInjective needs a function, not {brief(value)}", expected="a function", got=kind_of(value)
             )
         values = value[1:]
     for position, item in enumerate(values):
@@ -60,7 +60,7 @@ def fold_function(op: Binary, base: Value, value: Value) -> Value:
 def _require_function(operator: str, value: Value) -> None:
     if type(expanded(value)) is not tuple:
         raise EvaluationError(
-            f"{operator} needs a function, and {brief(value)} is none", expected="a function", got=kind_of(value)
+            f"{operator} needs a function, not {brief(value)}", expected="a function", got=kind_of(value)
         )
 
 

@@ -34,7 +34,7 @@ def _parts(operator: str, graph: Value) -> tuple[frozenset[Value], frozenset[Val
     fields = dict(pairs_of(graph)) if is_function(graph) else {}
     if not is_set(fields.get("node")) or not is_set(fields.get("edge")):
         raise EvaluationError(
-            f"{operator} needs a graph, and {brief(graph)} is none",
+            f"{operator} needs a graph, not {brief(graph)}",
             expected="a record of two sets, node and edge",
             got=kind_of(graph),
         )
@@ -119,7 +119,7 @@ def warshall(relation: Value) -> Value:
     for pair in iterate(relation):
         found = _of_pair(pair)
         if found is None:
-            raise EvaluationError(f"Warshall needs a set of pairs, and {brief(pair)} is none", got=kind_of(pair))
+            raise EvaluationError(f"Warshall needs a set of pairs, not {brief(pair)}", got=kind_of(pair))
         arcs.setdefault(found[0], []).append(found[1])
         arcs.setdefault(found[1], [])
     return frozenset(sequence((m, n)) for m, targets in _after_a_step(arcs).items() for n in targets)
@@ -229,7 +229,9 @@ def causal_order(
         owner, known = node(entry), clock(entry)
         time = apply(known, owner)
         if type(time) is not int:
-            raise EvaluationError(f"the clock {brief(known)} has no number", expected="an integer", got=kind_of(time))
+            raise EvaluationError(
+                f"non-integer time in the clock {brief(known)}", expected="an integer", got=kind_of(time)
+            )
         logs.setdefault(owner, []).append((time, known, entry))
     for entries in logs.values():
         entries.sort(key=lambda one: one[0])

@@ -81,7 +81,7 @@ def _truncate(text: str) -> int:
 
 
 def _no_number(name: str) -> None:
-    raise json.JSONDecodeError(f"{name} is no number", name, 0)
+    raise json.JSONDecodeError(f"{name} is not a number", name, 0)
 
 
 def _value(data: Any, where: str) -> Value:
@@ -95,4 +95,4 @@ def _value(data: Any, where: str) -> Value:
         return sequence(_value(item, where) for item in data)
     if isinstance(data, dict):
         return function({ranked(key): _value(item, where) for key, item in data.items()})
-    raise EvaluationError(f"{where} holds {json.dumps(data)}, which is no TLA+ value")
+    raise EvaluationError(f"{where} holds {json.dumps(data)}, which is not a TLA+ value")

@@ -59,7 +59,9 @@ def reduced(fraction: Value) -> Value:
     numerator, denominator = apply(fraction, "num"), apply(fraction, "den")
     for part in (numerator, denominator):
         if type(part) is not int:
-            raise EvaluationError(f"the fraction {brief(fraction)} is not of integers", got=kind_of(part))
+            raise EvaluationError(
+                f"the fraction {brief(fraction)} has a part that is not an integer", got=kind_of(part)
+            )
     common = math.gcd(numerator, denominator) or 1
     return record({"num": numerator // common, "den": denominator // common})
 
@@ -76,7 +78,7 @@ def chi_square(expected: Value, actual: Value, alpha: Value) -> Value:
     except ValueError:
         level = 0.0
     if len(wanted) != len(found) or len(wanted) < 2 or 0 in wanted:
-        raise EvaluationError("ChiSquare needs two functions of one size, the first to positive numbers")
+        raise EvaluationError("ChiSquare needs two functions of equal size (2 or more), with positive expected counts")
     if not 0 < level <= 0.5:
         raise EvaluationError(f"ChiSquare at the level {brief(alpha)}", expected='a string such as "0.05", 0.5 at most')
     scale = sum(found) / sum(wanted)

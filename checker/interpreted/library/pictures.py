@@ -16,7 +16,7 @@ def element_text(element: Value) -> Value:
     fields = dict(pairs_of(element))
     for name in ("name", "attrs", "children", "innerText"):
         if name not in fields:
-            raise EvaluationError(f"{brief(element)} is no element of SVG: it has no field {name}")
+            raise EvaluationError(f"{brief(element)} is not an SVG element: it has no field {name}")
     attributes = "".join(f" {_text(key).replace('_', '-')}='{_text(item)}'" for key, item in pairs_of(fields["attrs"]))
     within = _text(fields["innerText"]).replace("<<", "&lt;&lt;").replace(">>", "&gt;&gt;")
     children = "".join(map(element_text, _children(fields["children"])))
@@ -37,13 +37,13 @@ def _children(value: Value) -> tuple[Value, ...]:
 
 def _text(value: Value) -> str:
     if type(value) is not str:
-        raise EvaluationError(f"an element of SVG holds {brief(value)}", expected="a string", got=kind_of(value))
+        raise EvaluationError(f"an SVG element contains {brief(value)}", expected="a string", got=kind_of(value))
     return value
 
 
 def _number(value: Value) -> int:
     if type(value) is not int:
-        raise EvaluationError(f"a place in a picture is {brief(value)}", expected="an integer", got=kind_of(value))
+        raise EvaluationError(f"an SVG coordinate is {brief(value)}", expected="an integer", got=kind_of(value))
     return value
 
 

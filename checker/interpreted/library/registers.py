@@ -212,7 +212,9 @@ class Registers:
 
     def _current(self) -> Run:
         if self.run is None:
-            raise EvaluationError("TLCGet of a figure before there is a run", hint="an ASSUME is evaluated before it")
+            raise EvaluationError(
+                "TLCGet has no statistics before the search starts", hint="assumptions are evaluated before the search"
+            )
         return self.run
 
     def _distinct(self) -> int:

@@ -27,7 +27,7 @@ def _items(operator: str, value: Value) -> tuple[Value, ...]:
 
 def _number(operator: str, value: Value) -> int:
     if type(value) is not int:
-        raise EvaluationError(f"{operator} needs a position, and {brief(value)} is none", expected="an integer")
+        raise EvaluationError(f"{operator} needs a position, not {brief(value)}", expected="an integer")
     return value
 
 

@@ -57,7 +57,7 @@ def _integers(operator: str, values: Value) -> list[int]:
     for value in found:
         if type(value) is not int:
             raise EvaluationError(
-                f"{operator} needs integers, and {brief(value)} is none", expected="integers", got=kind_of(value)
+                f"{operator} needs integers, not {brief(value)}", expected="integers", got=kind_of(value)
             )
     return found
 

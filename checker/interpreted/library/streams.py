@@ -80,7 +80,7 @@ def read(data: bytes, where: str) -> Value:
     try:
         return reader.value()
     except (struct.error, IndexError, KeyError) as error:
-        raise EvaluationError(f"{where} holds no value that TLC wrote") from error
+        raise EvaluationError(f"{where} holds no value in TLC's binary format") from error
 
 
 class _Reader:

@@ -128,7 +128,7 @@ def to_trace(counterexample: Value) -> Value:
     pairs = dict(pairs_of(counterexample))
     if "state" not in pairs or "action" not in pairs:
         raise EvaluationError(
-            f"ToTrace needs a counterexample, and {brief(counterexample)} is none",
+            f"ToTrace needs a counterexample, not {brief(counterexample)}",
             expected="the value of CounterExample",
         )
     states = {as_function(pair)[1]: pair[2] for pair in ordered(pairs["state"])}

@@ -26,4 +26,4 @@ def test_of_many_calls_the_innermost_are_told(tmp_path: Path, engine: Engine) ->
     body = f"VARIABLE x\nF0(a) == CHOOSE e \\in {{}} : a\n{definitions}\nInit == x = 1\nNext == x' = F19(x = 1)"
     error = engine.check(problem_of(tmp_path, body, "INIT Init NEXT Next")).error
     assert error is not None
-    assert [note for note, _ in error.notes][::8] == ["in the call `F0(a)`", "12 more calls led there"]
+    assert [note for note, _ in error.notes][::8] == ["in the call `F0(a)`", "12 outer calls are not shown"]

@@ -157,7 +157,7 @@ def test_binary_form_of_tlc() -> None:
 
 
 def test_what_is_no_binary_form() -> None:
-    with pytest.raises(EvaluationError, match="no value that TLC wrote"):
+    with pytest.raises(EvaluationError, match="no value in TLC's binary format"):
         streams.read(b"\x63", "file")
     with pytest.raises(EvaluationError, match="no model values"):
         streams.encode(model_value("mv"))

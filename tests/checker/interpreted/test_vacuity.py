@@ -56,7 +56,7 @@ def warnings(folder: Path, invariants: str = "", options: Options | None = None)
 def test_actions_and_their_conjuncts(tmp_path: Path) -> None:
     assert warnings(tmp_path) == [
         "the action Jump (Vacuous.tla:8:1) is switched off: `Fast` (Vacuous.tla:8:9) is FALSE",
-        "the action Receive (Vacuous.tla:9:1) was never enabled: there was nothing to choose its variables from",
+        "the action Receive (Vacuous.tla:9:1) was never enabled: the sets that it chooses from were always empty",
         "the action Blocked (Vacuous.tla:10:1) was never enabled: `x > Limit` (Vacuous.tla:10:21) was never TRUE",
         "in the action Partly, `x = 2` (Vacuous.tla:13:17) was never TRUE",
         "in the action Branch, `x = 7` (Vacuous.tla:15:56) was never TRUE",
@@ -102,7 +102,7 @@ def test_coverage_and_why_say_the_same(tmp_path: Path) -> None:
         ("Switched", []),
         ("Bounded", ["the invariant Bounded depends on no variable"]),
         ("Half", ["in the invariant Half, `Limit > 0` (Vacuous.tla:23:9) depends on no variable"]),
-        ("TypeOK Same", ["the invariants TypeOK and Same are one and the same"]),
+        ("TypeOK Same", ["the invariants TypeOK and Same are identical"]),
     ],
 )
 def test_invariants(tmp_path: Path, invariants: str, expected: list[str]) -> None:
@@ -135,7 +135,7 @@ Again == x \\in 0..Limit
         (
             3,
             "TypeOK",
-            ["in the invariant TypeOK, `x >= 0` (Typed.tla:8:14) holds in every state of the types of TypeOK"],
+            ["in the invariant TypeOK, `x >= 0` (Typed.tla:8:14) holds in every state allowed by TypeOK"],
         ),
         (3, "Says NoValue", []),
         (3, "Follows FromBoth", []),
@@ -144,7 +144,7 @@ Again == x \\in 0..Limit
         (
             3,
             "Again TypesOfSets FromBoth",
-            ["the invariant FromBoth holds in every state of the types of TypesOfSets and Again, reachable or not"],
+            ["the invariant FromBoth holds in every state allowed by TypesOfSets and Again, reachable or not"],
         ),
         (
             3,
@@ -172,7 +172,7 @@ def test_no_more_than_a_screen(tmp_path: Path) -> None:
         "Inc \\/ Jump", " \\/ ".join(["Inc", *(f"A{i}" for i in range(30)), "Jump"])
     )
     found = check(problem(tmp_path, CONFIG, module)).warnings
-    assert len(found) == 21 and found[-1] == "15 more things of this kind; --coverage shows all"
+    assert len(found) == 21 and found[-1] == "15 more warnings of this kind; --coverage shows all"
 
 
 def test_a_larger_definition_is_looked_into(tmp_path: Path) -> None:
@@ -241,8 +241,8 @@ def test_an_except_that_finds_no_field_or_argument(tmp_path: Path, engine: Engin
     posed = problem(tmp_path, "INIT Init NEXT Next", MISSPELT)
     result = engine.check(posed, Limits(), None, Options())
     assert [warning.replace(f"{tmp_path}/", "") for warning in result.warnings] == [
-        "EXCEPT changed nothing, since there is no such field or argument: `!.trys = @ + 1` (Misspelt.tla:5:30)",
-        "EXCEPT changed nothing, since there is no such field or argument: `![p] = TRUE` (Misspelt.tla:5:82)",
+        "EXCEPT had no effect, because there is no such field or argument: `!.trys = @ + 1` (Misspelt.tla:5:30)",
+        "EXCEPT had no effect, because there is no such field or argument: `![p] = TRUE` (Misspelt.tla:5:82)",
     ]
 
 
@@ -276,7 +276,7 @@ def test_why_an_action_is_disabled(tmp_path: Path, engine: Engine) -> None:
     result = engine.check(posed, Limits(), None, Options())
     assert [warning.replace(f"{tmp_path}/", "") for warning in result.warnings] == [
         "the action Again (Guards.tla:10:1) was never enabled: `Below(x, Most)` (Guards.tla:10:25) was never TRUE",
-        "the action Both (Guards.tla:11:1) was never enabled: there was nothing to choose its variables from",
+        "the action Both (Guards.tla:11:1) was never enabled: the sets that it chooses from were always empty",
         "the action Late (Guards.tla:12:1) was never enabled: `i > 7` (Guards.tla:9:23) was never TRUE",
     ]
 

@@ -56,7 +56,7 @@ def not_of_their_type(texts: list[str], extends: str, folder: Path) -> list[str]
         body = module.definitions[f"E{number}"].body
         try:
             # Normalise the value. One that cannot be normalised is an error wherever it is compared, stored or printed.
-            value = InternTable().examined(Program(problem).evaluate(body))
+            value = InternTable().normalised(Program(problem).evaluate(body))
         except (SpecError, RecursionError, *FAILURES):
             continue
         t = types.type_of_state_function(body)
