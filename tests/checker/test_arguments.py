@@ -1,4 +1,4 @@
-"""The arguments of actions in a counterexample, from both engines and as TLC 2026.12 prints them."""
+"""Both engines show the arguments of the actions in a counterexample, as TLC 2026.12 does."""
 
 from __future__ import annotations
 
@@ -58,7 +58,7 @@ def test_the_step_that_closes_a_loop_has_its_arguments(tmp_path: Path) -> None:
     assert "by Move(" in last.plain
 
 
-def test_what_next_prints_is_not_printed_again(tmp_path: Path, capfd: pytest.CaptureFixture[str]) -> None:
+def test_an_impure_next_is_not_evaluated_again(tmp_path: Path, capfd: pytest.CaptureFixture[str]) -> None:
     text = MODULE.replace("balance[from] > 0", 'balance[from] > 0 /\\ PrintT("once")')
     result = checked(tmp_path, "interpreted", text, invariants=('balance["b"] < 2',))
     assert calls(result) == ["Move()"]
@@ -66,7 +66,7 @@ def test_what_next_prints_is_not_printed_again(tmp_path: Path, capfd: pytest.Cap
 
 
 def test_the_report_has_the_arguments() -> None:
-    """Where an argument is constant, TLC prints the same: `<Promise(a1,1) line 112 …>`."""
+    """For constant arguments, TLC prints the same values: `<Promise(a1,1) line 112 …>`."""
     run = CliRunner().invoke(main, ["check", "paxos/without-adopt-vote", "--engine", "interpreted", "--json", "-"])
     meta = [state["#meta"] for state in json.loads(run.stdout)["trace"]["states"]]
     found = [f"{one['action']}({','.join(map(str, one['arguments'].values()))})" for one in meta[1:]]

@@ -1,4 +1,4 @@
-"""The command line: targets, exit codes, what goes to which stream, the JSON contract."""
+"""The command line: targets, exit codes, use of stdout and stderr, and the JSON format."""
 
 from __future__ import annotations
 
@@ -54,7 +54,7 @@ def run(*arguments: str) -> Result:
     return CliRunner().invoke(main, list(arguments), catch_exceptions=False)
 
 
-def test_an_output_that_lacks_a_character_gets_an_escape_that_json_reads(folder: Path) -> None:
+def test_unencodable_characters_become_json_escapes(folder: Path) -> None:
     (folder / "Counter.tla").write_text(COUNTER.replace("y = {}", 'y = {"漢"}'), encoding="utf-8")
     configure(folder, "INVARIANT Small")
     code = "import sys; from comitia.checker.start import main; sys.argv[0] = 'comitia'; main()"
@@ -110,7 +110,7 @@ def test_the_counterexample_is_readable(folder: Path) -> None:
     assert "     y  + 0" in lines
 
 
-def test_json_on_standard_output_is_alone_there(folder: Path) -> None:
+def test_json_on_stdout_is_not_mixed_with_the_report(folder: Path) -> None:
     configure(folder, "INVARIANT Small")
     result = run("check", "Counter.tla", "--json", "-")
     report = json.loads(result.stdout)
@@ -150,7 +150,7 @@ def test_another_configuration(folder: Path) -> None:
     assert json.loads(result.stdout)["distinct"] == 3
 
 
-def test_the_ending_of_a_module_may_be_left_out(folder: Path) -> None:
+def test_the_tla_extension_is_optional(folder: Path) -> None:
     assert run("check", "Counter").exit_code == 0
 
 
@@ -171,8 +171,8 @@ def test_unknown_targets(folder: Path) -> None:
     assert "expected: a file Counter.cfg" in run("check", "Counter.tla").stderr
 
 
-def test_an_interrupt_reports_the_figures_so_far(folder: Path) -> None:
-    """Standard error is a terminal, so that its progress line tells when the search is under way."""
+def test_an_interrupt_reports_the_statistics_so_far(folder: Path) -> None:
+    """Standard error is a terminal here, so the progress line shows when the search has started."""
     configure(folder, limit=10_000_000)
     terminal, inside = pty.openpty()
     process = subprocess.Popen(
@@ -192,7 +192,7 @@ def test_an_interrupt_reports_the_figures_so_far(folder: Path) -> None:
     os.close(terminal)
 
 
-def test_an_interrupt_while_the_command_is_loaded_is_no_traceback() -> None:
+def test_an_interrupt_during_start_up_prints_no_traceback() -> None:
     code = """
 import importlib.abc, os, signal, sys
 from comitia.checker import start
@@ -209,7 +209,7 @@ start.main()
     assert (done.returncode, done.stdout, done.stderr) == (130, "", "")
 
 
-def test_a_closed_pipe_is_no_traceback(folder: Path) -> None:
+def test_a_closed_pipe_prints_no_traceback(folder: Path) -> None:
     configure(folder, "INVARIANT Small")
     reader, writer = os.pipe()
     os.close(reader)
@@ -271,7 +271,7 @@ def test_the_path_of_a_former_configuration_names_its_model(module: str, config:
     assert (target.module, target.config, target.settings) == (model.module, model.config, model.settings)
 
 
-def test_a_model_that_violates_something_is_checked_for_that_alone() -> None:
+def test_a_model_with_an_expected_violation_checks_only_that_property() -> None:
     problem = load_problem(find_target("raft/witness-removal"))
     assert ([one.name for one in problem.invariants], len(problem.action_properties)) == ([], 1)
 
@@ -284,7 +284,7 @@ def test_a_misspelt_model_is_recognised(monkeypatch: pytest.MonkeyPatch) -> None
     assert caught.value.hint == "did you mean `raft/small`?"
 
 
-# --- the rest --------------------------------------------------------------------------------------------------------
+# --- other commands --------------------------------------------------------------------------------------------------
 
 
 def test_help_and_version() -> None:
@@ -294,7 +294,7 @@ def test_help_and_version() -> None:
     assert run("--version").stdout.startswith("comitia, version ")
 
 
-def test_tlc_beside_comitia(folder: Path) -> None:
+def test_the_tlc_command_compares_both_checkers(folder: Path) -> None:
     result = run("tlc", "Counter.tla")
     if "not installed" in result.stderr:
         pytest.skip("TLC is not installed")

@@ -1,4 +1,4 @@
-"""What a configuration may say beyond names and values, in both engines; the figures are those of TLC of April 2026."""
+"""Operator tables, _POSSIBLE and embedded configurations. The expected counts come from TLC of April 2026."""
 
 from __future__ import annotations
 
@@ -74,7 +74,7 @@ def check(folder: Path, engine: str, config: str, module: str = REACHED) -> Chec
     return run_check(find_target(write(folder, module, config)), Request(engine))
 
 
-def test_operators_given_line_by_line(tmp_path: Path, engine: str) -> None:
+def test_operators_defined_by_a_table(tmp_path: Path, engine: str) -> None:
     result = check(tmp_path, engine, OPERATORS_CONFIG, OPERATORS)
     assert (result.verdict, result.warnings) == (Verdict.PASS, ())
     assert (result.stats.generated, result.stats.distinct, result.stats.depth) == (28, 9, 4)
@@ -90,7 +90,7 @@ def test_operators_given_line_by_line(tmp_path: Path, engine: str) -> None:
         ("_POSSIBLE AtThree POSTCONDITIONS Holds Fails", Verdict.ASSUMPTION, "Fails", 16),
     ],
 )
-def test_what_has_to_be_possible(
+def test_possible_predicates(
     tmp_path: Path, config: str, verdict: Verdict, violated: str | None, generated: int
 ) -> None:
     result = check(tmp_path, "interpreted", f"SPECIFICATION Spec {config}")
@@ -131,7 +131,7 @@ def test_the_counts_of_possible_are_a_named_register(tmp_path: Path, engine: str
     assert (result.verdict, result.possible) == (Verdict.PASS, (("Even", True), ("Wraps", True)))
 
 
-def test_the_report_on_what_is_not_possible(tmp_path: Path) -> None:
+def test_the_report_names_predicates_that_were_never_true(tmp_path: Path) -> None:
     file = write(tmp_path, REACHED, "SPECIFICATION Spec _POSSIBLE AtThree Jumps")
     result = CliRunner().invoke(main, ["check", file, "--json", str(tmp_path / "out.json")], catch_exceptions=False)
     assert result.exit_code == 10
@@ -141,7 +141,7 @@ def test_the_report_on_what_is_not_possible(tmp_path: Path) -> None:
     assert report["possible"] == {"AtThree": True, "Jumps": False}
 
 
-def test_a_configuration_in_the_file_of_the_module(tmp_path: Path) -> None:
+def test_a_configuration_embedded_in_the_module_file(tmp_path: Path) -> None:
     section = "---- CONFIG Reached ----\nSPECIFICATION Spec\nINVARIANT Small\n====\n"
     file = tmp_path / "Reached.tla"
     file.write_text(section + REACHED)

@@ -1,8 +1,8 @@
-"""What `comitia` says of bad input, word for word: tests/testdata/diagnostics, each case one file (see `archive`).
+"""Golden tests of error messages. Each file in tests/testdata/diagnostics is one case (see `archive`).
 
-A case holds the files of a wrong model, the command, and what `--regenerate` writes: our exit code and standard error
-(`expected`), and TLC's exit code (`tlc`), which is asked for where a case does not have it yet. Where the two codes
-differ, the heading of the case says why.
+A case holds a faulty model, the command, our exit code and standard error (`expected`), and TLC's exit code (`tlc`).
+`--regenerate` rewrites `expected`, and runs TLC if `tlc` is missing. If the two exit codes differ, the heading of the
+case must say why.
 """
 
 from __future__ import annotations
@@ -24,9 +24,9 @@ MIN_CASES = 150
 MAX_LINES, MAX_COLUMNS = 24, 260
 EXPECTED, TLC = "expected", "tlc"
 CONFIG_ERROR, GENERAL_ERROR = "exit code 151", "exit code 255"
-"""TLC has a code for a configuration that does not fit its module; one that it cannot read has no code of its own."""
+"""TLC exits with 151 if a configuration does not match its module, and with the general 255 if it cannot parse it."""
 DIFFERS = "TLC differs: "
-"""What begins the reason, in a heading, why our exit code is not TLC's."""
+"""In a case's heading, this prefix introduces the reason why our exit code differs from TLC's."""
 
 every_case = pytest.mark.parametrize(
     "path", CASES, ids=[str(path.relative_to(FOLDER).with_suffix("")) for path in CASES]
@@ -34,7 +34,7 @@ every_case = pytest.mark.parametrize(
 
 
 def said(case: Archive, folder: Path, monkeypatch: pytest.MonkeyPatch) -> str:
-    """What a case says: its exit code, and standard error or, where that is empty, the report but for its figures."""
+    """Run a case, and return its exit code and stderr. If stderr is empty, use the report without its statistics."""
     case.unpack(folder, [name for name in case.files if name not in (EXPECTED, TLC)])
     monkeypatch.chdir(folder)
     result = CliRunner().invoke(main, case.command, catch_exceptions=False)

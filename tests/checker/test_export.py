@@ -1,4 +1,4 @@
-"""`comitia export`, word for word: tests/testdata/export, each case one file with what it must write."""
+"""Golden tests of `comitia export`. Each file in tests/testdata/export holds a model and its expected export."""
 
 from __future__ import annotations
 
@@ -20,7 +20,7 @@ OUTPUT = "out/"
 
 
 @pytest.mark.parametrize("path", CASES, ids=lambda path: path.stem)
-def test_what_is_written(path: Path, tmp_path: Path, monkeypatch: pytest.MonkeyPatch, regenerate: bool) -> None:
+def test_the_exported_files(path: Path, tmp_path: Path, monkeypatch: pytest.MonkeyPatch, regenerate: bool) -> None:
     case = read_archive(path)
     given = [name for name in case.files if not name.startswith(OUTPUT)]
     case.unpack(tmp_path, given)
@@ -29,7 +29,7 @@ def test_what_is_written(path: Path, tmp_path: Path, monkeypatch: pytest.MonkeyP
     assert result.exit_code == 0, result.stderr
     written = result.stdout.split()
     assert sorted(written) == sorted(str(file.relative_to(tmp_path)) for file in (tmp_path / OUTPUT).iterdir())
-    # Modules that are copied as they are need not be shown.
+    # The golden file omits modules that are copied unchanged.
     new = {name: (tmp_path / name).read_text(encoding="utf-8") for name in written}
     shown = {name: text for name, text in new.items() if text != case.files.get(name.removeprefix(OUTPUT))}
     if regenerate:
@@ -41,7 +41,7 @@ def test_what_is_written(path: Path, tmp_path: Path, monkeypatch: pytest.MonkeyP
 
 
 @pytest.mark.parametrize("path", CASES, ids=lambda path: path.stem)
-def test_the_figures_are_kept(path: Path, tmp_path: Path) -> None:
+def test_exporting_preserves_the_state_counts(path: Path, tmp_path: Path) -> None:
     original, result = unpacked(path, tmp_path)
     before, after = check(original), check(result)
     assert (before.verdict, before.stats) == (after.verdict, replace(after.stats, seconds=before.stats.seconds))
@@ -49,7 +49,7 @@ def test_the_figures_are_kept(path: Path, tmp_path: Path) -> None:
 
 
 def unpacked(path: Path, folder: Path) -> tuple[Target, Target]:
-    """The model of a case and what it is exported to, in `folder`."""
+    """Unpack a case into `folder`, and return the original and the exported model."""
     case = read_archive(path)
     case.unpack(folder, [name for name in case.files if not name.startswith(OUTPUT)])
     module = next(folder / name for name in case.command if name.endswith(".tla"))
@@ -86,7 +86,7 @@ def test_a_symbol_that_the_module_defines_for_itself(tmp_path: Path, monkeypatch
 
 
 @pytest.mark.parametrize(("model", "is_used"), [("raft/small", True), ("raft/single", False)])
-def test_a_symmetry_without_a_second_permutation_is_left_out(model: str, is_used: bool) -> None:
-    """TLC 2.15 fails on it."""
+def test_a_trivial_symmetry_set_is_omitted(model: str, is_used: bool) -> None:
+    """TLC 2.15 fails on a symmetry set that has only one permutation."""
     config = next(text for name, text in exported(find_target(model)).texts.items() if name.endswith(".cfg"))
     assert ("SYMMETRY" in config) == is_used

@@ -1,4 +1,4 @@
-"""What the system refuses (memory, disk, names, folders) is a short message with an exit code, and nothing is lost."""
+"""Operating system failures (memory, disk, file names, permissions) give a short message and an exit code."""
 
 from __future__ import annotations
 
@@ -49,7 +49,7 @@ def run(*arguments: str) -> Result:
 
 
 @pytest.mark.skipif(sys.platform != "linux", reason="the memory of a process is told in another way")
-def test_a_search_without_memory_tells_its_figures(folder: Path) -> None:
+def test_running_out_of_memory_still_reports_statistics(folder: Path) -> None:
     write_model(folder, "INIT Init NEXT Next", MANY)
     command = [sys.executable, "-c", LITTLE_MEMORY, "check", "Many.tla", "--engine", "interpreted", "--json", "r.json"]
     ended = subprocess.run(command, capture_output=True, text=True, check=False)
@@ -65,7 +65,7 @@ def test_a_search_without_memory_tells_its_figures(folder: Path) -> None:
     ("arguments", "exit_code"),
     [(["list"], 255), (["check", "Counter.tla", "--max-states", "2", "--json", "r.json"], 3)],
 )
-def test_a_full_disk_takes_nothing_but_the_output(folder: Path, arguments: list[str], exit_code: int) -> None:
+def test_a_full_disk_loses_only_the_output(folder: Path, arguments: list[str], exit_code: int) -> None:
     with open("/dev/full", "w") as full:
         ended = subprocess.run(
             [sys.executable, "-c", START, *arguments], stdout=full, stderr=subprocess.PIPE, text=True, check=False
@@ -78,7 +78,7 @@ def test_a_full_disk_takes_nothing_but_the_output(folder: Path, arguments: list[
 
 
 @pytest.mark.parametrize("command", ["check", "types", "tlc"])
-def test_a_folder_is_no_target(folder: Path, command: str) -> None:
+def test_a_folder_is_rejected_as_a_target(folder: Path, command: str) -> None:
     result = run(command, ".")
     assert result.exit_code == 255
     assert result.stderr.splitlines()[0] == "input error: . is a folder"
@@ -104,13 +104,13 @@ LONG = "a" * 300
         ("validate", LONG, "--spec", "raft"),
     ],
 )
-def test_a_name_may_be_too_long(folder: Path, arguments: tuple[str, ...]) -> None:
+def test_an_overlong_file_name_is_reported(folder: Path, arguments: tuple[str, ...]) -> None:
     result = run(*arguments)
     assert result.exit_code == 255
     assert "File name too long" in result.stderr
 
 
-def test_a_folder_may_be_closed(folder: Path, monkeypatch: pytest.MonkeyPatch) -> None:
+def test_an_inaccessible_folder_is_reported(folder: Path, monkeypatch: pytest.MonkeyPatch) -> None:
     real = Path.is_file
 
     def is_file(path: Path) -> bool:
@@ -118,7 +118,7 @@ def test_a_folder_may_be_closed(folder: Path, monkeypatch: pytest.MonkeyPatch) -
             raise PermissionError(13, "Permission denied", str(path))
         return real(path)
 
-    monkeypatch.setattr(Path, "is_file", is_file)  # root enters any folder
+    monkeypatch.setattr(Path, "is_file", is_file)  # chmod would not stop root
     for arguments in (("closed/Counter.tla",), ("Counter.tla", "--config", "closed/Counter.cfg")):
         result = run("check", *arguments)
         assert (result.exit_code, result.stderr) == (
@@ -127,7 +127,7 @@ def test_a_folder_may_be_closed(folder: Path, monkeypatch: pytest.MonkeyPatch) -
         )
 
 
-# --- what users of TLC type ------------------------------------------------------------------------------------------
+# --- TLC's options ---------------------------------------------------------------------------------------------------
 
 
 @pytest.mark.parametrize(
@@ -139,7 +139,7 @@ def test_a_folder_may_be_closed(folder: Path, monkeypatch: pytest.MonkeyPatch) -
         ("-gzip", "-gzip is an option of TLC that Comitia does not have"),
     ],
 )
-def test_options_of_tlc_are_answered_with_ours(folder: Path, option: str, message: str) -> None:
+def test_a_tlc_option_gets_a_hint_with_our_equivalent(folder: Path, option: str, message: str) -> None:
     for arguments in ((option, "Counter.tla"), ("Counter.tla", option, "4")):
         result = run("check", *arguments)
         assert (result.exit_code, result.stderr.splitlines()[-1]) == (2, f"Error: {message}")

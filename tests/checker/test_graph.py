@@ -1,4 +1,4 @@
-"""The state graph as dot, as GraphML and as lines of JSON."""
+"""Writing the state graph in DOT, GraphML and NDJSON."""
 
 from __future__ import annotations
 
@@ -36,8 +36,8 @@ def test_dot(tmp_path: Path) -> None:
     assert lines[-2:] == ["}", ""]
 
 
-def test_dot_escapes_what_a_state_may_hold(tmp_path: Path) -> None:
-    """Every quote within a label is escaped, so that the quotes that are not come in pairs."""
+def test_dot_labels_are_escaped(tmp_path: Path) -> None:
+    """Quotes inside labels are escaped, so each line has an even number of unescaped quotes."""
     write_graph(tmp_path / "g.dot", GRAPH, 'a "name"')
     for line in (tmp_path / "g.dot").read_text().split("\n"):
         assert line.replace("\\\\", "").replace('\\"', "").count('"') % 2 == 0
@@ -82,7 +82,7 @@ def test_graphml(tmp_path: Path) -> None:
     assert keys == {"label", "initial", "action"}
 
 
-def test_a_graph_is_written_whole_or_not_at_all(tmp_path: Path) -> None:
+def test_a_graph_is_written_atomically(tmp_path: Path) -> None:
     with pytest.raises(InputError, match="cannot write"):
         write_graph(tmp_path / "missing" / "g.dot", GRAPH, "m")
     file = tmp_path / "g.dot"

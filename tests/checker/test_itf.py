@@ -1,4 +1,4 @@
-"""Counterexamples as `--itf` writes them: encoded by types that the values share (Apalache ADR-015 and ADR-002)."""
+"""`--itf` writes counterexamples with a type for each variable (Apalache ADR-015 and ADR-002)."""
 
 from __future__ import annotations
 
@@ -18,7 +18,7 @@ N1 = model_value("n1")
 
 
 def written(*states: Value) -> tuple[str | None, list[object]]:
-    """The type of the variable x with these values, and how they are encoded."""
+    """Return the ITF type of a variable that takes these values, and their encodings."""
     trace = typed_itf(Counterexample(tuple(Step({"x": value}) for value in states)), "m")
     meta, found = trace["#meta"], trace["states"]
     assert isinstance(meta, dict) and isinstance(found, list)
@@ -55,7 +55,7 @@ def test_types_and_values(states: tuple[Value, ...], type_text: str | None, enco
     assert written(*states) == (type_text, encoded)
 
 
-def test_the_option_writes_the_trace_alone(tmp_path: Path) -> None:
+def test_the_option_writes_only_the_trace(tmp_path: Path) -> None:
     file = tmp_path / "trace.itf.json"
     assert CliRunner().invoke(main, ["check", "raft/witness-leader", "--itf", str(file)]).exit_code == 12
     trace = json.loads(file.read_text())

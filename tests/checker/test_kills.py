@@ -1,4 +1,4 @@
-"""`comitia kills`: the table of seeded bugs, and where it is written."""
+"""`comitia kills` builds the table of seeded bugs and writes it into a document."""
 
 from __future__ import annotations
 
@@ -41,14 +41,14 @@ def test_the_row_of_a_seeded_bug() -> None:
     )
 
 
-def test_a_bug_that_survives_is_said_to() -> None:
+def test_a_surviving_bug_is_reported() -> None:
     model = next(model for model in catalog() if model.name == QUICK)
     row = kills.specification_row(model, CheckResult(Verdict.PASS, Stats(), "interpreted"))
     assert not row.as_expected
     assert "survives" in row.cells[3]
 
 
-def test_every_seeded_bug_says_what_is_wrong() -> None:
+def test_every_seeded_bug_has_a_description() -> None:
     seeded = [model for model in catalog() if SEEDED.search(model.name)]
     assert {model.protocol for model in seeded} == {model.protocol for model in catalog()}
     for model in seeded:
@@ -63,7 +63,7 @@ def test_which_models_are_seeded(name: str, is_seeded: bool) -> None:
     assert bool(SEEDED.search(name)) is is_seeded
 
 
-def test_the_table_is_written_between_its_marks(monkeypatch: pytest.MonkeyPatch, tmp_path: Path) -> None:
+def test_the_table_is_written_between_its_markers(monkeypatch: pytest.MonkeyPatch, tmp_path: Path) -> None:
     small_table(monkeypatch, as_expected=True)
     file = tmp_path / "README.md"
     file.write_text(TEXT)
@@ -75,13 +75,13 @@ def test_the_table_is_written_between_its_marks(monkeypatch: pytest.MonkeyPatch,
     assert file.read_text() == f"before\n{START}\n{table}{END}\nafter\n"
 
 
-def test_what_did_not_turn_out_as_expected(monkeypatch: pytest.MonkeyPatch) -> None:
+def test_an_unexpected_outcome_changes_the_exit_code(monkeypatch: pytest.MonkeyPatch) -> None:
     small_table(monkeypatch, as_expected=False)
     assert run("pbft")[0] == NOT_AS_EXPECTED
 
 
 @pytest.mark.parametrize("text", ["", START + "\n", END, f"{START}\n<!-- kills: other -->\n{END}\n"])
-def test_a_text_without_marks_is_left_alone(monkeypatch: pytest.MonkeyPatch, tmp_path: Path, text: str) -> None:
+def test_a_file_without_markers_is_unchanged(monkeypatch: pytest.MonkeyPatch, tmp_path: Path, text: str) -> None:
     small_table(monkeypatch, as_expected=True)
     file = tmp_path / "README.md"
     file.write_text(text)
@@ -106,7 +106,7 @@ Exclusion == \\A p, q \\in holders: p = q
 """
 
 
-def test_any_module(tmp_path: Path) -> None:
+def test_a_module_outside_the_catalog(tmp_path: Path) -> None:
     module = tmp_path / "Lock.tla"
     module.write_text(LOCK)
     file = tmp_path / "README.md"

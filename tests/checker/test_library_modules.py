@@ -1,4 +1,4 @@
-"""Modules that come along, and what a specification may define beside them, in both engines."""
+"""The bundled modules, and name clashes between them and a specification, in both engines."""
 
 from __future__ import annotations
 
@@ -64,13 +64,13 @@ def test_variants(engine: str, tmp_path: Path) -> None:
 
 
 @pytest.mark.parametrize("extended", ["Helper, SequencesExt", "SequencesExt, Helper", "Helper, Graphs"])
-def test_own_definitions_count_before_what_a_module_has_of_others(extended: str, tmp_path: Path) -> None:
+def test_a_specifications_definitions_override_reexported_ones(extended: str, tmp_path: Path) -> None:
     (tmp_path / "Helper.tla").write_text(HELPER, encoding="utf-8")
     result = check(tmp_path, OWN.replace("Helper, SequencesExt", extended), "CONSTANT Max = 7")
     assert (result.verdict, result.stats.generated, result.stats.distinct) == (Verdict.PASS, 2, 1)
 
 
-def test_what_a_module_itself_defines_has_its_meaning(tmp_path: Path) -> None:
+def test_redefining_a_modules_own_definition_is_an_error(tmp_path: Path) -> None:
     (tmp_path / "Helper.tla").write_text(HELPER, encoding="utf-8")
     with pytest.raises(SemanticError, match="`Range` is already defined"):
         check(tmp_path, OWN.replace("SequencesExt", "SequencesExt, Functions"), "CONSTANT Max = 7")

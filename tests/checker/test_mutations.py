@@ -1,7 +1,7 @@
-"""Modules and configurations with a mistake or two put in at random: what comes of them is a verdict or a message.
+"""Fuzzing: a randomly mutated module or configuration must give a verdict or an error message.
 
-Each round changes a model that is right: tokens are left out, doubled, exchanged or replaced by others, lines are
-moved, the text ends early. Nothing but a SpecError may be raised; it has a place and fits on a screen.
+Each round mutates a valid model by deleting, duplicating, swapping or replacing tokens, moving lines or truncating the
+text. The checker may raise only SpecError, and the message must have a location and fit on a screen.
 """
 
 from __future__ import annotations
@@ -52,12 +52,12 @@ VALUES = (
 
 
 class Expired(BaseException):
-    """A mutant has had its time; no handler of the checker takes this for an error of its own."""
+    """Raised when a mutant times out. It is a BaseException so that the checker's handlers do not catch it."""
 
 
 @contextmanager
 def at_most(seconds: float) -> Iterator[None]:
-    """Raise Expired within the block once the time is up."""
+    """Raise Expired inside the block after `seconds`."""
 
     def expire(_signal: int, _frame: FrameType | None) -> None:
         raise Expired
@@ -73,7 +73,7 @@ def at_most(seconds: float) -> Iterator[None]:
 
 @dataclass(slots=True)
 class Mutator:
-    """Changes texts at random."""
+    """Applies random mutations to source text."""
 
     random: random.Random
 
@@ -83,7 +83,7 @@ class Mutator:
         return text
 
     def operands(self, text: str) -> str:
-        """A name or literal in place of another: most of what comes of this parses."""
+        """Replace a name or literal with another one. The result usually still parses."""
         parts = TOKEN.findall(text)
         places = [i for i, part in enumerate(parts) if part[0] == '"' or (part[0].isalnum() and part not in RESERVED)]
         if places:
@@ -132,7 +132,7 @@ class Mutator:
 
 @dataclass(frozen=True, slots=True)
 class Model:
-    """A model that is right: the texts of its module and configuration, and of the modules it uses."""
+    """A valid model: the text of its root module, its configuration and the modules that it uses."""
 
     name: str
     text: str
@@ -142,7 +142,7 @@ class Model:
 
 @cache
 def models() -> list[Model]:
-    """The small specs, and the models that show what configurations may hold beyond what TLC reads."""
+    """Return the models to mutate: the small test specs, and those that use our extensions of the configuration."""
     texts = {path.name: path.read_text(encoding="utf-8") for path in sorted((TESTDATA / "specs").iterdir())}
     names = [name.removesuffix(".cfg") for name in texts if name.endswith(".cfg")]
     used = {name: text for name, text in texts.items() if name.endswith(".tla") and name[:-4] not in names}
@@ -157,7 +157,7 @@ def models() -> list[Model]:
 
 
 def mutant(seed: int, number: int, folder: Path) -> Target:
-    """One changed model, written to `folder`; the same for the same seed and number."""
+    """Write one mutated model to `folder`. The seed and the number determine the mutations."""
     mutator = Mutator(random.Random(f"{seed} {number}"))
     model = mutator.random.choice(models())
     text, config = model.text, model.config
@@ -174,7 +174,7 @@ def mutant(seed: int, number: int, folder: Path) -> Target:
 
 
 def error_of(target: Target) -> SpecError | None:
-    """What is said of a model, if anything."""
+    """Check a model, and return its error, or None if there is no error."""
     try:
         return InterpretedEngine().check(load_problem(target), LIMITS).error
     except SpecError as error:
@@ -182,7 +182,7 @@ def error_of(target: Target) -> SpecError | None:
 
 
 @pytest.mark.parametrize("seed", SEEDS)
-def test_a_changed_model_is_checked_or_refused(seed: int, tmp_path: Path, mutants: int) -> None:
+def test_a_mutant_gives_a_verdict_or_an_error_message(seed: int, tmp_path: Path, mutants: int) -> None:
     for number in range(mutants):
         target = mutant(seed, number, tmp_path)
         try:
@@ -211,7 +211,7 @@ EXTREMES = {
     "long value": ("[i \\in 1..3000 |-> i].g", None),
     "recursion": ("F[0]", "the evaluation recurses too deeply"),
 }
-"""Expressions beyond some limit, and what is said of them (None: some message)."""
+"""Expressions that exceed a limit, each with its expected message (None accepts any message)."""
 
 
 @pytest.mark.parametrize(("expression", "message"), EXTREMES.values(), ids=list(EXTREMES))
@@ -229,7 +229,7 @@ def test_extremes(expression: str, message: str | None, tmp_path: Path) -> None:
 @pytest.mark.parametrize(
     "data", [b"\0" * 100, b"\xff\xfe-\0-\0-\0-\0", b"---- MODULE M ----\r\nA == \xe9\r\n====", b"\xef\xbb\xbf"]
 )
-def test_files_that_are_no_text(data: bytes, tmp_path: Path) -> None:
+def test_files_that_are_not_text(data: bytes, tmp_path: Path) -> None:
     target = Target("M", tmp_path / "M.tla", tmp_path / "M.cfg")
     target.module.write_bytes(data)
     target.config.write_bytes(b"")
@@ -239,7 +239,7 @@ def test_files_that_are_no_text(data: bytes, tmp_path: Path) -> None:
 
 
 def fault_of(error: SpecError) -> str | None:
-    """What is wrong with a message."""
+    """Return the reason why an error message is unacceptable, or None if it is fine."""
     lines = str(error).split("\n")
     if len(lines) > MAX_LINES or max(map(len, lines)) > MAX_COLUMNS:
         return "it does not fit on a screen"

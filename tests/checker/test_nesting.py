@@ -1,4 +1,4 @@
-"""Long and deeply nested expressions, in both engines: machines write them, and people who unfold by hand."""
+"""Both engines handle very long and deeply nested expressions, such as those in generated specifications."""
 
 from __future__ import annotations
 
@@ -12,7 +12,7 @@ from comitia.model.diagnostics import SpecError, UnsupportedError
 
 OPERANDS = 250
 LEVELS = 120
-"""More than CPython's parser reads at once, in brackets and in blocks."""
+"""A nesting depth that exceeds the limits of CPython's parser, for brackets and for blocks."""
 CUP, JOIN, OR, FOUND = r"\cup", r"\o", r"\/", r"(\E y \in {x} : y = x)"
 
 
@@ -21,7 +21,7 @@ def infix(operator: str, operand: str) -> str:
 
 
 def nested(opening: str, core: str, closing: str = "") -> str:
-    """`opening` may have a `%` for the level."""
+    """Nest `core` LEVELS times. A `%` in `opening` is replaced with the level number."""
     return "".join(opening.replace("%", str(level)) for level in range(LEVELS)) + core + closing * LEVELS
 
 
@@ -47,7 +47,7 @@ EXPRESSIONS = {
     "brackets": nested("(", "x", ")") + " = x",
 }
 COMPILED = ("sum", "CASE", "universal quantifiers", "IF")
-"""Those that are compiled too: g++ takes seconds for each."""
+"""The cases that also run in the compiled engine. There are few, because g++ takes seconds for each."""
 ACTIONS = {
     "sum": f"x < 3 /\\ x' = {infix('+', 'x')} - {OPERANDS - 1} * x + 1",
     "quantifiers": nested(r"\E a% \in {x} : ", "x < 3 /\\ x' = a0 + 1"),
@@ -108,14 +108,14 @@ def test_actions_are_compiled(tmp_path: Path) -> None:
     assert compiled == interpreted
 
 
-def test_an_error_deep_inside_has_its_place(tmp_path: Path) -> None:
+def test_a_deeply_nested_error_has_a_location(tmp_path: Path) -> None:
     error = check(tmp_path, "interpreted", nested(r"\A a% \in {x} : ", 'a0 + "one" = x')).error
     assert error is not None
     assert error.span is not None
     assert error.span.text == 'a0 + "one"'
 
 
-def test_definitions_in_terms_of_each_other(tmp_path: Path) -> None:
+def test_a_long_chain_of_definitions(tmp_path: Path) -> None:
     def chained(length: int) -> CheckResult:
         chain = "\n".join(f"D{i} == D{i - 1} + 1" for i in range(1, length))
         return check(tmp_path, "interpreted", f"D{length - 1} = x + {length - 1}", before=f"D0 == x\n{chain}")

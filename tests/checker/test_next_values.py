@@ -1,6 +1,6 @@
-"""Next values are those of the round that reads them, whatever they are called and however long a definition is.
+"""A primed variable has the value of the current successor, even when read through aliases or long definitions.
 
-The figures are TLC's.
+The expected counts come from TLC.
 """
 
 from __future__ import annotations
@@ -14,7 +14,7 @@ from comitia.checker.result import Verdict
 from .interpreted.harness import problem_of
 
 LONG = " /\\ ".join(f"x + {i} > x - 1" for i in range(20))
-"""More nodes than are put in place of a call for speed alone."""
+"""A formula that is too large to be inlined as an optimisation."""
 
 
 def figures(folder: Path, engine, body: str) -> tuple[int, int, int]:
@@ -55,7 +55,7 @@ def figures(folder: Path, engine, body: str) -> tuple[int, int, int]:
         ),
     ],
 )
-def test_next_values_by_other_names(tmp_path: Path, engine, body: str, expected: tuple[int, int, int]) -> None:
+def test_next_values_read_through_aliases(tmp_path: Path, engine, body: str, expected: tuple[int, int, int]) -> None:
     assert figures(tmp_path, engine, f"Init == x \\in 0..3\n{body}") == expected
 
 
@@ -77,7 +77,7 @@ Next == \E d \in 1..2 : LET E == y' > 0 IN
     ],
 )
 @pytest.mark.parametrize("rest", ["TRUE", LONG])
-def test_a_disjunction_makes_a_state_for_each_way_however_long_its_definition_is(
+def test_each_true_disjunct_generates_a_state_regardless_of_definition_size(
     tmp_path: Path,
     engine,
     guard: str,
@@ -96,7 +96,7 @@ def test_formulas_are_entered_by_name_and_arguments_evaluated_once(tmp_path: Pat
     assert [figures(tmp_path, engine, init + body)[0] for body in (entered, evaluated, walked)] == [12, 12, 20]
 
 
-def test_an_operator_that_primes_its_parameter_cannot_be_given_values(tmp_path: Path, engine) -> None:
+def test_an_operator_that_primes_its_parameter_cannot_be_called_by_value(tmp_path: Path, engine) -> None:
     body = r"""Op(v) == v' < 4
 RECURSIVE All(_, _)
 All(O(_), n) == IF n = 0 THEN TRUE ELSE O(x) /\ All(O, n - 1)

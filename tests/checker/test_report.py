@@ -1,4 +1,4 @@
-"""The reports: what a person reads, the JSON object, the ITF counterexample, the progress line."""
+"""The output formats: the terminal report, the JSON object, the ITF counterexample and the progress line."""
 
 from __future__ import annotations
 
@@ -92,7 +92,7 @@ def test_a_set_gains_and_loses_elements() -> None:
     ]
 
 
-def test_a_set_that_changes_altogether_is_replaced() -> None:
+def test_a_completely_changed_set_is_shown_as_replaced() -> None:
     before, after = frozenset(range(10)), frozenset(range(10, 20))
     assert differences(before, after) == [Change("v", before, after)]
 
@@ -148,7 +148,7 @@ def test_emphasis_on_a_terminal(monkeypatch: pytest.MonkeyPatch) -> None:
 
 
 @pytest.mark.parametrize(("variable", "value"), [("NO_COLOR", "1"), ("TERM", "dumb")])
-def test_a_terminal_that_wants_no_emphasis(monkeypatch: pytest.MonkeyPatch, variable: str, value: str) -> None:
+def test_the_environment_can_turn_off_emphasis(monkeypatch: pytest.MonkeyPatch, variable: str, value: str) -> None:
     monkeypatch.setenv("TERM", "xterm-256color")
     monkeypatch.delenv("NO_COLOR", raising=False)
     monkeypatch.setenv(variable, value)
@@ -217,7 +217,7 @@ def test_the_json_object_of_an_error() -> None:
     }
 
 
-def test_json_is_written_whole_or_not_at_all(tmp_path: Path) -> None:
+def test_json_is_written_atomically(tmp_path: Path) -> None:
     file = tmp_path / "out.json"
     file.write_text("old")
     with pytest.raises(TypeError):
@@ -228,7 +228,7 @@ def test_json_is_written_whole_or_not_at_all(tmp_path: Path) -> None:
     assert os.listdir(tmp_path) == ["out.json"]
 
 
-def test_json_that_cannot_be_written_is_the_users_error(tmp_path: Path) -> None:
+def test_an_unwritable_json_file_is_an_input_error(tmp_path: Path) -> None:
     with pytest.raises(InputError, match="cannot write"):
         write_json(str(tmp_path / "missing" / "out.json"), {})
 
@@ -261,7 +261,7 @@ def test_progress_text() -> None:
     assert text == "1,234 generated, 56 distinct, 8 on queue, depth 7, 2,468 states/s, 1:01"
 
 
-def test_an_entry_taken_out_of_a_sequence_or_put_into_it_is_one_change() -> None:
+def test_inserting_or_removing_a_sequence_element_is_one_change() -> None:
     def sequences(*states: list[object]) -> list[str]:
         steps = tuple(Step({"q": values.sequence(state)}, "Go") for state in states)
         return [line.plain.strip() for line in counterexample_lines(Counterexample(steps))][3:]
@@ -271,7 +271,7 @@ def test_an_entry_taken_out_of_a_sequence_or_put_into_it_is_one_change() -> None
     assert sequences(["a", "b"], ["a", "b", "c"]) == ['q[3]  + "c"']
 
 
-def test_a_step_with_very_many_changes_is_cut_short() -> None:
+def test_a_step_with_very_many_changes_is_truncated() -> None:
     before, after = (Step({"q": values.sequence([number] * 5000)}, "Go") for number in (0, 1))
     lines = [line.plain.strip() for line in counterexample_lines(Counterexample((before, after)))]
     assert lines[-1] == "and 4,960 more changes; --json shows all" and len(lines) < 50

@@ -1,4 +1,4 @@
-"""The run modes of `comitia check`: their options, what they print, their part in the JSON object."""
+"""The run modes of `comitia check`: their options, terminal output and JSON fields."""
 
 from __future__ import annotations
 
@@ -64,7 +64,7 @@ def report(*arguments: str) -> dict[str, object]:
         (("--dump", "graph.png"), "--dump writes files that end in .dot, .graphml or .ndjson, not graph.png"),
     ],
 )
-def test_options_that_make_no_sense_together(folder: Path, options: tuple[str, ...], message: str) -> None:
+def test_conflicting_options(folder: Path, options: tuple[str, ...], message: str) -> None:
     result = run("Counter.tla", *options)
     assert result.exit_code == 2
     assert message in result.stderr
@@ -77,7 +77,7 @@ def test_every_option_is_in_the_manual() -> None:
         assert f"`{name}" in manual or f" {name}" in manual, name
 
 
-def test_what_is_always_in_the_json_object(folder: Path) -> None:
+def test_the_json_keys_that_are_always_present(folder: Path) -> None:
     assert list(report("Counter.tla")) == [
         *("verdict", "violated", "generated", "distinct", "depth", "seconds", "engine", "trace", "error", "warnings")
     ]
@@ -137,7 +137,7 @@ def test_continue_prints_every_violation(folder: Path) -> None:
     assert found["violations"][0]["trace"] == found["trace"]
 
 
-def test_violations_are_in_the_json_object_where_asked_for(folder: Path) -> None:
+def test_json_lists_violations_only_with_continue(folder: Path) -> None:
     assert report("Counter.tla", "--continue")["violations"] == []
     assert "violations" not in report("Counter.tla")
 
@@ -183,7 +183,7 @@ def test_coverage(folder: Path) -> None:
     assert all(0 <= one["true"] <= one["evaluated"] for one in found["expressions"])
 
 
-def test_warnings_of_what_never_happened(folder: Path) -> None:
+def test_vacuity_warnings(folder: Path) -> None:
     write_model(folder, LARGE_CONFIG, LARGE.replace("250", "5"))
     expected = "the action Never (Large.tla:7:1) was never enabled: `x > 5` (Large.tla:7:10) was never TRUE"
     result = run("Large.tla", "--json", "out.json")
@@ -204,7 +204,7 @@ def test_why(folder: Path) -> None:
     assert found["guards"][0]["text"] == "x > 5" and found["guards"][0]["alone"] == 36
 
 
-def test_why_of_no_action(folder: Path) -> None:
+def test_why_with_an_unknown_action(folder: Path) -> None:
     result = run("Counter.tla", "--why", "Incr")
     assert result.exit_code == 255
     assert "hint:     did you mean `Inc`?" in result.stderr
@@ -238,9 +238,9 @@ def test_a_limit_can_be_raised(folder: Path) -> None:
 
 
 def test_an_interrupted_check_is_resumed(folder: Path) -> None:
-    """Interrupted when its progress line, on a terminal, tells that the search is under way."""
+    """The test sends the interrupt once the progress line shows that the search has started."""
     write_model(folder, LARGE_CONFIG, LARGE)
-    engine = ("--engine", "interpreted")  # otherwise the speed of the machine decides
+    engine = ("--engine", "interpreted")  # with `auto`, the engine would depend on the machine's speed
     terminal, inside = pty.openpty()
     command = [*COMMAND, "check", "Large.tla", *engine, "--checkpoint", "kept", "--json", "part.json"]
     process = subprocess.Popen(command, stdout=subprocess.PIPE, stderr=inside, text=True)

@@ -1,4 +1,4 @@
-"""Constants, invariants and properties that stand on the command line, and tables over several constants."""
+"""Constants, invariants and properties given on the command line, and `comitia sweep`."""
 
 from __future__ import annotations
 
@@ -48,7 +48,7 @@ def distinct(*arguments: str) -> int:
     return json.loads(result.stdout)["distinct"]
 
 
-def test_a_constant_gets_another_value(tank: str) -> None:
+def test_the_option_overrides_a_constant(tank: str) -> None:
     assert distinct(tank) == 8
     assert distinct(tank, "--constant", "Room = 1 + 1", "--constant", "Kinds={sand}") == 3
     assert distinct(tank, "--constant", "Room=1", "--constant", "Room=2") == 6
@@ -57,7 +57,7 @@ def test_a_constant_gets_another_value(tank: str) -> None:
     assert run("check", tank, "--constant", "Room").exit_code == 2
 
 
-def test_of_several_assignments_none_is_left(tank: str) -> None:
+def test_the_option_overrides_all_assignments_of_a_constant(tank: str) -> None:
     config = Path(tank).with_suffix(".cfg")
     config.write_text(f"{config.read_text()}CONSTANT Room = 5\n", encoding="utf-8")
     assert distinct(tank, "--constant", "Room=2") == 6
@@ -103,13 +103,13 @@ def test_an_expression_is_checked(tank: str, option: str, expression: str, exit_
         assert expression in result.stdout
 
 
-def test_values_are_told_apart() -> None:
+def test_value_lists_are_split_at_top_level_commas() -> None:
     assert values_of("1..3") == ["1", "2", "3"]
     assert values_of('{"a, b"}, {1, 2} ,<<1, <<2>>>>') == ['{"a, b"}', "{1, 2}", "<<1, <<2>>>>"]
     assert list(combinations(["A=1..2", "B <- X, Y"])) == [{"A": a, "B": f"<- {b}"} for a in "12" for b in "XY"]
 
 
-def test_a_table_over_constants(tank: str, tmp_path: Path) -> None:
+def test_a_sweep_over_constants(tank: str, tmp_path: Path) -> None:
     sweep = ("sweep", tank, "--engine", "interpreted", "--constant", "Room=2..6")
     result = run(*sweep, "--constant", "Kinds={1}", "--json", str(tmp_path / "table.json"))
     rows = json.loads((tmp_path / "table.json").read_text())["results"]

@@ -1,4 +1,4 @@
-"""Every sign that stands for an operator means what the operator in ASCII does."""
+"""Every Unicode operator symbol has the same meaning as its ASCII spelling."""
 
 from __future__ import annotations
 
@@ -35,8 +35,8 @@ Inv ≜
 """
 
 
-def test_all_signs(tmp_path: Path) -> None:
-    """Those without a meaning are defined by the sign and used in ASCII."""
+def test_all_unicode_symbols(tmp_path: Path) -> None:
+    """Operators without a built-in meaning are defined with the Unicode symbol and called with the ASCII one."""
     own = {
         sign: name for sign, name in SPELLINGS.items() if not sign.isascii() and name in INFIX and name not in BUILT_IN
     }

@@ -1,4 +1,4 @@
-"""`--library`: modules in other folders, for each command that takes a specification."""
+"""`--library` finds modules in other folders, in every command that takes a specification."""
 
 from __future__ import annotations
 
@@ -69,7 +69,7 @@ def test_other_commands(folder: Path) -> None:
         (["-DTLA-Library=CommunityModules.jar"], 2, "the community modules need no option"),
     ],
 )
-def test_what_is_not_found(folder: Path, options: list[str], code: int, message: str) -> None:
+def test_a_missing_module_or_folder_is_reported(folder: Path, options: list[str], code: int, message: str) -> None:
     result = run("check", "Root.tla", *options)
     assert result[0] == code
     assert message in result[2]

@@ -1,4 +1,4 @@
-"""Real TLC: found, run without litter, its output understood."""
+"""Finding the real TLC, running it without leaving files behind, and parsing its output."""
 
 from __future__ import annotations
 
@@ -42,7 +42,7 @@ def run(folder: Path, config: str) -> tlc.TlcResult:
     return tlc.run_tlc(folder / "Counter.tla", folder / "Counter.cfg", timeout_seconds=60)
 
 
-def test_figures_and_no_litter(tmp_path: Path) -> None:
+def test_a_run_gives_counts_and_leaves_no_files(tmp_path: Path) -> None:
     result = run(tmp_path, "CHECK_DEADLOCK FALSE ALIAS Small POSTCONDITION Small")
     assert (result.verdict, result.exit_code, result.message) == (Verdict.PASS, 0, "")
     assert (result.generated, result.distinct, result.depth) == (4, 4, 4)
@@ -72,7 +72,7 @@ def test_verdicts(tmp_path: Path, config: str, verdict: Verdict, violated: str |
 
 
 def test_a_temporal_property_that_a_finite_behaviour_violates() -> None:
-    """Newer versions name it, and leave with the code of an invariant."""
+    """Newer versions of TLC name the property, but exit with the code of an invariant violation."""
     output = "@!@!@STARTMSG 2116:1 @!@!@\nTemporal property Once was violated.\n@!@!@ENDMSG 2116 @!@!@\n"
     result = tlc.parse_output(output, 12, 0.1)
     assert (result.verdict, result.violated) == (Verdict.PROPERTY, "Once")
@@ -131,7 +131,7 @@ def test_without_java_the_message_says_how_to_install_it(monkeypatch: pytest.Mon
         tlc.installation()
 
 
-def test_a_jar_named_by_the_environment_comes_first(monkeypatch: pytest.MonkeyPatch, tmp_path: Path) -> None:
+def test_the_jar_in_the_environment_takes_precedence(monkeypatch: pytest.MonkeyPatch, tmp_path: Path) -> None:
     monkeypatch.setenv("TLA2TOOLS_JAR", str(tmp_path / "absent.jar"))
     with pytest.raises(InputError, match="TLA2TOOLS_JAR names no jar file"):
         tlc.installation()

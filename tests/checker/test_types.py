@@ -1,4 +1,4 @@
-"""The command `comitia types`: what a person reads, what a program reads, what is said where a type is not known."""
+"""`comitia types`: its text and JSON output, and how it reports types that it cannot infer."""
 
 from __future__ import annotations
 
@@ -76,7 +76,7 @@ def test_json(module: Path) -> None:
     assert report["variables"]["nested"]["unknown"]["reason"] == "the value is nested without bound"
 
 
-def test_json_beside_the_text(module: Path, tmp_path: Path) -> None:
+def test_json_file_together_with_text_output(module: Path, tmp_path: Path) -> None:
     assert "VARIABLES" in run(str(module), "--json", str(tmp_path / "types.json"), "--definitions")
     report = json.loads((tmp_path / "types.json").read_text())
     assert report["definitions"][0]["name"] == "Vote"

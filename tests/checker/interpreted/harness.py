@@ -1,4 +1,4 @@
-"""Small specs given as text, checked by the interpreted engine."""
+"""Helpers that check a specification, given as a string, in the interpreted engine."""
 
 from __future__ import annotations
 
@@ -15,19 +15,19 @@ from comitia.model.source import Source
 
 
 def problem_of(folder: Path, body: str, config: str) -> Problem:
-    """The problem of a module with that body."""
+    """Write a module with this body and load it with the given configuration."""
     path = folder / "Root.tla"
     path.write_text(f"---- MODULE Root ----\n{body}\n====\n", encoding="utf-8")
     return build_problem(load_module(path), read_config(Source("Root.cfg", config)))
 
 
 def check(folder: Path, body: str, config: str = "INIT Init\nNEXT Next") -> CheckResult:
-    """The result for a module with that body; no deadlock is looked for."""
+    """Check a module with this body, with deadlock checking turned off."""
     problem = problem_of(folder, body, config)
     problem.check_deadlock = False
     return InterpretedEngine().check(problem, options=Options(vacuity=False))
 
 
 def assume(folder: Path, extends: str, *formulas: str) -> CheckResult:
-    """The result for assumptions alone."""
+    """Check a module that has only these assumptions."""
     return check(folder, "\n".join([f"EXTENDS {extends}", *(f"ASSUME {formula}" for formula in formulas)]), "")

@@ -1,4 +1,4 @@
-"""Small models from texts, and checks of them, for the tests of the interpreted engine."""
+"""Small models and helper functions that the tests of the interpreted engine share."""
 
 from __future__ import annotations
 
@@ -62,7 +62,7 @@ WALK_CONFIG = "CONSTANTS a = a b = b Limit = 2\nINIT Init NEXT Next CONSTRAINT B
 
 
 def write_model(folder: Path, config: str = COUNTER_CONFIG, module: str = COUNTER) -> Path:
-    """The file of a module in `folder`, its configuration beside it."""
+    """Write a module and its configuration to `folder`, and return the module's path."""
     name = module.split()[2]
     file = folder / f"{name}.tla"
     file.write_text(module)
@@ -83,7 +83,7 @@ def simulate(posed: Problem, behaviours: int = 10, depth: int = 10, seed: int = 
 
 
 def behaviour(result: CheckResult) -> list[tuple[str | None, dict[str, str]]] | None:
-    """The counterexample as it prints: values of two runs are never equal, since each has an order of strings."""
+    """Return the counterexample as text. Values of two runs cannot be compared: each has its own string order."""
     if result.counterexample is None:
         return None
     return [
@@ -92,7 +92,7 @@ def behaviour(result: CheckResult) -> list[tuple[str | None, dict[str, str]]] | 
 
 
 def by_text(counts: tuple[Count, ...]) -> dict[str, tuple[int, int]]:
-    """Text of an expression, on one line → how often it was evaluated, and TRUE."""
+    """Map each expression's one-line text to how often it was evaluated and how often it was TRUE."""
     return {" ".join(count.span.text.split()): (count.evaluated, count.true) for count in counts}
 
 
@@ -101,12 +101,12 @@ def walk(folder: Path, extra: str = "") -> Problem:
 
 
 def shown(counterexample: Counterexample) -> list[tuple[str, str | None]]:
-    """Values of two runs are not to be compared: their domains are not the same objects."""
+    """Return the steps as text, because values of two runs have distinct domain objects and never compare equal."""
     return [(str({n: show(v) for n, v in step.state.items()}), step.action) for step in counterexample.steps]
 
 
 def essence(result: CheckResult) -> object:
-    """All that has to be equal, figures and all."""
+    """Return the parts of a result, including its counts, that must be equal in equivalent runs."""
     stats, graph = result.stats, result.graph
     return (
         *(result.verdict, result.violated, result.warnings, result.coverage),

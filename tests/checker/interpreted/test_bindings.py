@@ -1,4 +1,4 @@
-"""Arguments and definitions of LET are evaluated where they are needed, once, as in TLC: whatever needs them."""
+"""As in TLC, operator arguments and LET definitions are evaluated lazily and at most once."""
 
 from __future__ import annotations
 
@@ -25,7 +25,7 @@ Size(n, S) == IF n = 0 THEN 0 ELSE Cardinality(S) + Size(n - 1, S)
 RECURSIVE Sum(_, _)
 Sum(Op(_), n) == IF n = 0 THEN 0 ELSE Op(n) + Sum(Op, n - 1)
 """
-"""`Counted` counts how often it is evaluated. Times and Size do not need their second argument for certain."""
+"""`Counted` counts its own evaluations. `Times` and `Size` do not always use their second argument."""
 
 
 def check(folder: Path, engine: Engine, body: str, config: str) -> CheckResult:
@@ -48,8 +48,10 @@ def check(folder: Path, engine: Engine, body: str, config: str) -> CheckResult:
         ("S == IF v > 0 THEN m ELSE P", "Size(2, S) + Size(1, S) + Cardinality(S) = 4 * Cardinality(m)"),
     ],
 )  # fmt: skip
-def test_what_closures_need_is_evaluated_once(tmp_path: Path, engine: Engine, definitions: str, formula: str) -> None:
-    """Counts that the invariant evaluates `v` in each state, which TLC does as often."""
+def test_a_value_captured_by_closures_is_evaluated_once(
+    tmp_path: Path, engine: Engine, definitions: str, formula: str
+) -> None:
+    """The invariant must evaluate `v` exactly once per state, as TLC does."""
     inv = f"Inv == LET v == IF Counted THEN x + 1 ELSE 0\n {definitions}\n IN {formula}"
     body = f"{COUNTED}{inv}\nPost == TLCGet(1) = {STATES}"
     result = check(tmp_path, engine, body, "INVARIANT Inv\nPOSTCONDITION Post")
@@ -57,15 +59,15 @@ def test_what_closures_need_is_evaluated_once(tmp_path: Path, engine: Engine, de
     assert result.stats.distinct == STATES
 
 
-def test_what_is_never_needed_is_never_evaluated(tmp_path: Path, engine: Engine) -> None:
+def test_an_unused_definition_is_never_evaluated(tmp_path: Path, engine: Engine) -> None:
     inv = "Inv == LET v == IF Counted THEN x + 1 ELSE 0 IN Times(0, v) + Times(0, v + 1) = 0"
     body = f"{COUNTED}{inv}\nPost == TLCGet(1) = 0"
     assert check(tmp_path, engine, body, "INVARIANT Inv\nPOSTCONDITION Post").verdict is Verdict.PASS
 
 
 @pytest.mark.parametrize("step", ["First(x' + 1)", "Second(LAMBDA i : x' + i)", "Second(Following)", "Third(2)"])
-def test_next_values_that_were_not_assigned_yet_are_asked_for_again(tmp_path: Path, engine: Engine, step: str) -> None:
-    """What an argument would have been before is not what it is afterwards."""
+def test_arguments_with_unassigned_next_values_are_evaluated_again(tmp_path: Path, engine: Engine, step: str) -> None:
+    """An argument that reads a primed variable must not be cached before that variable is assigned."""
     body = f"""{COUNTED.replace("Init ==", "Before ==").replace("Next ==", "After ==")}
 Twice(a, b) == Times(0, a) + Times(0, b) = 0 /\\ x < 2 /\\ x' = x + 1 /\\ Times(1, a) + Times(1, b) = 2 * x + 4
 First(a) == LET v == a IN Twice(v, v)
@@ -81,7 +83,7 @@ Next == {step} /\\ m' = m"""
 
 
 def test_next_values_that_were_assigned_are_shared(tmp_path: Path, engine: Engine) -> None:
-    """As TLC counts it: once for each of the two steps."""
+    """As in TLC, the definition is evaluated once in each of the two steps."""
     body = f"""{COUNTED.replace("Next ==", "After ==")}
 Next ==
     /\\ x < 2 /\\ x' = x + 1 /\\ m' = m

@@ -1,4 +1,4 @@
-"""A search that is interrupted and resumed ends as one that never was; a checkpoint that does not fit is refused."""
+"""A resumed search gives the same result as an uninterrupted one, and a mismatched checkpoint is rejected."""
 
 from __future__ import annotations
 
@@ -17,7 +17,7 @@ from .models import COUNTER_CONFIG, WALK, WALK_CONFIG, check, essence, problem, 
 
 
 def in_pieces(posed: Problem, folder: Path, size: int, options: Options) -> tuple[CheckResult, int]:
-    """The result of a search that stops after every `size` states, and how often it was resumed."""
+    """Run a search that stops and resumes every `size` states. Return its result and the number of resumptions."""
     limit, resumed = size, 0
     result = check(posed, Limits(max_states=limit), replace(options, checkpointing=Checkpointing(folder)))
     while result.verdict is Verdict.INCOMPLETE or (options.keep_going and result.stats.distinct >= limit):
@@ -32,7 +32,7 @@ def in_pieces(posed: Problem, folder: Path, size: int, options: Options) -> tupl
 @pytest.mark.parametrize(
     "extra", ["", "SYMMETRY Symmetry", "VIEW View", "SYMMETRY Symmetry VIEW View", "INVARIANT Few"]
 )
-def test_a_resumed_search_ends_as_one_that_was_never_interrupted(tmp_path: Path, extra: str, size: int) -> None:
+def test_a_resumed_search_equals_an_uninterrupted_one(tmp_path: Path, extra: str, size: int) -> None:
     posed = walk(tmp_path, extra)
     options = Options(record_graph=True, coverage=size == 9)
     whole = check(posed, options=options)
@@ -41,7 +41,7 @@ def test_a_resumed_search_ends_as_one_that_was_never_interrupted(tmp_path: Path,
     assert resumed >= 1 or size >= whole.stats.distinct
 
 
-def test_what_was_violated_before_is_known_after(tmp_path: Path) -> None:
+def test_earlier_violations_survive_a_resume(tmp_path: Path) -> None:
     posed = walk(tmp_path, "INVARIANTS Few Low")
     options = Options(keep_going=True)
     whole = check(posed, options=options)
@@ -89,7 +89,7 @@ def test_a_request_stops_between_two_states(tmp_path: Path) -> None:
     assert essence(resumed) == essence(check(posed))
 
 
-def test_checkpoints_are_written_on_the_way(tmp_path: Path) -> None:
+def test_checkpoints_are_written_periodically(tmp_path: Path) -> None:
     folder = tmp_path / "checkpoint"
     result = check(walk(tmp_path), options=Options(checkpointing=Checkpointing(folder, minutes=0)))
     assert result.verdict is Verdict.PASS
@@ -98,7 +98,7 @@ def test_checkpoints_are_written_on_the_way(tmp_path: Path) -> None:
     assert not (tmp_path / "other").exists(), "it was not due, and nothing stopped the search"
 
 
-def test_a_full_disk_is_a_warning_while_the_search_goes_on(tmp_path: Path) -> None:
+def test_an_unwritable_checkpoint_is_a_warning_during_the_search(tmp_path: Path) -> None:
     (tmp_path / "file").write_text("")
     folder = tmp_path / "file" / "checkpoint"
     result = check(walk(tmp_path), options=Options(vacuity=False, checkpointing=Checkpointing(folder, minutes=0)))
@@ -107,12 +107,12 @@ def test_a_full_disk_is_a_warning_while_the_search_goes_on(tmp_path: Path) -> No
     assert ended.error is not None and "no checkpoint can be written" in ended.error.message
 
 
-# --- what is refused -------------------------------------------------------------------------------------------------
+# --- rejected checkpoints --------------------------------------------------------------------------------------------
 
 
 @pytest.fixture
 def folder(tmp_path: Path) -> Path:
-    """A folder with a checkpoint of `walk`."""
+    """Return a folder that holds a checkpoint of the `walk` model."""
     folder = tmp_path / "checkpoint"
     check(walk(tmp_path), Limits(max_states=20), Options(checkpointing=Checkpointing(folder)))
     return folder
@@ -125,7 +125,7 @@ def refusal(posed: Problem, folder: Path, options: Options | None = None) -> str
     return str(error)
 
 
-def test_another_configuration_is_refused_with_its_place(tmp_path: Path, folder: Path) -> None:
+def test_a_changed_configuration_is_refused_with_a_location(tmp_path: Path, folder: Path) -> None:
     message = refusal(walk(tmp_path, "INVARIANT Few"), folder)
     assert f"{tmp_path}/Walk.cfg:1:1: input error: the checkpoint in {folder} is of another specification" in message
     assert "got:      Walk.cfg, which has changed since" in message
@@ -142,7 +142,7 @@ def test_other_options_are_refused(tmp_path: Path, folder: Path) -> None:
     assert "expected: --coverage as it was: not given" in message and "got:      given" in message
 
 
-def test_what_is_asked_of_the_states_need_not_be_asked_before(tmp_path: Path, folder: Path) -> None:
+def test_why_can_be_added_when_resuming(tmp_path: Path, folder: Path) -> None:
     posed, asked = walk(tmp_path), Options(why="Never")
     resumed = check(posed, options=replace(asked, checkpointing=Checkpointing(folder, resume=folder)))
     assert resumed.why is not None
@@ -177,7 +177,9 @@ class Harmful:
         return print, ("done",)
 
 
-def test_a_checkpoint_runs_nothing(tmp_path: Path, folder: Path, capsys: pytest.CaptureFixture[str]) -> None:
+def test_loading_a_checkpoint_executes_no_code(
+    tmp_path: Path, folder: Path, capsys: pytest.CaptureFixture[str]
+) -> None:
     file = folder / FILE
     header = json.loads(file.read_bytes().partition(b"\n")[0])
     data = pickle.dumps({"strings": [Harmful()]})

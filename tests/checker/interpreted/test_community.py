@@ -1,4 +1,4 @@
-"""The tests of the community modules, which are assumptions, hold where their modules are those that come along."""
+"""The test suite of the CommunityModules, which consists of assumptions, passes with our bundled modules."""
 
 from __future__ import annotations
 
@@ -22,7 +22,7 @@ EXPECTED_TO_FAIL = {
     'IOUtilsUnixTests: IOExec(<<"java"': "runs TLC from there",
     "IOUtilsUnixTests: IOEnvExec([SOME_NESTED_VAR": "runs TLC from there",
 }
-"""Module and what the assumption holds → why it does not hold here."""
+"""Maps (module, fragment of an assumption) to the reason why that assumption fails in Comitia."""
 VARIABLES = {
     "SOME_TEST_ENV_VAR": "TLCFTW",
     "SOME-TEST-ENV-VAR": "TLCFTW",
@@ -35,7 +35,7 @@ def test_assumptions(corpus: list[Path], tmp_path: Path, monkeypatch: pytest.Mon
     roots = [path for path in corpus if path.name == "AllTestsUnix.tla"]
     if not roots:
         pytest.skip("the corpus has no tests/AllTestsUnix.tla")
-    # They name files from the root of the checkout, and write into it: here into a folder with a link to their own.
+    # The tests read and write paths relative to their checkout. Run them in a temporary folder that links to it.
     (tmp_path / "tests").symlink_to(roots[0].parent.absolute())
     monkeypatch.chdir(tmp_path)
     for name, value in VARIABLES.items():

@@ -1,4 +1,4 @@
-"""`A \\cdot B`: steps of two parts. The figures are those of TLC, where it is an option (tlc2/tool/impl/Tool.java)."""
+r"""Action composition, `A \cdot B`. Expected counts come from TLC with its option on (tlc2/tool/impl/Tool.java)."""
 
 from __future__ import annotations
 
@@ -23,7 +23,7 @@ def figures(folder: Path, body: str, config: str = "INIT Init\nNEXT Next") -> tu
 
 
 def test_a_chain(tmp_path: Path) -> None:
-    """The states before the last part count as generated, those in the middle of the first part do not."""
+    """States just before the last part count as generated. Intermediate states within the first part do not."""
     body = """EXTENDS Naturals
 VARIABLE x
 Init == x = 0
@@ -40,17 +40,17 @@ Next == x = 0 /\\ A({1, 2}) \\cdot A({3, 4}) \\cdot A({5})"""
         "\\E n \\in S : (x' = n) \\cdot (x' = x + n) /\\ UNCHANGED S",
     ],
 )
-def test_what_one_part_leaves_out_is_said_elsewhere(following: str, tmp_path: Path) -> None:
+def test_a_variable_may_be_assigned_outside_the_composition(following: str, tmp_path: Path) -> None:
     assert figures(tmp_path, f"{SOME}Next == x = 0 /\\ {following}") == (5, 3, 2)
 
 
-def test_the_first_part_leaves_alone_what_has_a_next_value(tmp_path: Path) -> None:
+def test_the_first_part_does_not_reassign_an_assigned_variable(tmp_path: Path) -> None:
     body = f"{SOME}Next == x = 0 /\\ UNCHANGED S /\\ (x' = 1 /\\ S' = {{}}) \\cdot (x' = 2)"
     assert figures(tmp_path, body) == (1, 1, 1)
 
 
-def test_the_second_part_sees_the_state_between(tmp_path: Path) -> None:
-    """Also through definitions and parameters that have been evaluated in the first state."""
+def test_the_second_part_sees_the_intermediate_state(tmp_path: Path) -> None:
+    """This also holds for definitions and parameters that were already evaluated in the first state."""
     body = """EXTENDS Naturals, FiniteSets
 VARIABLES x, S
 Init == x = 0 /\\ S = {7}
@@ -91,7 +91,7 @@ Inv == (ENABLED (A \\cdot B)) = (x \\in {0, 4})"""
     assert figures(tmp_path, body, config) == (10, 4, 3)
 
 
-def test_a_variable_that_the_first_part_leaves_open(tmp_path: Path) -> None:
+def test_a_variable_left_unassigned_by_the_first_part_is_an_error(tmp_path: Path) -> None:
     body = f"{SOME}Next == (x' = 1) \\cdot (x' = x /\\ S' = S)"
     result = check(tmp_path, body)
     assert result.error is not None

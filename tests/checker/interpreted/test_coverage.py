@@ -1,4 +1,4 @@
-"""Counts of actions, conjuncts and branches, and what holds an action up."""
+"""Coverage counts for actions, conjuncts and branches, and the `--why` report on disabled actions."""
 
 from __future__ import annotations
 
@@ -35,14 +35,14 @@ Inv == /\\ x = 4 => y \\in {0, 1}
 CONFIG = "INIT Init NEXT Next INVARIANT Inv CHECK_DEADLOCK FALSE"
 
 
-def test_figures_of_actions_are_always_there(tmp_path: Path) -> None:
+def test_action_counts_are_always_collected(tmp_path: Path) -> None:
     stats = check(problem(tmp_path)).stats
     assert list(stats.actions) == ["Inc", "Reset"]
     assert sum(generated for generated, _ in stats.actions.values()) == stats.generated - 1
     assert sum(distinct for _, distinct in stats.actions.values()) == stats.distinct - 1
 
 
-def test_nothing_is_counted_unasked(tmp_path: Path) -> None:
+def test_coverage_is_off_by_default(tmp_path: Path) -> None:
     result = check(problem(tmp_path))
     assert result.coverage is None and result.why is None
 
@@ -62,7 +62,7 @@ def test_conjuncts_and_branches_are_counted(tmp_path: Path) -> None:
     assert counts["\\E i \\in {} : x' = i /\\ UNCHANGED y"] == (0, 0)
 
 
-def test_counting_changes_no_figure(tmp_path: Path) -> None:
+def test_coverage_does_not_change_the_state_counts(tmp_path: Path) -> None:
     posed = problem(tmp_path, CONFIG, BRANCHING)
     plain = check(posed, options=Options(vacuity=False))
     for options in (Options(), Options(coverage=True), Options(why="Never"), Options(record_graph=True)):
@@ -100,14 +100,14 @@ def test_why_an_action_was_never_enabled(tmp_path: Path) -> None:
     assert report.blocking is not None and report.blocking.span.text == "x > 9"
 
 
-def test_why_there_was_nothing_to_choose_from(tmp_path: Path) -> None:
+def test_why_reports_an_empty_quantifier_domain(tmp_path: Path) -> None:
     result, report = why(tmp_path, "Nothing")
     states = result.stats.distinct
     assert figures(report) == {"\\E i \\in {} : x' = i /\\ UNCHANGED y": (states, states, states)}
     assert report.blocking is report.guards[0]
 
 
-def test_why_of_an_action_that_was_enabled(tmp_path: Path) -> None:
+def test_why_for_an_enabled_action(tmp_path: Path) -> None:
     result, report = why(tmp_path, "Choose")
     assert report.generated > 0 and report.blocking is None
     found = figures(report)
@@ -134,7 +134,7 @@ Next == \\/ \\E n \\in 1..2 : Act(n, x' = 0)
 
 
 def test_why_through_parameters_and_branches(tmp_path: Path) -> None:
-    """A guard after one that is FALSE counts too, unless it has no value; each arm is a way of its own."""
+    """Guards after a FALSE guard are still evaluated, unless they fail. Each branch is a separate path."""
     _, report = why(tmp_path, "Act", GUARDED, "INIT Init NEXT Next CHECK_DEADLOCK FALSE")
     assert figures(report) == {
         "\\E n \\in 1..2 : Act(n, x' = 0)": (4, 0, 0),
@@ -148,12 +148,12 @@ def test_why_through_parameters_and_branches(tmp_path: Path) -> None:
     assert report.blocking is not None and report.blocking.span.text == "queue # <<>>"
 
 
-def test_why_of_what_has_no_name(tmp_path: Path) -> None:
+def test_why_for_an_unnamed_action(tmp_path: Path) -> None:
     _, report = why(tmp_path, "Next", GUARDED, "INIT Init NEXT Next CHECK_DEADLOCK FALSE")
     assert figures(report) == {"x < 0": (4, 4, 4)}
 
 
-def test_why_of_what_is_no_action(tmp_path: Path) -> None:
+def test_why_for_an_unknown_action(tmp_path: Path) -> None:
     result = check(problem(tmp_path, CONFIG, BRANCHING), options=Options(why="Nevr"))
     assert result.error is not None and result.error.hint == "did you mean `Never`?"
     assert result.error.expected == "one of: Step, Choose, Never, Nothing"

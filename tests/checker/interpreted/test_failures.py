@@ -1,4 +1,4 @@
-"""Where an evaluation failed, and what called it there."""
+"""An evaluation error lists the calls that led to it."""
 
 from __future__ import annotations
 
@@ -9,7 +9,7 @@ from comitia.checker.engine import Engine
 from .harness import problem_of
 
 
-def test_an_error_comes_with_the_calls_that_led_there(tmp_path: Path, engine: Engine) -> None:
+def test_an_error_includes_its_call_stack(tmp_path: Path, engine: Engine) -> None:
     body = r"""EXTENDS Naturals
 VARIABLES a, b
 Max(S) == CHOOSE x \in S : \A y \in S : y <= x
@@ -21,7 +21,7 @@ Next == Small(a) /\ Small(b) /\ a' = a /\ b' = a"""
     assert [note for note, _ in error.notes] == ["in the call `Max(S)`", "in the call `Small(b)`"]
 
 
-def test_of_many_calls_the_innermost_are_told(tmp_path: Path, engine: Engine) -> None:
+def test_a_deep_call_stack_shows_the_innermost_calls(tmp_path: Path, engine: Engine) -> None:
     definitions = "\n".join(f"F{n}(a) == F{n - 1}(a)" for n in range(1, 20))
     body = f"VARIABLE x\nF0(a) == CHOOSE e \\in {{}} : a\n{definitions}\nInit == x = 1\nNext == x' = F19(x = 1)"
     error = engine.check(problem_of(tmp_path, body, "INIT Init NEXT Next")).error

@@ -1,4 +1,4 @@
-"""Json, CSV and IOUtils: what is read from files and written to them, and what is not done unasked."""
+"""The Json, CSV and IOUtils modules: reading and writing files, and the opt-in for running programs."""
 
 from __future__ import annotations
 
@@ -47,7 +47,7 @@ def test_a_json_number_loses_its_fraction() -> None:
 
 
 @pytest.mark.parametrize("text", ["null", "NaN", "1e999999999", "9" * 5000, "[" * 30_000, "{", ""])
-def test_json_that_is_no_value(text: str) -> None:
+def test_unconvertible_json_is_an_error(text: str) -> None:
     with pytest.raises(EvaluationError, match="trace"):
         value_of(text, "trace.json")
 
@@ -66,7 +66,7 @@ def test_json_files(tmp_path: Path) -> None:
 
 @pytest.mark.parametrize("encoding", ["utf-8", "utf-8-sig", "utf-16", "utf-16-be"])
 @pytest.mark.parametrize("end", ["\n", "\r\n", "\r"])
-def test_files_saved_otherwise(encoding: str, end: str, tmp_path: Path) -> None:
+def test_other_encodings_and_line_endings(encoding: str, end: str, tmp_path: Path) -> None:
     (tmp_path / "two.ndjson").write_bytes(end.join(['{"a": "ü\u2028"}', "", "[2, 3]"]).encode(encoding))
     (tmp_path / "table.csv").write_bytes(end.join(["ü\u2028;1", "x;2", ""]).encode(encoding))
     formulas = [
@@ -90,7 +90,7 @@ Next == i < Len(Trace) /\\ i' = Trace[i + 1].n""".replace("{parent}", tmp_path.n
     assert result.stats.distinct == 2
 
 
-def test_what_a_definition_reads_is_read_once(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
+def test_a_constant_definition_reads_its_file_once(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
     (tmp_path / "numbers.json").write_text("[1, 2, 3]")
     reads: list[str] = []
     original = Files.lines
@@ -147,7 +147,7 @@ def test_binary_form() -> None:
 
 
 def test_binary_form_of_tlc() -> None:
-    """As `IOSerialize(<<"ab", 1..2, [x |-> "ab"]>>, …)` of TLC lays it out: the second "ab" refers to the first."""
+    """Decode the bytes that TLC writes for `<<"ab", 1..2, [x |-> "ab"]>>`. The second "ab" is a back reference."""
     text = b"\x03" + b"\x00\x00\x00\x07" + b"\x00\x00\x00\x00" + b"\x00\x00\x00\x02ab"
     interval = b"\x17" + b"\x00\x00\x00\x01" + b"\x00\x00\x00\x02"
     name = b"\x03" + b"\xff\xff\xff\xff" + b"\x00\x00\x00\x00" + b"\x00\x00\x00\x01x"
@@ -156,7 +156,7 @@ def test_binary_form_of_tlc() -> None:
     assert streams.read(data, "file") == sequence(("ab", frozenset({1, 2}), record({"x": "ab"})))
 
 
-def test_what_is_no_binary_form() -> None:
+def test_binary_format_errors() -> None:
     with pytest.raises(EvaluationError, match="no value in TLC's binary format"):
         streams.read(b"\x63", "file")
     with pytest.raises(EvaluationError, match="no model values"):
@@ -182,7 +182,7 @@ def test_the_environment(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> Non
 
 
 @pytest.mark.parametrize("text", ['""', '"1x"', "1"])
-def test_no_integer(text: str, tmp_path: Path) -> None:
+def test_atoi_rejects_non_integers(text: str, tmp_path: Path) -> None:
     result = assume(tmp_path, "IOUtils", f"atoi({text}) = 1")
     assert result.error is not None
     assert result.error.message.startswith("atoi of")

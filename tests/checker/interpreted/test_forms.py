@@ -1,6 +1,6 @@
-"""What was evaluated before changes no result, though caches find equal values, which may be held in different forms.
+"""Results do not depend on earlier evaluations, although caches may return an equal value in another representation.
 
-The forms: sets written out and sets by rule (empty ones of every kind among them), functions written out and by rule.
+The representations are explicit and lazy sets (including every kind of empty set), and explicit and lazy functions.
 """
 
 from __future__ import annotations
@@ -31,10 +31,10 @@ IsFiniteSet(a) | a :> b | a @@ b | ToString(a) | Permutations(a) | SortSeq(a, LA
 LET f[x \in a] == b \in x IN <<f, [x \in a |-> f[x]]>> | LET f[x \in {a, b}] == 1 \in x IN <<f[a], f[b]>>
 {x \in SUBSET a : b \in x} | \A x \in {a} : b \notin x | \A x \in {a, b} : b \notin x | <<b>> \in a | <<b, b>> \in a
 """
-"""Every operator that takes values, and the loops; `a` and `b` are the arguments."""
+"""A formula for every operator that takes values, and for every kind of loop. `a` and `b` are the arguments."""
 
 Tree = tuple[str, list]
-"""A set, a sequence, or a function: what it holds, of a function the pairs of an argument and a value."""
+"""The kind (set, sequence or function) and contents of a value. A function holds (argument, value) pairs."""
 
 _inner: st.SearchStrategy = st.recursive(
     st.integers(0, 2),
@@ -61,7 +61,7 @@ def _empty(form: int) -> object:
 
 
 def made(tree: object, forms: Iterator[int]) -> object:
-    """The value of a tree, each part of it in the next form."""
+    """Build the value of a tree, taking the representation of each part from `forms`."""
     if type(tree) is int:
         return tree
     kind, parts = tree  # type: ignore[misc]
@@ -80,7 +80,7 @@ def made(tree: object, forms: Iterator[int]) -> object:
 
 
 def outcome(operation: Callable[..., object], arguments: list[object]) -> str:
-    """The value as text, or its error."""
+    """Apply an operation, and return its result or its error as text."""
     try:
         return show(operation(*arguments))
     except EVALUATION_FAILURES as error:
@@ -88,7 +88,7 @@ def outcome(operation: Callable[..., object], arguments: list[object]) -> str:
 
 
 class Operations(dict[str, Callable[..., object]]):
-    """By their text or name."""
+    """The operations under test, keyed by formula text or function name."""
 
     def __repr__(self) -> str:
         return "operations"
@@ -96,7 +96,7 @@ class Operations(dict[str, Callable[..., object]]):
 
 @pytest.fixture(scope="module")
 def operations(tmp_path_factory: pytest.TempPathFactory) -> Operations:
-    """The formulas as functions, and those functions of the library that take one or two values and do nothing else."""
+    """Return the compiled formulas, and the pure library functions that take one or two values."""
     formulas = [formula for line in FORMULAS.strip().splitlines() for formula in line.split(" | ")]
     body = "\n".join(f"Row{i}(a, b) == {formula}" for i, formula in enumerate(formulas))
     problem = problem_of(tmp_path_factory.mktemp("forms"), f"EXTENDS Integers, Sequences, FiniteSets, TLC\n{body}", "")
@@ -118,14 +118,14 @@ def _taking_two(function: Callable[..., object], arity: int) -> Callable[..., ob
 
 @settings(max_examples=60, deadline=None)
 @given(st.tuples(_inner, _inner), st.lists(st.integers(0, 5), min_size=3, max_size=3), st.integers(1, 5))
-def test_results_do_not_depend_on_what_was_met_before(
+def test_results_do_not_depend_on_earlier_evaluations(
     operations: Operations, trees: tuple[object, object], forms: list[int], other: int
 ) -> None:
     def arguments(shift: int) -> list[object]:
         choices = cycle([form + shift for form in forms])
         try:
             return [made(tree, choices) for tree in trees]
-        except EvaluationError:  # a domain whose elements do not compare
+        except EvaluationError:  # a domain with incomparable elements
             reject()
 
     for name, operation in operations.items():

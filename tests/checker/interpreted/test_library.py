@@ -1,4 +1,4 @@
-"""Operators of community modules: what the engine computes natively is what the definition says."""
+"""The native implementations of community operators agree with their TLA+ definitions."""
 
 from __future__ import annotations
 
@@ -48,12 +48,12 @@ DIFFERENT_ON_PURPOSE = {
     ("UndirectedGraphs", "IsStronglyConnected"): "the same",
     ("Combinatorics", "choose"): "TLC and ours give 0 where their definition has no value",
 }
-"""Where the definition that others have is not what TLC computes, or TLC has none that it could evaluate."""
+"""Operators whose community definition differs from TLC's override, or cannot be evaluated by TLC."""
 
 
 @contextmanager
 def without_native(*keys: tuple[str, str]) -> Iterator[None]:
-    """The engine as if it knew nothing of these operators."""
+    """Temporarily remove the native implementations of these operators, so that their definitions are used."""
     taken = {key: ROWS.pop(key) for key in keys if key in ROWS and ROWS[key].arity is not None}
     try:
         yield
@@ -62,7 +62,7 @@ def without_native(*keys: tuple[str, str]) -> Iterator[None]:
 
 
 def expressions_of(module: str, texts: Sequence[str], library: Sequence[Path] = ()) -> tuple[Problem, list[ir.Expr]]:
-    """The module with an expression for each text."""
+    """Load a problem that extends `module`, and return it with the expression for each text."""
     with tempfile.TemporaryDirectory() as folder:
         path = Path(folder) / "Root.tla"
         lines = [f"E{number} == {text}" for number, text in enumerate(texts)]
@@ -83,7 +83,7 @@ def value_of(problem: Problem, expr: ir.Expr, *, checked: bool = True) -> str:
 @pytest.mark.parametrize("module", APPLICATIONS)
 @settings(max_examples=12, deadline=None)
 @given(seed=st.integers(0, 2**32))
-def test_native_operators_are_their_definitions(module: str, seed: int) -> None:
+def test_native_operators_match_their_definitions(module: str, seed: int) -> None:
     random = Random(seed)
     texts = [application(module, name, random) for name in APPLICATIONS[module]]
     problem, expressions = expressions_of(module, texts)
@@ -96,7 +96,7 @@ def test_native_operators_are_their_definitions(module: str, seed: int) -> None:
 
 @pytest.fixture(scope="module")
 def community(corpus: list[Path]) -> Path:
-    """The folder of a checkout of the community modules."""
+    """Return the folder of a CommunityModules checkout."""
     found = [path.parent for path in corpus if path.parts[-2:] == ("modules", "SequencesExt.tla")]
     if not found:
         pytest.skip("the corpus has no modules/SequencesExt.tla")
@@ -106,8 +106,8 @@ def community(corpus: list[Path]) -> Path:
 @pytest.mark.parametrize("module", APPLICATIONS)
 @settings(max_examples=6, deadline=None, phases=[Phase.generate])
 @given(seed=st.integers(0, 2**32))
-def test_operators_are_those_of_the_community_modules(module: str, community: Path, seed: int) -> None:
-    """Compared with the definitions in the files of the corpus, which the engine evaluates as it would any."""
+def test_operators_match_the_community_modules(module: str, community: Path, seed: int) -> None:
+    """Compare our operators with the upstream definitions in the corpus, evaluated as ordinary TLA+."""
     random = Random(seed)
     names = [name for name in APPLICATIONS[module] if (module, name) not in DIFFERENT_ON_PURPOSE]
     texts = [application(module, name, random) for name in names]

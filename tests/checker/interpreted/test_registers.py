@@ -1,4 +1,4 @@
-"""TLCGet, TLCSet and what else depends on the run."""
+"""TLCGet, TLCSet and the other operators that depend on the state of the run."""
 
 from __future__ import annotations
 
@@ -36,12 +36,12 @@ def test_registers_by_number_and_name() -> None:
 
 
 @pytest.mark.parametrize("key", [5, "s:none", "no such figure", -1, TRUE, "distinct"])
-def test_what_has_no_value_is_an_error(key: Value) -> None:
+def test_an_unset_register_or_unknown_key_is_an_error(key: Value) -> None:
     with pytest.raises(EvaluationError, match="TLCGet"):
         Registers().get(key)
 
 
-def test_only_registers_are_set() -> None:
+def test_only_registers_can_be_set() -> None:
     with pytest.raises(EvaluationError, match="not a register"):
         Registers().set("level", 1)
 
@@ -54,8 +54,8 @@ def test_properties() -> None:
     assert registers.get("-Dtlc2.tool.impl.Tool.cdot") == "true"
 
 
-def test_the_level_is_that_of_the_state_at_hand(tmp_path: Path) -> None:
-    """0 in Init; that of the first state in Next and for a step; that of the state in a constraint or an invariant."""
+def test_the_level_follows_the_current_state(tmp_path: Path) -> None:
+    """The level is 0 in Init, the source state's in actions, and the checked state's in state predicates."""
     body = """EXTENDS Integers, TLC
 VARIABLES x, h
 Init == x = 0 /\\ h = TLCGet("level")
@@ -70,7 +70,7 @@ Steps == [][Step]_x"""
     assert (result.verdict, result.stats.distinct, result.stats.depth) == (Verdict.PASS, 4, 4)
 
 
-def test_figures(tmp_path: Path) -> None:
+def test_run_statistics(tmp_path: Path) -> None:
     body = f"""{COUNTER}
 Inv == /\\ TLCGet("distinct") = x + 1
        /\\ TLCGet("generated") = x + 1 \\/ TLCGet("level") = 6
@@ -87,7 +87,7 @@ Post == LET stats == TLCGet("stats")
     assert (result.verdict, result.violated) == (Verdict.PASS, None)
 
 
-def test_the_specification_described(tmp_path: Path) -> None:
+def test_tlcget_describes_the_specification(tmp_path: Path) -> None:
     body = f"""{COUNTER}
 Inv == x < 9
 Names(what) == {{item.name : item \\in TLCGet("spec")[what]}}
@@ -106,7 +106,7 @@ def test_the_specification_may_end_the_run(tmp_path: Path) -> None:
     assert (result.verdict, result.stats.distinct) == (Verdict.PASS, 3)
 
 
-def test_what_fails_at_a_level_is_located(tmp_path: Path) -> None:
+def test_an_error_that_depends_on_the_level_has_a_location(tmp_path: Path) -> None:
     body = f"""{COUNTER}
 Late == TLCGet("level") < 3 \\/ x + "a" = 1
 LateStep == [][TLCGet("level") < 3 \\/ x' + "b" = 1]_x"""
@@ -116,7 +116,7 @@ LateStep == [][TLCGet("level") < 3 \\/ x' + "b" = 1]_x"""
         assert result.error.span.text == text
 
 
-def test_definitions_that_call_each_other_depend_on_what_either_does(tmp_path: Path) -> None:
+def test_mutually_recursive_definitions_share_their_dependencies(tmp_path: Path) -> None:
     body = f"""{COUNTER}
 RECURSIVE F(_), G(_)
 F(n) == IF n = 0 THEN TLCGet("level") + x ELSE G(n - 1)
@@ -186,14 +186,14 @@ def test_assertions_about_errors(tmp_path: Path) -> None:
 
 
 @pytest.mark.parametrize("formula", ["PickSuccessor(TRUE)", 'TLCEvalDefinition("Other")'])
-def test_what_is_refused(formula: str, tmp_path: Path) -> None:
+def test_unsupported_operators_are_refused(formula: str, tmp_path: Path) -> None:
     result = assume(tmp_path, "TLCExt", formula)
     assert result.error is not None
     assert result.error.kind == "unsupported"
     assert formula.partition("(")[0] in result.error.message
 
 
-def test_chance_is_seeded(tmp_path: Path) -> None:
+def test_random_choices_follow_the_seed(tmp_path: Path) -> None:
     def draws(registers: Registers) -> list[Value]:
         values = frozenset(range(100))
         return [
@@ -206,8 +206,8 @@ def test_chance_is_seeded(tmp_path: Path) -> None:
     assert draws(Registers(1)) != draws(Registers(2))
 
 
-def test_a_constant_drawn_at_random_stays_what_it_is(tmp_path: Path) -> None:
-    """In TLC too a constant definition is evaluated once, an action each time."""
+def test_a_random_constant_is_drawn_once(tmp_path: Path) -> None:
+    """As in TLC, a constant definition is evaluated once, but an action is evaluated every time."""
     body = """EXTENDS Integers, TLC, FiniteSets
 VARIABLES x, drawn
 Constant == RandomElement(1 .. 1000000)
@@ -221,7 +221,7 @@ Many == Cardinality(drawn) < 20"""
     assert result.violated == "Many"
 
 
-def test_an_assumption_knows_what_is_checked(tmp_path: Path) -> None:
+def test_an_assumption_can_read_the_run_mode(tmp_path: Path) -> None:
     for mode in ("bfs", "simulate"):
         body = f"""EXTENDS Integers, TLC
 ASSUME TLCGet("config").mode = "{mode}"

@@ -1,4 +1,4 @@
-"""`<-` takes the names that TLC defines itself."""
+"""The right-hand side of `<-` in a configuration may be one of TLC's built-in names."""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""What a search does after a violation (`--continue`), and the graph it records."""
+"""Continuing a search after a violation (`--continue`), and recording the state graph."""
 
 from __future__ import annotations
 
@@ -13,11 +13,11 @@ GOING_ON = Options(keep_going=True)
 
 
 def found(result: CheckResult) -> list[tuple[str, str | None, int]]:
-    """Verdict, name and length of the counterexample of each violation."""
+    """Return the verdict, name and counterexample length of each violation."""
     return [(str(one.verdict), one.violated, len(one.counterexample.steps)) for one in result.violations]
 
 
-# --- going on --------------------------------------------------------------------------------------------------------
+# --- continuing after a violation ------------------------------------------------------------------------------------
 
 
 def test_each_violation_once_with_its_shortest_behaviour(tmp_path: Path) -> None:
@@ -45,7 +45,7 @@ def test_the_whole_state_space_is_searched(tmp_path: Path) -> None:
     )
 
 
-def test_without_it_the_first_violation_ends_the_search(tmp_path: Path) -> None:
+def test_by_default_the_first_violation_ends_the_search(tmp_path: Path) -> None:
     result = check(problem(tmp_path, COUNTER_CONFIG + "INVARIANTS Small Tiny"))
     assert found(result) == [("invariant", "Tiny", 2)]
 
@@ -56,21 +56,21 @@ def test_initial_states_that_violate(tmp_path: Path) -> None:
     assert found(result) == [("invariant", "Even", 1), ("invariant", "Tiny", 1), ("invariant", "Small", 1)]
 
 
-def test_a_deadlock_ends_the_search_all_the_same(tmp_path: Path) -> None:
+def test_a_deadlock_still_ends_the_search(tmp_path: Path) -> None:
     module = COUNTER.replace("Next == Inc \\/ Reset", "Next == Inc")
     result = check(problem(tmp_path, COUNTER_CONFIG + "INVARIANT Tiny", module), options=GOING_ON)
     assert found(result) == [("invariant", "Tiny", 2), ("deadlock", None, 4)]
     assert result.verdict is Verdict.INVARIANT
 
 
-def test_an_error_does_not_hide_what_was_violated(tmp_path: Path) -> None:
+def test_an_error_does_not_hide_earlier_violations(tmp_path: Path) -> None:
     module = COUNTER.replace("Up ==", "Bad == x = 3 => y[1]\nUp ==")
     result = check(problem(tmp_path, COUNTER_CONFIG + "INVARIANTS Tiny Bad", module), options=GOING_ON)
     assert result.verdict is Verdict.ERROR and result.exit_code == 76
     assert found(result) == [("invariant", "Tiny", 2)]
 
 
-def test_a_limit_does_not_hide_what_was_violated(tmp_path: Path) -> None:
+def test_a_limit_does_not_hide_earlier_violations(tmp_path: Path) -> None:
     posed = problem(tmp_path, COUNTER_CONFIG + "INVARIANT Tiny")
     assert check(posed, Limits(max_states=3), GOING_ON).verdict is Verdict.INVARIANT
     assert check(posed, Limits(max_states=1), GOING_ON).verdict is Verdict.INCOMPLETE
@@ -89,7 +89,7 @@ def test_the_graph_has_the_steps_within_the_model(tmp_path: Path) -> None:
     assert list(graph.steps()) == [(0, 1, "Inc")]
 
 
-def test_a_step_found_twice_is_one(tmp_path: Path) -> None:
+def test_duplicate_steps_are_merged(tmp_path: Path) -> None:
     module = COUNTER.replace("Next == Inc \\/ Reset", "Next == Inc \\/ Inc \\/ Reset")
     graph = check(problem(tmp_path, module=module), options=Options(record_graph=True)).graph
     assert graph is not None

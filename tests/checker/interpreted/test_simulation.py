@@ -1,4 +1,4 @@
-"""Random behaviours: what they check, how they end, that a seed decides them."""
+"""Simulation: the properties that it checks, the ways a behaviour ends, and reproducibility from a seed."""
 
 from __future__ import annotations
 
@@ -25,14 +25,14 @@ Near == y < 3
 SPREAD_CONFIG = "INIT Init NEXT Next\n"
 
 
-def test_nothing_found_is_no_verdict(tmp_path: Path) -> None:
+def test_a_simulation_without_a_violation_is_incomplete(tmp_path: Path) -> None:
     result = simulate(problem(tmp_path), behaviours=7, depth=20)
     assert (result.verdict, result.exit_code, result.counterexample) == (Verdict.INCOMPLETE, 3, None)
     assert (result.stats.behaviours, result.stats.depth, result.stats.generated) == (7, 21, 1 + 7 * 20)
     assert result.seed == 1
 
 
-def test_a_seed_decides_everything(tmp_path: Path) -> None:
+def test_a_seed_makes_a_simulation_reproducible(tmp_path: Path) -> None:
     posed = problem(tmp_path, SPREAD_CONFIG + "INVARIANT Rare", SPREAD)
     first, again, other = (simulate(posed, 1000, 50, seed) for seed in (1, 1, 2))
     assert first.verdict is Verdict.INVARIANT and first.counterexample == again.counterexample
@@ -41,7 +41,7 @@ def test_a_seed_decides_everything(tmp_path: Path) -> None:
 
 
 def test_each_action_has_the_same_chance(tmp_path: Path) -> None:
-    """`Seldom` has one successor where `Often` has nine: of three steps in a row one in eight is of `Seldom` alone."""
+    """`Seldom` has one successor and `Often` nine, yet three `Seldom` steps in a row have probability 1/8."""
     result = simulate(problem(tmp_path, SPREAD_CONFIG + "INVARIANT Near", SPREAD), 100, 4)
     assert result.violated == "Near" and (result.stats.behaviours or 0) < 60
 
@@ -55,7 +55,7 @@ def test_each_action_has_the_same_chance(tmp_path: Path) -> None:
         ("CONSTRAINT Near", Verdict.INCOMPLETE, None),
     ],
 )
-def test_what_is_checked(tmp_path: Path, config: str, verdict: Verdict, violated: str | None) -> None:
+def test_the_kinds_of_checked_properties(tmp_path: Path, config: str, verdict: Verdict, violated: str | None) -> None:
     result = simulate(problem(tmp_path, SPREAD_CONFIG + config, SPREAD), 500, 60)
     assert (result.verdict, result.violated) == (verdict, violated)
     if violated is not None:
@@ -108,7 +108,7 @@ def test_an_error_shows_the_behaviour_that_led_to_it(tmp_path: Path) -> None:
     assert result.counterexample is not None and result.counterexample.steps[-1].state["x"] == 3
 
 
-def test_values_are_forgotten_between_behaviours(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
+def test_clearing_the_intern_table_does_not_change_the_result(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
     posed = problem(tmp_path, SPREAD_CONFIG + "INVARIANT Rare CONSTRAINT Near", SPREAD)
     kept = simulate(posed, 1000, 50)
     monkeypatch.setattr(simulation, "MAX_INTERNED", 10)

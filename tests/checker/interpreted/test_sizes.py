@@ -1,4 +1,4 @@
-"""Sets that are too large are refused before they fill the memory; those that need not be expanded are not."""
+"""Expanding a huge set fails before it fills the memory. Huge sets that need no expansion still work."""
 
 from __future__ import annotations
 
@@ -32,7 +32,7 @@ HUGE = r"SUBSET SUBSET (1..36)"
         r"2^(2^40) > 0",
     ],
 )
-def test_what_is_too_large_is_refused(tmp_path: Path, formula: str) -> None:
+def test_expanding_a_huge_set_is_refused(tmp_path: Path, formula: str) -> None:
     result = assume(tmp_path, MODULES, formula)
     assert result.error is not None
     assert (
@@ -51,14 +51,14 @@ def test_what_is_too_large_is_refused(tmp_path: Path, formula: str) -> None:
         r"{<<i, j>> : i \in 1..60, j \in 1..60} # {}",
     ],
 )
-def test_a_set_does_not_grow_without_end(tmp_path: Path, formula: str, monkeypatch: pytest.MonkeyPatch) -> None:
+def test_building_a_set_stops_at_the_limit(tmp_path: Path, formula: str, monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr(runtime, "BUILT_LIMIT", 3_000)
     result = assume(tmp_path, MODULES, formula)
     assert result.error is not None
     assert result.error.message == "cannot build a set of more than 3,000 elements"
 
 
-def test_what_needs_no_expansion_is_evaluated(tmp_path: Path) -> None:
+def test_huge_sets_work_without_expansion(tmp_path: Path) -> None:
     formulas = [
         rf"{{{{1}}}} \in {HUGE}",
         r"Cardinality(1..100000000000) = 100000000000",

@@ -1,4 +1,4 @@
-"""What a passing search warns of, and what it does not."""
+"""The vacuity warnings of a passing search, and the cases that must not cause one."""
 
 from __future__ import annotations
 
@@ -65,7 +65,7 @@ def test_actions_and_their_conjuncts(tmp_path: Path) -> None:
 
 @pytest.mark.parametrize("engine", [InterpretedEngine(), CompiledEngine()])
 def test_an_action_that_changes_nothing(tmp_path: Path, engine: Engine) -> None:
-    """What only leaves all variables as they are is meant to do so."""
+    """An action that consists only of UNCHANGED stutters on purpose, and gets no warning."""
     module = """---- MODULE Changes ----
 EXTENDS Integers
 VARIABLES x, votes
@@ -82,12 +82,12 @@ TypeOK == x \\in 0..9
     assert engine.check(posed).warnings == (f"the action Vote ({place}) never changed a variable",)
 
 
-def test_without_types_nothing_is_known_to_follow_from_them(tmp_path: Path) -> None:
+def test_a_model_without_a_type_invariant_gets_a_warning(tmp_path: Path) -> None:
     untyped, typed = problem(tmp_path, CONFIG + "INVARIANT Tried", MODULE), problem(tmp_path, CONFIG, MODULE)
     assert NO_TYPES in check(untyped).warnings and NO_TYPES not in check(typed).warnings
 
 
-def test_coverage_and_why_say_the_same(tmp_path: Path) -> None:
+def test_coverage_and_why_do_not_change_the_warnings(tmp_path: Path) -> None:
     plain = warnings(tmp_path, "INVARIANTS Beyond Within Tried")
     for options in (Options(coverage=True), Options(why="Blocked"), Options(coverage=True, why="Inc")):
         assert warnings(tmp_path, "INVARIANTS Beyond Within Tried", options) == plain
@@ -166,7 +166,7 @@ def test_invariants_that_follow_from_types(tmp_path: Path, limit: int, invariant
     assert all(warning.startswith(start) for warning, start in zip(found, expected, strict=True)), found
 
 
-def test_no_more_than_a_screen(tmp_path: Path) -> None:
+def test_the_number_of_warnings_is_limited(tmp_path: Path) -> None:
     actions = [f"A{i} == x > {i + 9} /\\ UNCHANGED vars" for i in range(30)]
     module = MODULE.replace("Next ==", "\n".join([*actions, "Next =="])).replace(
         "Inc \\/ Jump", " \\/ ".join(["Inc", *(f"A{i}" for i in range(30)), "Jump"])
@@ -175,8 +175,8 @@ def test_no_more_than_a_screen(tmp_path: Path) -> None:
     assert len(found) == 21 and found[-1] == "15 more warnings of this kind; --coverage shows all"
 
 
-def test_a_larger_definition_is_looked_into(tmp_path: Path) -> None:
-    """One that is compiled to a function of its own."""
+def test_implications_in_large_definitions_are_found(tmp_path: Path) -> None:
+    """The definition is too large to inline, so it is compiled to a separate function."""
     terms = " + ".join(["a"] * 40)
     module = MODULE.replace(
         "TypeOK ==", f"Large(a) == a > 10 => {terms} > 0\nCalls == Large(x) /\\ Large(x + 1)\nTypeOK =="
@@ -185,11 +185,11 @@ def test_a_larger_definition_is_looked_into(tmp_path: Path) -> None:
     assert any("in Calls, the left side of `=>` was never TRUE: `a > 10`" in warning for warning in result.warnings)
 
 
-def test_no_warning_unasked(tmp_path: Path) -> None:
+def test_the_warnings_can_be_turned_off(tmp_path: Path) -> None:
     assert warnings(tmp_path, "INVARIANT Beyond", Options(vacuity=False)) == []
 
 
-def test_no_warning_of_a_search_that_did_not_see_everything(tmp_path: Path) -> None:
+def test_an_incomplete_search_gives_no_warnings(tmp_path: Path) -> None:
     posed = problem(tmp_path, CONFIG, MODULE)
     assert check(posed, Limits(max_states=2)).warnings == ()
     violated = problem(tmp_path, CONFIG + "INVARIANT Beyond Small", MODULE.replace("====", "Small == x < 2\n===="))
@@ -202,13 +202,13 @@ def test_enabled_does_not_count_as_a_step(tmp_path: Path) -> None:
     assert any("Blocked" in warning for warning in result.warnings)
 
 
-def test_what_stands_under_enabled_is_no_implication() -> None:
-    """It is walked, though what is evaluated elsewhere may be the same."""
+def test_implications_under_enabled_are_ignored() -> None:
+    """ENABLED enumerates its operand as an action, even if the same expression is a predicate elsewhere."""
     posed = load_problem(find_target(str(SPECS / "RecursiveFunctionInAction.tla")))
     assert check(posed).warnings == (NO_TYPES,)
 
 
-def test_what_assigns_on_one_way_and_fails_as_a_test_on_another(tmp_path: Path) -> None:
+def test_a_conjunct_that_assigns_on_one_path_and_fails_on_another(tmp_path: Path) -> None:
     module = """---- MODULE TwoWays ----
 EXTENDS Integers
 VARIABLES x, y
@@ -271,7 +271,7 @@ Next == Again \\/ Both \\/ Late \\/ Step("Step") \\/ Odd
 @pytest.mark.usefixtures("compiler")
 @pytest.mark.parametrize("engine", [InterpretedEngine(), CompiledEngine()], ids=["interpreted", "compiled"])
 def test_why_an_action_is_disabled(tmp_path: Path, engine: Engine) -> None:
-    """The call that was never TRUE, though another one was; nothing of what constants decide within an action."""
+    """Report the call that was never TRUE, even if another call was. Do not report constant conditions."""
     posed = problem(tmp_path, "CONSTANTS Dropped = {} Most = 0 INIT Init NEXT Next", GUARDS)
     result = engine.check(posed, Limits(), None, Options())
     assert [warning.replace(f"{tmp_path}/", "") for warning in result.warnings] == [
