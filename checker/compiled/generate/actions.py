@@ -17,7 +17,7 @@ from ...codegen.walk import LoopBody, Walk
 from ..optimise.layouts import Array, Enumeration, Layout
 from ..optimise.prefilters import choose_prefilter
 from .bits import word_count
-from .cpp import CURRENT_STATE, FALSE, NULLPTR, TRUE, UNSET, Cpp, Domain, atom, equality, method, type_of
+from .cpp import CURRENT_STATE, FALSE, NULLPTR, TRUE, UNSET, Cpp, Elements, atom, equality, method, type_of
 from .domains import field_domains, field_loops, loop_domain
 from .emitter import Emitter
 from .encoding import is_packed_directly, packed_value
@@ -169,7 +169,7 @@ class CppWalk(Walk):
             assert isinstance(layout, Array)
             return field_loops(self.emitter, layout, fields)
         if of_powerset:
-            domain: Domain = (call("subset_of", self.emitter.value(node, context).boxed),)
+            domain = Elements(call("subset_of", self.emitter.value(node, context).boxed))
         else:
             domain = loop_domain(self.emitter, node, context)
         return self.emitter.each(domain, "e")

@@ -94,8 +94,20 @@ class Bits(NamedTuple):
     bit_set: Expr
 
 
-Domain = tuple[Expr, ...] | Bits
-"""The domain of a loop: one expression for a set, two for the bounds of an interval, or a bit set."""
+class Range(NamedTuple):
+    """The integers from `low` to `high`, both included."""
+
+    low: Expr
+    high: Expr
+
+
+class Elements(NamedTuple):
+    """The boxed values that the runtime's iterator `Each` takes from a set, a cached list or a generator of subsets."""
+
+    source: Expr
+
+
+LoopDomain = Range | Elements | Bits
 
 
 def equality(left: Cpp, right: Cpp) -> Expr:

@@ -30,7 +30,7 @@ from ..optimise.layouts import BitSet, Booleans, Integers, Layout
 from ..optimise.prefilter_plans import Prefilter
 from . import functions, logic, sets, updates  # noqa: F401  # importing them registers their nodes
 from .bits import word_count
-from .cpp import TRUE_VALUE, UNSET, Bits, Cpp, Domain, Integer, Kind, atom, type_of
+from .cpp import TRUE_VALUE, UNSET, Bits, Cpp, Integer, Kind, LoopDomain, Range, atom, type_of
 from .domains import bit_loop, loop_domain
 from .emitter import TESTS, VALUES, Emitter
 from .memo import is_worth_memoising, memoised
@@ -337,7 +337,7 @@ class CppEmitter(Emitter):
         prefilter: Prefilter | None = None,
     ) -> Iterator[Context]:
         self.prepare_loop(needed, context)
-        plan: list[tuple[ir.Bound, ir.Local | None, Domain]] = []
+        plan: list[tuple[ir.Bound, ir.Local | None, LoopDomain]] = []
         for bound in bounds:
             domain = loop_domain(self, bound.set, context, prefilter)
             plan.extend((bound, local, domain) for local in ([None] if bound.is_tuple else bound.locals))
@@ -355,12 +355,12 @@ class CppEmitter(Emitter):
             yield context.with_env(env)
 
     @contextmanager
-    def each(self, domain: Domain, hint: str) -> Iterator[Cpp]:
+    def each(self, domain: LoopDomain, hint: str) -> Iterator[Cpp]:
         self.innermost = None
         if isinstance(domain, Bits):
             with bit_loop(self, domain, hint) as element:
                 yield element
-        elif len(domain) == 2:
+        elif isinstance(domain, Range):
             name, (low, high) = self.name(hint, "i64"), domain
             if isinstance(low, Integer) and isinstance(high, Integer):
                 self.unit.ranges[name] = range(low.value, high.value + 1)
@@ -369,7 +369,7 @@ class CppEmitter(Emitter):
         else:
             name = self.name(hint)
             iterator = self.innermost = self.name("each", "Each")
-            with self.writer.loop(prim("Each {0}({1}); {0}.next();", iterator, domain[0], op="next"), iterator):
+            with self.writer.loop(prim("Each {0}({1}); {0}.next();", iterator, domain.source, op="next"), iterator):
                 yield self.operand(self.writer.let(name, prim("{}.value", iterator)))
 
 

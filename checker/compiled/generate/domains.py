@@ -17,7 +17,7 @@ from ..optimise.prefilter_plans import BitSetPrefilter, FieldPrefilter, Prefilte
 from ..optimise.prefilters import choose_prefilter
 from .bit_sets import enumerated_set_as_bit_set
 from .bits import bit_set_words
-from .cpp import Bits, Cpp, Domain, Integer, atom, method
+from .cpp import Bits, Cpp, Elements, Integer, LoopDomain, Range, atom, method
 from .emitter import Emitter
 from .membership import is_interval
 from .memo import memoised_elements
@@ -29,18 +29,18 @@ MAX_FIELD_LOOPS = 8
 """The maximum number of fields for which a set of records or functions is enumerated by nested loops."""
 
 
-def loop_domain(emitter: Emitter, node: ir.Expr, context: Context, prefilter: Prefilter | None = None) -> Domain:
+def loop_domain(emitter: Emitter, node: ir.Expr, context: Context, prefilter: Prefilter | None = None) -> LoopDomain:
     """Evaluate the set `node` here as the domain of a loop, without the elements that the prefilter rejects."""
     match prefilter:
         case SubsetPruning():
-            return (pruned_subsets(emitter, prefilter, context),)
+            return Elements(pruned_subsets(emitter, prefilter, context))
         case BitSetPrefilter():
             return prefiltered_bits(emitter, node, context, prefilter)
         case FieldPrefilter():
             whole = _whole_domain(emitter, node, context, may_memoise=False)
-            if isinstance(whole, Bits) or len(whole) != 1:
+            if not isinstance(whole, Elements):
                 return whole
-            return (filtered_by_field(emitter, prefilter, whole[0], context),)
+            return Elements(filtered_by_field(emitter, prefilter, whole.source, context))
         case None:
             return _whole_domain(emitter, node, context, may_memoise=True)
 
@@ -52,25 +52,25 @@ def prefiltered_bits(emitter: Emitter, node: ir.Expr, context: Context, prefilte
     return filtered_bits(emitter, prefilter, bits, context)
 
 
-def _whole_domain(emitter: Emitter, node: ir.Expr, context: Context, *, may_memoise: bool) -> Domain:
+def _whole_domain(emitter: Emitter, node: ir.Expr, context: Context, *, may_memoise: bool) -> LoopDomain:
     """Evaluate an unfiltered domain. With `may_memoise`, it may be a memoised list of elements instead of a set."""
     if is_interval(node):
         low, high = (emitter.number(arg, context) for arg in node.args)
-        return tuple(emitter.keep(Cpp(end, "int", isinstance(end, Integer))).expr for end in (low, high))
+        return Range(*(emitter.keep(Cpp(end, "int", isinstance(end, Integer))).expr for end in (low, high)))
     if isinstance(node, ir.SetFilter) and emitter.is_lazy_set(node.bound.set, context):
         # TLC tests all elements before the loop starts.
-        return (emitter.keep(explicit_filter(emitter, node, context), "s").boxed,)
+        return Elements(emitter.keep(explicit_filter(emitter, node, context), "s").boxed)
     bits = _bits_of(emitter, node, context)
     if bits is not None:
         return bits
     bounds = _interval_bounds(known_value(emitter, node, context))
     if bounds is not None:
-        return tuple(map(Integer, bounds))
+        return Range(*map(Integer, bounds))
     constant = emitter.unit.constant(node)
     if constant is not None:
-        return (constant.boxed,)
+        return Elements(constant.boxed)
     memoised = memoised_elements(emitter, node, context) if may_memoise else None
-    return (memoised or emitter.keep(emitter.value(node, context), "s").boxed,)
+    return Elements(memoised or emitter.keep(emitter.value(node, context), "s").boxed)
 
 
 def _interval_bounds(value: Value | None) -> tuple[int, int] | None:
@@ -159,7 +159,7 @@ def explicit_filter(emitter: Emitter, node: ir.SetFilter, context: Context) -> C
     return Cpp(method(result, "filtered"), "set")
 
 
-def field_domains(emitter: Emitter, node: ir.Expr, layout: Layout, context: Context) -> list[Domain] | None:
+def field_domains(emitter: Emitter, node: ir.Expr, layout: Layout, context: Context) -> list[LoopDomain] | None:
     """Return the domain of each field, if nested loops can enumerate a set of records or functions in packed form."""
     if not isinstance(layout, Array) or not 0 < len(layout.parts) <= MAX_FIELD_LOOPS:
         return None
@@ -187,7 +187,7 @@ def _has_unboxed_elements(emitter: Emitter, value: Value) -> bool:
 
 
 @contextmanager
-def field_loops(emitter: Emitter, layout: Array, domains: Sequence[Domain]) -> Iterator[Cpp]:
+def field_loops(emitter: Emitter, layout: Array, domains: Sequence[LoopDomain]) -> Iterator[Cpp]:
     """Open one loop for each field, with the last field innermost, and yield the packed record or function."""
     with ExitStack() as loops:
         fields = [

@@ -25,7 +25,7 @@ from ...codegen.tree import Expr, Name, Role, Statement, StateWord, call, join, 
 from ..optimise.layouts import Layout
 from ..optimise.prefilter_plans import Prefilter
 from .bits import word_count
-from .cpp import CURRENT_STATE, FALSE, NULLPTR, TRUE, UNSET, Cpp, Domain, atom, failure, global_name
+from .cpp import CURRENT_STATE, FALSE, NULLPTR, TRUE, UNSET, Cpp, LoopDomain, atom, failure, global_name
 from .unit_base import NotCompilable, UnitBase
 from .writer import Writer
 
@@ -106,7 +106,7 @@ class Emitter(Binder[Cpp]):
         """
 
     @abstractmethod
-    def each(self, domain: Domain, hint: str) -> AbstractContextManager[Cpp]:
+    def each(self, domain: LoopDomain, hint: str) -> AbstractContextManager[Cpp]:
         """Open a loop over a domain, and yield the element."""
 
     # --- names and operands -------------------------------------------------------------------------------------------
