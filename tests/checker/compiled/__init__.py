@@ -1,1 +1,1 @@
-"""The compiled engine; what it has in common with the interpreted one is in tests/differential/test_engines.py."""
+"""Tests of the compiled engine. Comparisons of both engines on a corpus are in tests/differential/test_engines.py."""

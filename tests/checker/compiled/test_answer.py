@@ -1,4 +1,4 @@
-"""An answer that cannot be true is no verdict."""
+"""A malformed or inconsistent result from the compiled search is never accepted as a verdict."""
 
 from __future__ import annotations
 
@@ -21,7 +21,7 @@ NOTHING: dict[str, Any] = {"distinct": 0, "initial": 0, "depth": 1, "actions": [
         ({"verdict": "incomplete", "queue": 2}, Known(least_distinct=7)),
     ],
 )
-def test_what_may_be_true(changed: dict[str, Any], known: Known) -> None:
+def test_a_consistent_result_is_accepted(changed: dict[str, Any], known: Known) -> None:
     assert contradiction(answer_of({**TOLD, **changed}), known) is None
 
 
@@ -37,7 +37,7 @@ def test_what_may_be_true(changed: dict[str, Any], known: Known) -> None:
         ({**NOTHING, "generated": 0}, Known(least_distinct=1), "fewer states"),
     ],
 )
-def test_what_cannot_be_true(changed: dict[str, Any], known: Known, reason: str) -> None:
+def test_an_inconsistent_result_is_rejected(changed: dict[str, Any], known: Known, reason: str) -> None:
     assert reason in str(contradiction(answer_of({**TOLD, **changed}), known))
 
 
@@ -52,6 +52,6 @@ def test_what_cannot_be_true(changed: dict[str, Any], known: Known, reason: str)
         {**TOLD, "violations": [{"found": "invariant"}]},
     ],
 )
-def test_what_is_no_answer(told: dict[str, Any]) -> None:
+def test_a_malformed_result_is_rejected(told: dict[str, Any]) -> None:
     with pytest.raises(ValueError, match="it"):
         answer_of(told)

@@ -1,4 +1,4 @@
-"""Slow assumptions are compiled. The result stays that of the interpreter."""
+"""Slow assumptions are compiled, and give the same result as in the interpreter."""
 
 from __future__ import annotations
 
@@ -64,7 +64,7 @@ def test_no_compiler_is_needed(tmp_path, monkeypatch):
     assert outcome(posed(tmp_path)) == (Verdict.PASS, "interpreted")
 
 
-def test_another_thread_interprets(tmp_path):
+def test_assumptions_are_interpreted_outside_the_main_thread(tmp_path):
     with ThreadPoolExecutor(1) as pool:
         assert pool.submit(outcome, posed(tmp_path)).result() == (Verdict.PASS, "interpreted")
 

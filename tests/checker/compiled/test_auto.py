@@ -1,4 +1,4 @@
-"""The engine that interprets at once, compiles meanwhile, and goes over to the compiled search."""
+"""The `auto` engine starts in the interpreter, compiles in the background, and then switches to the compiled search."""
 
 from __future__ import annotations
 
@@ -38,7 +38,7 @@ CONFIG = "CONSTANT Limit = 1000\nINIT Init\nNEXT Next\n"
 
 @pytest.fixture(autouse=True)
 def at_once(monkeypatch: pytest.MonkeyPatch) -> None:
-    """What is compiled is waited for, so that it is known which engine comes to the verdict."""
+    """Compile synchronously, so that the test controls which engine reaches the verdict."""
     monkeypatch.setattr(handover, "Thread", _Now)
 
 
@@ -55,11 +55,11 @@ def check(folder: Path, more: str = "", patience_seconds: float = 0.0) -> CheckR
     return AutoEngine(1, patience_seconds).check(posed, options=Options(vacuity=False))
 
 
-def test_what_is_done_in_a_moment_is_interpreted(tmp_path: Path) -> None:
+def test_a_short_check_is_interpreted(tmp_path: Path) -> None:
     assert check(tmp_path, patience_seconds=3600).engine == "interpreted"
 
 
-def test_what_takes_longer_is_compiled(tmp_path: Path) -> None:
+def test_a_long_check_is_compiled(tmp_path: Path) -> None:
     posed = problem(tmp_path, CONFIG + "INVARIANT Never", CLOCK)
     result = AutoEngine(1, 0.0).check(posed, options=Options(vacuity=False))
     assert (result.engine, result.warnings) == ("compiled", ())
@@ -68,7 +68,7 @@ def test_what_takes_longer_is_compiled(tmp_path: Path) -> None:
     assert (result.stats.generated, result.stats.depth) == (expected.stats.generated, expected.stats.depth)
 
 
-def test_what_cannot_be_compiled_is_interpreted_to_the_end_and_a_warning_says_why(tmp_path: Path) -> None:
+def test_an_unsupported_model_stays_in_the_interpreter_with_a_warning(tmp_path: Path) -> None:
     result = check(tmp_path, "INVARIANT Small")
     assert (result.engine, str(result.verdict)) == ("interpreted", "pass")
     assert len(result.warnings) == 1
@@ -76,7 +76,7 @@ def test_what_cannot_be_compiled_is_interpreted_to_the_end_and_a_warning_says_wh
     assert "Clock.tla:7" in result.warnings[0]
 
 
-def test_a_property_beyond_the_compiled_engine_is_checked_again(
+def test_a_property_that_overflows_in_the_compiled_engine_is_interpreted(
     tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     monkeypatch.setattr(Run, "first_early_check", 100)
@@ -86,10 +86,8 @@ def test_a_property_beyond_the_compiled_engine_is_checked_again(
 
 
 @pytest.mark.parametrize("early", [100, 10_000])
-def test_properties_that_take_long_are_left_to_the_compiled_search(
-    early: int, tmp_path: Path, monkeypatch: pytest.MonkeyPatch
-) -> None:
-    """Also where the interpreted search is over, or has stopped to check them on what it has found."""
+def test_slow_temporal_checks_are_handed_over(early: int, tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
+    """The hand-over also happens after the interpreted search has ended, or during an early liveness check."""
     monkeypatch.setattr(Run, "first_early_check", early)
     monkeypatch.setattr(Search, "_is_stopped", lambda search: False)
     result = check(tmp_path, "PROPERTY Again")
@@ -106,9 +104,7 @@ def test_without_a_compiler_a_warning_says_what_to_install(tmp_path: Path, monke
     assert "install one" in result.warnings[0]
 
 
-def test_a_compiler_that_fails_is_no_error_of_the_specification(
-    tmp_path: Path, monkeypatch: pytest.MonkeyPatch
-) -> None:
+def test_a_compiler_failure_falls_back_to_the_interpreter(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
     def fail(text: str, compiler: object) -> None:
         raise build.CompilationFailed("the disk is full\nand more")
 
@@ -128,7 +124,9 @@ def _broken_program(folder: Path) -> Path:
     return program
 
 
-def test_a_program_that_does_not_run_here_is_interpreted(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
+def test_a_program_that_cannot_run_falls_back_to_the_interpreter(
+    tmp_path: Path, monkeypatch: pytest.MonkeyPatch
+) -> None:
     monkeypatch.setattr(build, "build", lambda text, compiler=None: _broken_program(tmp_path))
     result = check(tmp_path)
     assert (result.engine, str(result.verdict), result.stats.distinct) == ("interpreted", "pass", 1000)
@@ -140,7 +138,7 @@ def test_a_program_that_does_not_run_here_is_interpreted(tmp_path: Path, monkeyp
     assert "does not run here" in str(alone.error)
 
 
-def test_a_program_of_another_machine_is_compiled_again(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
+def test_a_cached_program_from_another_machine_is_rebuilt(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
     real, asked = build.build, []
 
     def found_first(text: Translation, compiler: build.Compiler | None = None) -> Path:
@@ -152,12 +150,12 @@ def test_a_program_of_another_machine_is_compiled_again(tmp_path: Path, monkeypa
     assert (result.engine, str(result.verdict), result.warnings) == ("compiled", "pass", ())
 
 
-def test_integers_that_only_the_interpreter_holds(tmp_path: Path) -> None:
+def test_integers_beyond_61_bits_are_interpreted(tmp_path: Path) -> None:
     result = check(tmp_path, "INVARIANT Huge")
     assert (result.engine, result.violated, str(result.verdict)) == ("interpreted", "Huge", "invariant")
 
 
-def test_what_was_interpreted_before_does_not_count(tmp_path: Path) -> None:
+def test_coverage_excludes_the_work_before_the_hand_over(tmp_path: Path) -> None:
     posed = problem(tmp_path, CONFIG + "INVARIANT Never", CLOCK.replace("x < 900", r"x < 2000 \/ x = 0"))
     options = Options(coverage=True)
     expected = InterpretedEngine().check(posed, options=options)
@@ -170,7 +168,7 @@ def test_what_was_interpreted_before_does_not_count(tmp_path: Path) -> None:
     ("more", "engine"),
     [("", "compiled"), ("INVARIANT Never", "compiled"), ("INVARIANT Huge", "interpreted")],
 )
-def test_random_behaviours_are_the_same_in_either(tmp_path: Path, more: str, engine: str) -> None:
+def test_a_simulation_is_the_same_in_both_engines(tmp_path: Path, more: str, engine: str) -> None:
     posed = problem(tmp_path, CONFIG + more, CLOCK.replace("Init == x = 0", r"Init == x \in 0..89"))
     simulation = Simulation(60, 850, 5)
     expected = InterpretedEngine().simulate(posed, simulation)

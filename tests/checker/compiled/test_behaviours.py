@@ -1,4 +1,4 @@
-"""Temporal properties in the compiled engine: verdict, figures, behaviour, warnings, errors are the interpreter's."""
+"""For temporal properties, both engines give the same verdicts, counts, counterexamples, warnings and errors."""
 
 from __future__ import annotations
 
@@ -93,10 +93,10 @@ def test_a_search_that_stopped_early_says_what_was_checked(tmp_path: Path) -> No
     assert result.warnings == ("Rests: checked only on the states found before the search was stopped",)
 
 
-def test_a_behaviour_that_the_interpreter_finds_right_is_no_verdict(
+def test_a_counterexample_that_the_interpreter_rejects_is_not_a_verdict(
     tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
-    """As if the compiled search had every predicate of states wrong."""
+    """Simulate a compiled search that evaluates every state predicate wrongly."""
     monkeypatch.setattr(FairnessQuestions, "suspicion", lambda _questions, _branch: None)
     monkeypatch.setattr(behaviours.np, "frombuffer", _wrong(behaviours.np.frombuffer))
     posed = problem(tmp_path, CONFIG + "SPECIFICATION Spec PROPERTY Begins", RING)
@@ -105,7 +105,7 @@ def test_a_behaviour_that_the_interpreter_finds_right_is_no_verdict(
 
 
 @pytest.mark.parametrize("most", [0, behaviours.MAX_STEPS])
-def test_a_suspicion_that_the_interpreter_does_not_share_is_no_verdict(
+def test_a_fair_cycle_that_the_interpreter_cannot_confirm_is_not_a_verdict(
     most: int, tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     monkeypatch.setattr(behaviours, "MAX_STEPS", most)
@@ -125,7 +125,7 @@ def _wrong(read):
 
 @pytest.mark.parametrize("elements", ["{1, 2, 3}", '{"a", "b", "c"}', "{<<1, TRUE>>, <<2, FALSE>>, <<3, TRUE>>}"])
 @pytest.mark.parametrize("properties", ["Moves", "Rests Answered"])
-def test_instances_of_a_quantifier_share_what_is_compiled(tmp_path: Path, elements: str, properties: str) -> None:
+def test_instances_of_a_quantifier_share_compiled_code(tmp_path: Path, elements: str, properties: str) -> None:
     config = f"CONSTANT P = {elements}\nCHECK_DEADLOCK FALSE\nSPECIFICATION Strong\nPROPERTIES {properties}\n"
     compared(problem(tmp_path, config, RING))
 

@@ -1,4 +1,4 @@
-"""A compiled search that is interrupted and resumed ends as one that never was; what does not fit is refused."""
+"""A resumed compiled search gives the same result as an uninterrupted one, and a mismatched checkpoint is rejected."""
 
 from __future__ import annotations
 
@@ -36,14 +36,17 @@ def check(posed: Problem, options: Options = PLAIN, limits: Limits = Limits(), w
 
 
 def limits_of(size: int) -> Iterator[Limits]:
-    """Larger and larger ones: of states, of the depth, of both."""
+    """Yield growing limits that bound in turn the number of states, the depth, and both."""
     for number, kind in enumerate(cycle("sdb"), start=1):
         states, depth = size * number, number + 1
         yield Limits(states if kind in "sb" else None, depth if kind in "db" else None)
 
 
 def in_pieces(posed: Problem, folder: Path, size: int, options: Options) -> tuple[CheckResult, int]:
-    """The result of a search that stops again and again, on other workers each time, and how often it was resumed."""
+    """Stop and resume a search repeatedly with varying worker counts.
+
+    Return its result and the number of resumptions.
+    """
     resume, resumed = None, -1
     for limits, workers in zip(limits_of(size), cycle((1, 3, 2)), strict=False):
         checkpointing = Checkpointing(folder, resume=resume)
@@ -60,7 +63,7 @@ def in_pieces(posed: Problem, folder: Path, size: int, options: Options) -> tupl
 
 
 @pytest.mark.parametrize("extra", ["", "SYMMETRY Symmetry", "VIEW View", "SYMMETRY Symmetry\nVIEW View"])
-def test_a_resumed_search_ends_as_one_that_was_never_interrupted(tmp_path: Path, extra: str) -> None:
+def test_a_resumed_search_equals_an_uninterrupted_one(tmp_path: Path, extra: str) -> None:
     posed = walk(tmp_path, extra)
     expected = essence(InterpretedEngine().check(posed, Limits(), None, replace(PLAIN, record_graph=True)))
     for fingerprint in FINGERPRINTS:
@@ -71,7 +74,7 @@ def test_a_resumed_search_ends_as_one_that_was_never_interrupted(tmp_path: Path,
 
 
 @pytest.mark.parametrize("extra", ["", "SYMMETRY Symmetry"])
-def test_states_are_told_apart_where_fingerprints_do_not(
+def test_fingerprint_collisions_do_not_merge_states(
     tmp_path: Path, extra: str, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     monkeypatch.setenv(build.FLAGS_VARIABLE, "-O0 -DFINGERPRINT_MASK=31")
@@ -83,14 +86,14 @@ def test_states_are_told_apart_where_fingerprints_do_not(
 
 
 @pytest.mark.parametrize("extra", ["INVARIANT Few", ""])
-def test_so_it_does_without_a_graph_and_with_a_queue_in_files(tmp_path: Path, extra: str) -> None:
+def test_resuming_without_a_graph_and_with_a_spilled_queue(tmp_path: Path, extra: str) -> None:
     posed = walk(tmp_path, extra)
     for options in (PLAIN, replace(PLAIN, queue_megabytes=0.0)):
         result, _ = in_pieces(posed, tmp_path / "checkpoint", 300, options)
         assert essence(result) == essence(check(posed))
 
 
-def test_what_was_violated_before_is_known_after(tmp_path: Path) -> None:
+def test_earlier_violations_survive_a_resume(tmp_path: Path) -> None:
     posed = problem(
         tmp_path, WALK_CONFIG + "INVARIANTS Few Low Known", WALK.replace("Few ==", "Known == seen # {}\nFew ==")
     )
@@ -103,7 +106,7 @@ def test_what_was_violated_before_is_known_after(tmp_path: Path) -> None:
 
 
 @pytest.mark.parametrize("options", [Options(coverage=True), Options()], ids=str)
-def test_coverage_goes_on(tmp_path: Path, options: Options) -> None:
+def test_coverage_counts_survive_a_resume(tmp_path: Path, options: Options) -> None:
     posed = walk(tmp_path, "INVARIANT Bound")
     expected = InterpretedEngine().check(posed, Limits(), None, options)
     result, _ = in_pieces(posed, tmp_path / "checkpoint", 200, options)
@@ -135,7 +138,7 @@ Other == name # "abbab"
 
 
 @pytest.mark.parametrize("extra", ["", "INVARIANT Other"])
-def test_strings_that_are_made_on_the_way(tmp_path: Path, extra: str) -> None:
+def test_strings_created_during_the_search_survive_a_resume(tmp_path: Path, extra: str) -> None:
     posed = problem(tmp_path, f"INIT Init NEXT Next CHECK_DEADLOCK FALSE {extra}", NAMES)
     result, resumed = in_pieces(posed, tmp_path / "checkpoint", 10, PLAIN)
     assert essence(result) == essence(InterpretedEngine().check(posed, Limits(), None, PLAIN))
@@ -181,10 +184,10 @@ DRAWN_CONFIG = "SPECIFICATION Spec CHECK_DEADLOCK FALSE INVARIANTS Order Listed 
     ],
     ids=str,
 )
-def test_what_depends_on_what_was_evaluated_before(
+def test_order_dependent_operators_survive_a_resume(
     tmp_path: Path, capsys: pytest.CaptureFixture[str], extra: str, options: Options, size: int
 ) -> None:
-    """Registers, and what is drawn, are what they were where it goes on, though a part of a level is searched twice."""
+    """Resuming restores the registers and the random generator, although part of a level is searched twice."""
     posed = problem(tmp_path, DRAWN_CONFIG + extra, DRAWN)
     expected = essence(InterpretedEngine().check(posed, Limits(), None, options))
     said = capsys.readouterr().err
@@ -202,7 +205,7 @@ def test_what_depends_on_what_was_evaluated_before(
         ("LET F[n \\in 0..3] == IF n = 3 THEN F[7] ELSE n IN <<F>>", "it has no value"),
     ],
 )
-def test_what_registers_hold_may_be_what_no_file_holds(tmp_path: Path, value: str, why: str) -> None:
+def test_register_values_that_cannot_be_saved(tmp_path: Path, value: str, why: str) -> None:
     module = DRAWN.replace("ASSUME TLCSet", f"ASSUME TLCSet(3, {value}) /\\ TLCSet")
     posed = problem(tmp_path, DRAWN_CONFIG, module)
     folder = tmp_path / "checkpoint"
@@ -226,7 +229,7 @@ Next == x # 134217728 /\\ x' = 2 * x
 """
 
 
-def test_what_fits_no_layout(tmp_path: Path) -> None:
+def test_a_checkpoint_after_an_encoding_overflow(tmp_path: Path) -> None:
     posed = problem(tmp_path, "INIT Init NEXT Next", GROWTH)
     folder = tmp_path / "checkpoint"
     expected = essence(check(posed))
@@ -237,7 +240,7 @@ def test_what_fits_no_layout(tmp_path: Path) -> None:
     assert essence(check(posed, replace(PLAIN, checkpointing=Checkpointing(folder, resume=folder)))) == expected
 
 
-# --- when it is written ----------------------------------------------------------------------------------------------
+# --- when checkpoints are written ------------------------------------------------------------------------------------
 
 LONG = """---- MODULE Long ----
 EXTENDS Integers
@@ -258,7 +261,7 @@ def long_config(work: int) -> str:
 
 
 class Requester:
-    """Asks a search of LONG to stop once it has found a state of its third level."""
+    """Requests a stop as soon as a search of LONG finds a state of the third level."""
 
     def __init__(self) -> None:
         self.interruption = Interruption()
@@ -283,7 +286,9 @@ def test_a_request_stops_within_a_level(tmp_path: Path) -> None:
     assert (resumed.stats.generated, resumed.stats.distinct, resumed.stats.depth) == (1501, 1501, 3)
 
 
-def test_registers_go_back_to_the_end_of_the_level(tmp_path: Path, capsys: pytest.CaptureFixture[str]) -> None:
+def test_registers_are_rolled_back_to_the_last_complete_level(
+    tmp_path: Path, capsys: pytest.CaptureFixture[str]
+) -> None:
     module = LONG.replace("Integers", "Integers, TLC\nASSUME TLCSet(1, 0)")
     module = module.replace("Next ==", "Count == TLCSet(1, TLCGet(1) + 1)\nPost == PrintT(TLCGet(1))\nNext ==")
     posed = problem(tmp_path, long_config(1_000_000) + " INVARIANT Count POSTCONDITION Post", module)
@@ -296,7 +301,7 @@ def test_registers_go_back_to_the_end_of_the_level(tmp_path: Path, capsys: pytes
 
 
 def test_an_interrupt_of_the_command_stops_within_a_level(tmp_path: Path) -> None:
-    """A level that takes longer than anyone would wait."""
+    """The level is far too slow to finish, so the search must stop in the middle of it."""
     file = write_model(tmp_path, long_config(100_000_000), LONG)
     folder = tmp_path / "checkpoint"
     options = ["--engine", "compiled", "--workers", "2", "--checkpoint", str(folder), "--checkpoint-minutes", "0"]
@@ -318,11 +323,11 @@ def test_an_interrupt_of_the_command_stops_within_a_level(tmp_path: Path) -> Non
 
 
 def _holds(file: Path, states: int) -> bool:
-    """Whether a checkpoint is there, and is of so many states or more."""
+    """Return True if the checkpoint file exists and is large enough to hold `states` states."""
     return file.exists() and file.stat().st_size > 8 * states
 
 
-def test_checkpoints_are_written_on_the_way(tmp_path: Path) -> None:
+def test_checkpoints_are_written_periodically(tmp_path: Path) -> None:
     folder = tmp_path / "checkpoint"
     posed = walk(tmp_path)
     result = check(posed, replace(PLAIN, checkpointing=Checkpointing(folder, minutes=0)))
@@ -333,8 +338,8 @@ def test_checkpoints_are_written_on_the_way(tmp_path: Path) -> None:
     assert not (tmp_path / "other").exists(), "it was not due, and nothing stopped the search"
 
 
-def test_a_full_disk_is_a_warning_while_the_search_goes_on(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
-    """As a file that may not grow. What was written before stays."""
+def test_a_full_disk_is_a_warning_during_the_search(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
+    """A file size limit simulates the full disk. The previous checkpoint must stay intact."""
     posed, folder = walk(tmp_path), tmp_path / "checkpoint"
     check(posed, replace(PLAIN, checkpointing=Checkpointing(folder)), Limits(max_states=100))
     before = (folder / FILE).read_bytes()
@@ -349,12 +354,12 @@ def test_a_full_disk_is_a_warning_while_the_search_goes_on(tmp_path: Path, monke
     assert (folder / FILE).read_bytes() == before
 
 
-# --- what is refused -------------------------------------------------------------------------------------------------
+# --- rejected checkpoints --------------------------------------------------------------------------------------------
 
 
 @pytest.fixture
 def folder(tmp_path: Path) -> Path:
-    """A folder with a checkpoint of `walk`."""
+    """Return a folder that holds a checkpoint of the `walk` model."""
     folder = tmp_path / "checkpoint"
     check(walk(tmp_path), replace(PLAIN, checkpointing=Checkpointing(folder)), Limits(max_states=100))
     return folder
@@ -366,7 +371,7 @@ def refusal(posed: Problem, folder: Path, options: Options = PLAIN) -> str:
     return str(error)
 
 
-def test_what_does_not_fit_is_refused(tmp_path: Path, folder: Path) -> None:
+def test_a_mismatched_checkpoint_is_refused(tmp_path: Path, folder: Path) -> None:
     assert "got:      Walk.cfg, which has changed since" in refusal(walk(tmp_path, "INVARIANT Few"), folder)
     posed = walk(tmp_path)
     assert "expected: --fingerprint as it was: 64" in refusal(posed, folder, replace(PLAIN, fingerprint="128"))
@@ -397,7 +402,7 @@ def test_a_damaged_file(tmp_path: Path, folder: Path) -> None:
 # --- the other engines -----------------------------------------------------------------------------------------------
 
 
-def test_the_engine_that_wrote_it_is_named(tmp_path: Path, folder: Path) -> None:
+def test_resuming_in_the_wrong_engine_names_the_right_one(tmp_path: Path, folder: Path) -> None:
     posed = walk(tmp_path)
     resuming = replace(PLAIN, checkpointing=Checkpointing(folder, resume=folder))
     error = InterpretedEngine().check(posed, Limits(), None, resuming).error
@@ -417,13 +422,13 @@ class _Now:
 
 @pytest.fixture
 def at_once(monkeypatch: pytest.MonkeyPatch) -> None:
-    """What is compiled is waited for."""
+    """Compile synchronously, so that the hand-over happens at a predictable point."""
     monkeypatch.setattr(handover, "Thread", _Now)
 
 
 @pytest.mark.usefixtures("at_once")
 @pytest.mark.parametrize("options", [PLAIN, Options(coverage=True)], ids=str)
-def test_auto_hands_over_and_goes_on_with_what_was_handed_over(tmp_path: Path, options: Options) -> None:
+def test_auto_resumes_a_compiled_checkpoint(tmp_path: Path, options: Options) -> None:
     posed, folder = walk(tmp_path), tmp_path / "checkpoint"
     expected = check(posed, options)
     stopping = replace(options, checkpointing=Checkpointing(folder))
@@ -435,7 +440,7 @@ def test_auto_hands_over_and_goes_on_with_what_was_handed_over(tmp_path: Path, o
 
 
 @pytest.mark.usefixtures("at_once")
-def test_auto_keeps_what_was_interpreted_and_hands_over_later(tmp_path: Path) -> None:
+def test_auto_resumes_an_interpreted_checkpoint_and_hands_over_later(tmp_path: Path) -> None:
     posed, folder = walk(tmp_path), tmp_path / "checkpoint"
     stopping = replace(PLAIN, checkpointing=Checkpointing(folder, interruption=Interruption(True)))
     stopped = AutoEngine(1, 3600).check(posed, Limits(), None, stopping)
@@ -448,7 +453,7 @@ def test_auto_keeps_what_was_interpreted_and_hands_over_later(tmp_path: Path) ->
 
 @pytest.mark.usefixtures("at_once")
 @pytest.mark.parametrize("options", [Options(coverage=True), Options()], ids=str)
-def test_auto_goes_on_with_what_was_interpreted_while_it_was_compiled(
+def test_auto_resumes_a_checkpoint_written_during_compilation(
     tmp_path: Path, options: Options, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     def fail(*_: object) -> Path:
@@ -469,7 +474,7 @@ def test_auto_goes_on_with_what_was_interpreted_while_it_was_compiled(
 
 
 @pytest.mark.usefixtures("at_once")
-def test_auto_begins_anew_where_only_the_interpreter_goes_on(tmp_path: Path) -> None:
+def test_auto_restarts_if_only_the_interpreter_can_continue(tmp_path: Path) -> None:
     module = GROWTH.replace("EXTENDS Naturals", "EXTENDS Integers").replace("x # 134217728", "x \\div 10^9 < 10^10")
     posed, folder = problem(tmp_path, "INIT Init NEXT Next CHECK_DEADLOCK FALSE", module), tmp_path / "checkpoint"
     options = Options(coverage=True, checkpointing=Checkpointing(folder))

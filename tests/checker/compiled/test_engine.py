@@ -1,4 +1,4 @@
-"""What the compiled engine says where it cannot search, where its numbers end, and on several workers."""
+"""The compiled engine: deterministic results with several workers, fingerprints, integer limits and error reports."""
 
 from __future__ import annotations
 
@@ -61,7 +61,7 @@ Late == at # [p \\in 1..6 |-> IF p = 3 THEN 0 ELSE 3]
 
 @pytest.mark.parametrize("more", ["", "INVARIANT Late"])
 @pytest.mark.parametrize("flags", [None, "-O0 -DGIVE_WAY=usleep(99)"])
-def test_states_that_many_workers_find_at_once_are_found_once(
+def test_a_state_found_by_many_workers_counts_once(
     tmp_path: Path, more: str, flags: str | None, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     if flags is not None:
@@ -97,8 +97,10 @@ Odd == v # -2
 @pytest.mark.parametrize("init", ["Init", "Start"])
 @pytest.mark.parametrize("fingerprint", FINGERPRINTS)
 @pytest.mark.sampled(2)
-def test_what_is_wrong_is_so_in_the_first_place(tmp_path: Path, more: str, init: str, fingerprint: str) -> None:
-    """A worker finds the state by one that is far behind, while another still looks at the first that leads to it."""
+def test_a_violation_is_reported_at_its_first_occurrence(
+    tmp_path: Path, more: str, init: str, fingerprint: str
+) -> None:
+    """A fast worker reaches the state from a late predecessor while a slow one still expands the first predecessor."""
     config = f"CONSTANT Work = 3000000 INIT {init} NEXT Next CHECK_DEADLOCK FALSE {more}"
     options = Options(vacuity=False, fingerprint=fingerprint)
     short = problem(tmp_path, config.replace("3000000", "3"), TWICE)
@@ -127,10 +129,11 @@ Well == v \\notin {-1, -2}
 
 
 @pytest.mark.parametrize("limit", [2100, 2250, 2400, 5000])
-def test_states_behind_one_that_is_well_after_all_are_not_left_out(tmp_path: Path, limit: int) -> None:
-    """A worker ends at a violation, another goes on behind; then the state is found before, where it is no violation.
+def test_a_superseded_violation_does_not_skip_later_states(tmp_path: Path, limit: int) -> None:
+    """Regression test: the state limit was applied although some earlier states were still unexpanded.
 
-    A limit of states was applied although some had not been expanded in between.
+    One worker stops at a violation while another continues past it. Then an earlier state with the same view is found,
+    which does not violate the invariant.
     """
     config = "CONSTANT Slow = 1000000 INIT Init NEXT Next CHECK_DEADLOCK FALSE VIEW View INVARIANT Fine"
     limits, options = Limits(max_states=limit), Options(vacuity=False)
@@ -142,8 +145,8 @@ def test_states_behind_one_that_is_well_after_all_are_not_left_out(tmp_path: Pat
 
 
 @pytest.mark.parametrize("init", ["Init", "Start"])
-def test_states_between_one_that_is_well_after_all_and_a_violation_are_not_left_out(tmp_path: Path, init: str) -> None:
-    """A violation was taken for the first one although some states before it had not been expanded."""
+def test_a_superseded_violation_does_not_skip_states_before_a_real_one(tmp_path: Path, init: str) -> None:
+    """Regression test: a violation was reported as the first one although earlier states were still unexpanded."""
     config = f"CONSTANT Slow = 1000000 INIT {init} NEXT Next CHECK_DEADLOCK FALSE VIEW View INVARIANT Well"
     options = Options(vacuity=False)
     short = problem(tmp_path, config.replace("1000000", "1"), GAP)
@@ -166,14 +169,14 @@ Next == \\/ n = 0 /\\ n' = 1 /\\ v' = v % 1000
 @pytest.mark.parametrize("workers", [1, 2])
 def test_a_level_may_be_small_between_large_ones(tmp_path: Path, workers: int, monkeypatch: pytest.MonkeyPatch) -> None:
     posed, options = problem(tmp_path, "INIT Init\nNEXT Next\nCHECK_DEADLOCK FALSE\n", WAIST), Options(vacuity=False)
-    limit_searches(monkeypatch, tmp_path, f"-v {4 << 20}")  # tables that grow for ever end here
+    limit_searches(monkeypatch, tmp_path, f"-v {4 << 20}")  # stops runaway table growth
     expected = _facts(InterpretedEngine().check(posed, Limits(), None, options))
     assert _facts(CompiledEngine(workers).check(posed, Limits(), None, options)) == expected
 
 
 @pytest.mark.parametrize("limit", [2, 30, 3000])
-def test_how_near_fingerprints_lie_does_not_depend_on_workers(tmp_path: Path, limit: int) -> None:
-    """With more workers there are more parts of the table: those that lie nearest lie in one, or in two."""
+def test_the_observed_collision_estimate_does_not_depend_on_workers(tmp_path: Path, limit: int) -> None:
+    """More workers mean more table shards, and the two closest fingerprints may be in one shard or in two."""
     posed = problem(tmp_path, COUNTER_CONFIG.replace("Limit = 3", f"Limit = {limit}"))
     found = [CompiledEngine(workers).check(posed, options=Options(vacuity=False)) for workers in (1, 3, 9)]
     first, *others = [one.stats.fingerprints and one.stats.fingerprints.observed for one in found]
@@ -183,7 +186,7 @@ def test_how_near_fingerprints_lie_does_not_depend_on_workers(tmp_path: Path, li
 
 @pytest.mark.parametrize("more", ["INVARIANT Apart Early", "INVARIANT Apart Sum Early PROPERTY Slow Never"])
 @pytest.mark.parametrize("limits", [Limits(), Limits(max_states=30), Limits(max_depth=5)], ids=str)
-def test_a_search_goes_on_after_violations(tmp_path: Path, more: str, limits: Limits) -> None:
+def test_a_search_continues_after_violations(tmp_path: Path, more: str, limits: Limits) -> None:
     posed = problem(tmp_path, GRID_CONFIG + more, GRID)
     options = Options(vacuity=False, keep_going=True)
     expected = InterpretedEngine().check(posed, limits, None, options)
@@ -195,8 +198,8 @@ def test_a_search_goes_on_after_violations(tmp_path: Path, more: str, limits: Li
 
 
 @pytest.mark.parametrize(("limit", "verdict"), [("3", Verdict.PASS), ("2", Verdict.DEADLOCK)])
-def test_half_a_composed_step_is_no_deadlock(tmp_path: Path, limit: str, verdict: Verdict) -> None:
-    """A state between the parts of a composed action is generated; deadlock is where nothing is (TLC, Worker.java)."""
+def test_half_a_composed_step_is_not_a_deadlock(tmp_path: Path, limit: str, verdict: Verdict) -> None:
+    """An intermediate state counts as generated, and TLC reports deadlock only if none is generated (Worker.java)."""
     module = COUNTER.replace("Next == Inc \\/ Reset", "Next == Inc \\cdot (Inc /\\ x # 2)")
     posed = problem(tmp_path, COUNTER_CONFIG.replace("3", limit), module)
     expected = InterpretedEngine().check(posed)
@@ -205,8 +208,8 @@ def test_half_a_composed_step_is_no_deadlock(tmp_path: Path, limit: str, verdict
 
 
 @pytest.mark.parametrize("late", [True, False])
-def test_a_failure_counts_where_its_predicate_was_not_violated_before(tmp_path: Path, late: bool) -> None:
-    """What is violated is not evaluated any more; what fails first ends the search."""
+def test_an_error_counts_only_if_its_invariant_was_not_violated_earlier(tmp_path: Path, late: bool) -> None:
+    """A violated invariant is no longer evaluated. An evaluation error that comes first ends the search."""
     number = "6" if late else "1"
     module = GRID.replace("====", "Partial == \\A p \\in P : at[p] # 3 \\/ CHOOSE n \\in {1} : n = at[p]\n====")
     module = module.replace("Partial ==", f"Partial == (\\A p \\in P : at[p] < {number}) /\\")
@@ -221,7 +224,7 @@ def test_a_failure_counts_where_its_predicate_was_not_violated_before(tmp_path: 
 
 @pytest.mark.parametrize("more", ["", "INVARIANT Apart", "SYMMETRY Perms INVARIANT Early", "PROPERTY Slow"])
 @pytest.mark.parametrize("limits", [Limits(), Limits(max_states=30)], ids=str)
-def test_the_graph_and_the_guards_are_those_of_the_interpreter(tmp_path: Path, more: str, limits: Limits) -> None:
+def test_the_graph_and_the_guard_counts_match_the_interpreter(tmp_path: Path, more: str, limits: Limits) -> None:
     posed = problem(tmp_path, GRID_CONFIG + more, GRID)
     options = Options(vacuity=False, record_graph=True, why="Step")
     expected = InterpretedEngine().check(posed, limits, None, options)
@@ -247,7 +250,7 @@ def _violations(result: CheckResult) -> list[tuple[object, ...]]:
 
 @pytest.mark.parametrize("view", ["log", "<<at, Len(log)>>", "[p \\in P |-> at[p] + Len(log)]", "{at[p] : p \\in P}"])
 @pytest.mark.parametrize("symmetry", ["", "SYMMETRY Perms\n"])
-def test_the_view_of_the_least_state(tmp_path: Path, view: str, symmetry: str) -> None:
+def test_the_view_applies_to_the_canonical_state(tmp_path: Path, view: str, symmetry: str) -> None:
     module = GRID.replace("====", f"Shown == {view}\n====")
     config = GRID_CONFIG.replace("p2}", "p2, p3}") + f"VIEW Shown\n{symmetry}INVARIANT Apart"
     posed = problem(tmp_path, config, module)
@@ -272,7 +275,7 @@ Shown == <<mail, last = CHOOSE p \in P : TRUE>>
 @pytest.mark.parametrize(
     ("empty", "added"), [("{}", r"mail \cup {m}"), ("<<>>", "(m :> last) @@ mail")], ids=["set", "function"]
 )
-def test_the_least_image_of_a_collection_of_messages(tmp_path: Path, empty: str, added: str) -> None:
+def test_the_canonical_form_of_a_collection_of_messages(tmp_path: Path, empty: str, added: str) -> None:
     config = "CONSTANT P = {p1, p2, p3} INIT Init NEXT Next VIEW Shown SYMMETRY Perms CHECK_DEADLOCK FALSE"
     posed = problem(tmp_path, config, MAIL.replace("EMPTY", empty).replace("ADDED", added))
     expected = InterpretedEngine().check(posed)
@@ -328,7 +331,7 @@ COUNTED_CONFIG = "CONSTANT P = {p1, p2, p3}\nINIT Init\nNEXT Next\nCHECK_DEADLOC
 
 @pytest.mark.parametrize("more", ["", "SYMMETRY Perms", "VIEW Shown"])
 @pytest.mark.parametrize("workers", [1, 2, 8])
-def test_states_are_told_apart_where_fingerprints_do_not(
+def test_wide_and_exact_fingerprints_avoid_collisions(
     tmp_path: Path, more: str, workers: int, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     monkeypatch.setenv(build.FLAGS_VARIABLE, "-O0 -DFINGERPRINT_MASK=31")
@@ -343,7 +346,7 @@ def test_states_are_told_apart_where_fingerprints_do_not(
     assert _facts(found("128")) == _facts(found("exact")) == expected
 
 
-def test_the_chance_of_a_collision_is_told(tmp_path: Path) -> None:
+def test_the_collision_probability_is_reported(tmp_path: Path) -> None:
     posed = problem(tmp_path, COUNTED_CONFIG, COUNTED)
     told = {
         kind: CompiledEngine().check(posed, Limits(), None, Options(fingerprint=kind)).stats for kind in FINGERPRINTS
@@ -369,7 +372,7 @@ Perms == Permutations(P)
 
 
 def test_fingerprints_are_spread_out_under_symmetry(tmp_path: Path) -> None:
-    """Where they crowd, as the least of the hashes of 120 permutations do, look-ups pass by most of a table."""
+    """The minimum of 120 permuted hashes is biased towards zero, which would make table probes very long."""
     config = "CONSTANT P = {p1, p2, p3, p4, p5}\nINIT Init\nNEXT Next\nSYMMETRY Perms"
     stats = CompiledEngine().check(problem(tmp_path, config, CROWD), Limits(), None, Options(vacuity=False)).stats
     known = stats.fingerprints
@@ -424,11 +427,11 @@ def test_too_little_memory_is_an_error(
     limit_searches(monkeypatch, tmp_path, f"-v {(600 * (workers + 1)) << 10}")
     result = CompiledEngine(workers).check(posed)
     assert result.verdict is Verdict.ERROR
-    # In the tables, or while a state is evaluated.
+    # Memory may run out in the state tables or during an evaluation.
     assert any(reason in str(result.error) for reason in ("out of memory", "not enough memory"))
 
 
-def test_integers_beyond_its_own_are_an_error_that_says_so(tmp_path: Path) -> None:
+def test_an_integer_overflow_is_an_error_that_names_the_limit(tmp_path: Path) -> None:
     module = COUNTER.replace("x' = x + 1", "x' = (x + 1) * 288230376151711744")
     result = CompiledEngine().check(problem(tmp_path, COUNTER_CONFIG.replace("3", "9999999999999999999"), module))
     assert result.verdict is Verdict.ERROR
@@ -450,7 +453,7 @@ def test_endless_recursion_is_an_error_of_the_specification(tmp_path: Path) -> N
     assert "recurses too deeply" in str(ours.error)
 
 
-def test_what_it_declines_it_names_before_it_runs(tmp_path: Path) -> None:
+def test_an_unsupported_model_is_refused_before_the_search(tmp_path: Path) -> None:
     module = COUNTER.replace("Small == x < 2", "Small == x < 2305843009213693952")
     result = CompiledEngine().check(problem(tmp_path, COUNTER_CONFIG + "INVARIANT Small", module))
     assert isinstance(result.error, UnsupportedModelError)
@@ -458,7 +461,7 @@ def test_what_it_declines_it_names_before_it_runs(tmp_path: Path) -> None:
     assert result.error.hint == "`--engine interpreted` does it"
 
 
-def test_a_random_constant_without_a_value_is_declined(tmp_path: Path) -> None:
+def test_a_random_constant_that_fails_is_unsupported(tmp_path: Path) -> None:
     module = COUNTER.replace("Init ==", "Big == RandomElement(SUBSET SUBSET (1..36))\nInit ==")
     module = module.replace("x' = x + 1", "x' = x + 1 /\\ Big # {}").replace("EXTENDS ", "EXTENDS TLC, ")
     posed = problem(tmp_path, module=module)
@@ -466,12 +469,12 @@ def test_a_random_constant_without_a_value_is_declined(tmp_path: Path) -> None:
     assert "cannot expand the set SUBSET SUBSET" in str(InterpretedEngine().check(posed).error)
 
 
-def test_equal_problems_give_equal_texts(tmp_path: Path) -> None:
+def test_equal_problems_give_equal_code(tmp_path: Path) -> None:
     texts = {translation(problem(tmp_path, GRID_CONFIG + "INVARIANT Apart", GRID), Options()) for _ in range(2)}
     assert len(texts) == 1
 
 
-def test_the_names_of_the_specification_are_in_the_text(tmp_path: Path) -> None:
+def test_the_generated_code_contains_the_specifications_names(tmp_path: Path) -> None:
     text = translation(problem(tmp_path, COUNTER_CONFIG + "INVARIANT Small"), Options())
     assert "// s[0] is x" in text
     assert "holds_Small" in text

@@ -1,4 +1,4 @@
-"""Labels decide a fairness condition only where Next enumerates its whole action, and then as the interpreter does."""
+"""Fairness is read from step labels only if Next enumerates the whole action, and must match the interpreter."""
 
 from __future__ import annotations
 
@@ -33,7 +33,7 @@ Live == []<>(x = 1)
 """
 EACH = r"\A i \in S : WF_vars(A(i))"
 BOTH, STEP, NEITHER = {"state", "step"}, {"step"}, set()
-"""What labels decide: ENABLED and the step, the step alone, or nothing."""
+"""The parts of a fairness condition that labels can decide: ENABLED and the step, only the step, or neither."""
 
 
 @pytest.mark.parametrize(
@@ -66,7 +66,7 @@ BOTH, STEP, NEITHER = {"state", "step"}, {"step"}, set()
         (r"\E i \in S : A(i)", r"WF_vars(A(y))", NEITHER),
     ],
 )
-def test_what_labels_decide(following, fairness, decided, tmp_path):
+def test_which_fairness_atoms_are_decided_by_labels(following, fairness, decided, tmp_path):
     text = FORMS.format(next=following, fairness=fairness).replace("TLC", "TLC, Json")
     posed = problem(tmp_path, "SPECIFICATION Spec PROPERTY Live", text)
     with prepared_interpreter():
@@ -144,7 +144,7 @@ def told(result):
 @pytest.mark.sampled(13)
 @pytest.mark.parametrize("seed", range(60))
 def test_random_fairness_as_in_the_interpreter(seed, tmp_path, monkeypatch):
-    """Also in a search that is cut short or checked at each level, where some states have no steps yet."""
+    """The engines also agree in truncated searches and early checks, where some states are still unexpanded."""
     monkeypatch.setattr(Run, "first_early_check", 1)
     monkeypatch.setattr(Run, "early_growth", 1)
     posed = random_processes(Random(seed), tmp_path, SETTINGS[seed % len(SETTINGS)])

@@ -1,4 +1,4 @@
-"""Whether a branch has a fair behaviour: the compiled search says what the interpreter finds, of many properties."""
+"""The compiled search for fair cycles agrees with the interpreter, on random and on fixed properties."""
 
 from __future__ import annotations
 
@@ -40,7 +40,7 @@ GRAPH = ("origins", "targets", "labels")
 
 @pytest.fixture
 def asked(monkeypatch: pytest.MonkeyPatch) -> list[str]:
-    """What the searches are asked about their graphs, as they are."""
+    """Return a list that records each query sent to a compiled search about its graph."""
     found: list[str] = []
     ask = SearchProcess.ask
 
@@ -56,7 +56,7 @@ def asked(monkeypatch: pytest.MonkeyPatch) -> list[str]:
 
 
 def random_system(random: Random) -> System:
-    """A cycle through all states, and steps across it."""
+    """Return a system with one cycle through all states, plus random extra steps."""
     following = dict(zip(PLACES, [*PLACES[1:], PLACES[0]], strict=True))
     actions = {name: {(random.choice(PLACES), random.choice(PLACES)) for _ in range(6)} for name in ACTIONS}
     for place, after in following.items():
@@ -66,7 +66,7 @@ def random_system(random: Random) -> System:
 
 
 def random_property(random: Random) -> Formula:
-    """Under fairness, and pairs of []<> and <>[], each of which may take away what answers another one."""
+    """Return a property whose premise combines fairness with []<> and <>[] pairs that may interfere with each other."""
     premise = _condition(random)
     for _ in range(random.randint(1, 4)):
         premise = ("and", premise, _condition(random))
@@ -150,7 +150,7 @@ def test_fairness_equals_its_definition_on_a_graph_of_many_components(seed: int,
 
 # --- one system ------------------------------------------------------------------------------------------------------
 
-# From the hub 0 three rooms are entered; in the second one some steps are without value.
+# State 0 is a hub that leads to three rooms. In the second room, some steps fail to evaluate.
 ROOMS = r"""---- MODULE Rooms ----
 EXTENDS Integers, TLC
 CONSTANTS a, b
@@ -208,7 +208,7 @@ CASES = [
 def test_a_property(
     statements: str, verdict: Verdict, most: int, tmp_path: Path, asked: list[str], monkeypatch: pytest.MonkeyPatch
 ) -> None:
-    """The graph itself comes here only where something is wrong, and then not all of it if it is large."""
+    """The graph is sent to Python only if a property is violated or fails, and only in part if it is large."""
     monkeypatch.setattr(behaviours, "MAX_STEPS", most)
     posed = problem(tmp_path, CONFIG + statements, ROOMS)
     theirs, ours = (engine.check(posed) for engine in (InterpretedEngine(), CompiledEngine(2)))
@@ -221,8 +221,8 @@ def test_a_property(
     assert ("between" in asked) is (most == 0 and verdict is not Verdict.PASS)
 
 
-def test_what_a_part_was_for_other_components_is_not_taken_for_what_it_is(tmp_path: Path, asked: list[str]) -> None:
-    """There are more components than are remembered at first."""
+def test_cached_predicate_values_are_not_reused_for_other_inputs(tmp_path: Path, asked: list[str]) -> None:
+    """The model has more distinct variable values than the cache initially holds."""
     text = r"""---- MODULE Wheel ----
 EXTENDS Integers
 VARIABLE x

@@ -1,4 +1,4 @@
-"""Large constant sets are built by the search. Python neither builds them nor writes them out."""
+"""Large constant sets are built by the compiled search, not folded in Python and emitted as literals."""
 
 from __future__ import annotations
 

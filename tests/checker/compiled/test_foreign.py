@@ -1,4 +1,4 @@
-"""Operators that have no C++: their values are asked for, in the order of the interpreter where that matters."""
+"""Operators without a C++ implementation call back into Python, in the interpreter's order where order matters."""
 
 from __future__ import annotations
 
@@ -95,7 +95,7 @@ def _facts(result: CheckResult) -> tuple[object, ...]:
 
 
 def _written(folder: Path) -> list[str | None]:
-    """What is in the files that a check writes; they are gone then."""
+    """Return the contents of the files that a check wrote, and delete the files."""
     texts = [(folder / name).read_text() if (folder / name).exists() else None for name in FILES]
     for name in FILES:
         (folder / name).unlink(missing_ok=True)
@@ -103,7 +103,7 @@ def _written(folder: Path) -> list[str | None]:
 
 
 class Both:
-    """Checks by both engines, in a folder of their own, that must come to the same."""
+    """Runs a check in both engines, in its own folder, and asserts that the results agree."""
 
     def __init__(self, folder: Path) -> None:
         self.folder = folder
@@ -153,7 +153,7 @@ def test_the_level_is_exact_on_any_number_of_workers(tmp_path: Path, both: Both)
     assert result.violated in {"Inv", "Act"}
 
 
-def test_a_view_of_the_level_tells_a_state_from_itself(tmp_path: Path, both: Both) -> None:
+def test_a_view_with_the_level_distinguishes_equal_states(tmp_path: Path, both: Both) -> None:
     config = "SPECIFICATION Spec\nVIEW Looped\nINVARIANT Tag\nPROPERTY Back"
     result, _ = both.check(problem(tmp_path, config, LEVELS), workers=(1, 2))
     assert result.verdict is Verdict.PASS
@@ -167,7 +167,7 @@ def test_a_view_of_the_level_tells_a_state_from_itself(tmp_path: Path, both: Bot
         assert result.violated == "Gone"
 
 
-def test_what_was_violated_is_told_where_a_temporal_property_fails(tmp_path: Path, both: Both) -> None:
+def test_violations_are_reported_if_a_temporal_property_fails_to_evaluate(tmp_path: Path, both: Both) -> None:
     config = "SPECIFICATION Spec\nCONSTRAINT Con\nCHECK_DEADLOCK FALSE\nINVARIANT Low Lower\nPROPERTY Lost"
     posed = problem(tmp_path, config, LEVELS)
     result, _ = both.check(posed, workers=(1, 2), keep_going=True)
@@ -176,7 +176,7 @@ def test_what_was_violated_is_told_where_a_temporal_property_fails(tmp_path: Pat
 
 
 @pytest.mark.parametrize("name", ["Late", "Wrong"])
-def test_what_fails_is_explained_by_the_interpreter(tmp_path: Path, both: Both, name: str) -> None:
+def test_the_interpreter_explains_a_failed_callback(tmp_path: Path, both: Both, name: str) -> None:
     posed = problem(tmp_path, f"INIT Init\nNEXT Step\nINVARIANT {name}", LEVELS)
     result, _ = both.check(posed, workers=(1, 2))
     assert result.verdict is Verdict.ERROR
@@ -184,7 +184,7 @@ def test_what_fails_is_explained_by_the_interpreter(tmp_path: Path, both: Both, 
     assert result.error.span.text in {"ToJsonArray(x)", "x + ToJson(x)"}
 
 
-# --- registers, files, chance ----------------------------------------------------------------------------------------
+# --- registers, files and randomness ---------------------------------------------------------------------------------
 
 
 def test_registers_and_files_are_written_in_the_order_of_the_interpreter(tmp_path: Path, both: Both) -> None:
@@ -198,7 +198,7 @@ def test_registers_and_files_are_written_in_the_order_of_the_interpreter(tmp_pat
         assert result.verdict is Verdict.INCOMPLETE
 
 
-def test_a_violation_is_told_without_evaluating_anything_again(tmp_path: Path, both: Both) -> None:
+def test_a_violation_is_reported_without_evaluating_anything_again(tmp_path: Path, both: Both) -> None:
     posed = problem(tmp_path, BASE + "INVARIANT Order Few Figures\nPROPERTY StepOrder", REGISTERS)
     for keep_going in (False, True):
         result, written = both.check(posed, keep_going=keep_going)
@@ -220,7 +220,9 @@ def test_a_specification_may_end_the_run(tmp_path: Path, both: Both) -> None:
 
 
 @pytest.mark.parametrize(("name", "verdict"), [("Asserted", Verdict.ASSERT), ("Empty", Verdict.ERROR)])
-def test_an_error_is_told_though_it_is_not_met_again(tmp_path: Path, both: Both, name: str, verdict: Verdict) -> None:
+def test_an_error_is_reported_even_if_it_cannot_be_reproduced(
+    tmp_path: Path, both: Both, name: str, verdict: Verdict
+) -> None:
     result, _ = both.check(problem(tmp_path, BASE + f"INVARIANT Order {name}", REGISTERS))
     assert result.verdict is verdict
     assert result.error is not None and result.error.span is not None
@@ -242,7 +244,7 @@ def test_a_view_is_evaluated_once_for_a_state(tmp_path: Path, both: Both, extra:
     assert written[2] or "PROPERTY" in extra
 
 
-def test_what_is_drawn_depends_on_the_seed_alone(tmp_path: Path, both: Both) -> None:
+def test_random_choices_depend_only_on_the_seed(tmp_path: Path, both: Both) -> None:
     config = "INIT RandomInit\nNEXT RandomNext\nCHECK_DEADLOCK FALSE\nCONSTRAINT Small\nINVARIANT Order Behaviours"
     module = REGISTERS.replace('TLCGet("stats").behavior', "x, y")
     posed = problem(tmp_path, config, module)
@@ -253,7 +255,7 @@ def test_what_is_drawn_depends_on_the_seed_alone(tmp_path: Path, both: Both) -> 
     assert drawn != others
 
 
-def test_a_simulation_tells_its_figures(tmp_path: Path, both: Both) -> None:
+def test_a_simulation_provides_its_statistics(tmp_path: Path, both: Both) -> None:
     module = REGISTERS.replace('TLCGet("distinct") < 15', 'TLCGet("stats").traces < 7')
     posed = problem(tmp_path, BASE + "INVARIANT Order Behaviours Exit", module)
     result, written = both.simulate(posed, Simulation(200, 8, 3))
@@ -261,10 +263,10 @@ def test_a_simulation_tells_its_figures(tmp_path: Path, both: Both) -> None:
     assert written[0] is not None and written[2] is not None
 
 
-# --- what ends it ----------------------------------------------------------------------------------------------------
+# --- ending a run ----------------------------------------------------------------------------------------------------
 
 
-def test_a_search_that_is_not_answered_ends(tmp_path: Path) -> None:
+def test_a_search_ends_if_its_callback_gets_no_reply(tmp_path: Path) -> None:
     posed = problem(tmp_path, "INIT Init\nNEXT Step\nINVARIANT Late", LEVELS)
     with prepared_interpreter():
         _, text = Compilation(Run(posed, None, Options(vacuity=False), CompiledSearch)).translate()
@@ -288,8 +290,8 @@ def test_a_search_that_is_not_answered_ends(tmp_path: Path) -> None:
 
 @pytest.mark.parametrize("more", ["", "INVARIANT Order", "INVARIANT First", "PROPERTY Back"])
 @pytest.mark.parametrize("following", ["Next", "Plain"])
-def test_a_run_may_end_before_it_begins(tmp_path: Path, both: Both, more: str, following: str) -> None:
-    """Where an assumption says so. Initial states are found and looked at, as in TLC; to stay there breaks `Back`."""
+def test_an_assumption_may_end_the_run(tmp_path: Path, both: Both, more: str, following: str) -> None:
+    """As in TLC, the initial states are still generated and checked. Stuttering in one of them violates `Back`."""
     module = REGISTERS.replace("ASSUME TLCSet(1, 0)", 'ASSUME TLCSet("exit", TRUE) /\\ TLCSet(1, 0)')
     module = module.replace("\nNext ==", "\nFirst == x # 1\nPlain == x' = (x + 1) % 7 /\\ y' = y\nNext ==")
     posed = problem(tmp_path, BASE.replace("Next", following) + more, module)
@@ -301,7 +303,7 @@ def test_a_run_may_end_before_it_begins(tmp_path: Path, both: Both, more: str, f
     assert result.stats.behaviours == 0
 
 
-def test_registers_are_not_handed_over_in_the_midst_of_a_search(tmp_path: Path, both: Both) -> None:
+def test_a_search_that_uses_registers_is_not_handed_over(tmp_path: Path, both: Both) -> None:
     posed = problem(tmp_path, BASE + "INVARIANT Order", REGISTERS)
     expected, written = both.check(posed, workers=())
     result = AutoEngine(patience_seconds=0).check(posed, Limits(), None, Options(vacuity=False))
@@ -310,7 +312,7 @@ def test_registers_are_not_handed_over_in_the_midst_of_a_search(tmp_path: Path, 
     assert any("depends on what was evaluated before" in warning for warning in result.warnings)
 
 
-def test_specifications_without_such_operators_have_no_trace_of_them(tmp_path: Path) -> None:
+def test_other_specifications_get_no_callback_code(tmp_path: Path) -> None:
     plain = LEVELS.replace('TLCGet("level")', "0").replace("Len(ToJson(<<x, y>>))", "2")
     text = translation(problem(tmp_path, "INIT Init\nNEXT Next", plain), Options(vacuity=False))
     assert "host_callback" not in text and "Dependence::STATE" in text

@@ -69,7 +69,7 @@ def test_the_number_of_workers_changes_nothing(tmp_path: Path, init: str, monkey
 
 
 def test_a_limit_ends_the_search_among_the_initial_states(tmp_path: Path) -> None:
-    """Of ten million, 1,000 are found, whichever engine searches."""
+    """Of ten million initial states, each engine generates only 1,000."""
     posed = problem(tmp_path, "INIT Init NEXT Next", MANY_INITIAL)
     for engine in (InterpretedEngine(), CompiledEngine(1), CompiledEngine(2)):
         folder = tmp_path / "checkpoint" / engine.name
@@ -82,14 +82,14 @@ def test_a_limit_ends_the_search_among_the_initial_states(tmp_path: Path) -> Non
 
 
 def test_a_counterexample_needs_no_other_initial_states(tmp_path: Path) -> None:
-    """The interpreter finds its first state again without those behind it, of which there are ten million."""
+    """The replay finds the counterexample's initial state without enumerating the ten million after it."""
     posed = problem(tmp_path, "INIT Init NEXT Next INVARIANT Low", MANY_INITIAL)
     expected = InterpretedEngine().check(posed)
     assert expected.violated == "Low"
     assert _facts(CompiledEngine().check(posed)) == _facts(expected)
 
 
-def test_what_is_resumed_from_there_finds_all(tmp_path: Path) -> None:
+def test_resuming_among_the_initial_states_finds_all_of_them(tmp_path: Path) -> None:
     posed = problem(tmp_path, "INIT Shallow NEXT Next", MODULE)
     expected = InterpretedEngine().check(posed).stats
     saving = Options(checkpointing=Checkpointing(tmp_path))

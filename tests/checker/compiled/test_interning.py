@@ -1,4 +1,4 @@
-"""Components of successors wait to be interned until it is known whether the state is new; nothing else changes."""
+"""A successor's values are interned only once the state is known to be new. The delay must not change results."""
 
 from __future__ import annotations
 
@@ -40,7 +40,7 @@ Few == Len(q) < 2
 ====
 """
 
-# Values of `f` stay for ever, but are not interned; `Has` is recalled.
+# The values of `f` are kept for the whole search but not interned, and `Has` is memoised.
 STAYING = """---- MODULE Staying ----
 EXTENDS Integers, Sequences
 VARIABLES x, k, found
@@ -60,12 +60,12 @@ Next ==
 
 @pytest.fixture(autouse=True)
 def without_layouts(monkeypatch: pytest.MonkeyPatch) -> None:
-    """Components that are held as words are not interned at all."""
+    """Turn off packed states, because packed variables are never interned."""
     monkeypatch.setattr("comitia.checker.compiled.optimise.layouts.model_layouts", lambda *_: None)
 
 
 @pytest.mark.parametrize("next_state", ["Next", "Faulty"])
-def test_figures_and_errors_are_those_of_the_interpreter(
+def test_counts_and_errors_match_the_interpreter(
     tmp_path: Path, next_state: str, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     monkeypatch.setenv(build.FLAGS_VARIABLE, "-O0")
@@ -83,7 +83,7 @@ def test_figures_and_errors_are_those_of_the_interpreter(
     assert len(verdicts) > 2
 
 
-def test_what_waits_is_no_key_of_what_is_recalled_for_ever(tmp_path: Path) -> None:
+def test_an_uninterned_value_is_not_a_key_of_a_permanent_memo(tmp_path: Path) -> None:
     posed = problem(tmp_path, "INIT Init\nNEXT Next\nCHECK_DEADLOCK FALSE\n", STAYING)
     expected = InterpretedEngine().check(posed, Limits(), None, Options(vacuity=False))
     found = CompiledEngine(1).check(posed, Limits(), None, Options(vacuity=False))

@@ -1,4 +1,4 @@
-"""Components held as codes are the same states: figures, violations and failures are those of the interpreter."""
+"""With packed states, the compiled engine gives the same counts, violations and errors as the interpreter."""
 
 from __future__ import annotations
 
@@ -64,7 +64,7 @@ CONFIG = "CONSTANTS a = a b = b c = c None = None\nSPECIFICATION Spec\nCHECK_DEA
 
 
 def essence(result: CheckResult) -> object:
-    """What has to be equal; values as text, since those of two runs are not to be compared."""
+    """Return the parts of a result that must agree. Values become text, since those of two runs do not compare."""
     stats, path = result.stats, result.counterexample.steps if result.counterexample is not None else ()
     return (
         *(result.verdict, result.violated, str(result.error)),
@@ -74,7 +74,7 @@ def essence(result: CheckResult) -> object:
 
 
 @pytest.mark.usefixtures("compiler")
-def test_every_form_is_the_same_with_and_without_layouts(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
+def test_every_kind_of_value_is_the_same_packed_and_unpacked(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
     posed = problem(tmp_path, CONFIG, FORMS % "")
     held = translation(posed, OPTIONS).partition("layouts[] = {")[2].partition("}")[0]
     assert "nullptr" not in held.removesuffix(", nullptr"), "every variable has a layout"
@@ -121,7 +121,7 @@ WITHOUT_VALUE = [
 
 
 @pytest.mark.usefixtures("compiler")
-def test_predicates_on_codes_are_those_on_values(tmp_path: Path) -> None:
+def test_predicates_on_packed_values_match_the_interpreter(tmp_path: Path) -> None:
     claims = "\n".join(f"Claim{number} == {predicate}" for number, predicate in enumerate(PREDICATES))
     config = CONFIG + "".join(f"INVARIANT Claim{number}\n" for number in range(len(PREDICATES)))
     posed, options = problem(tmp_path, config, FORMS % claims), Options(vacuity=False, keep_going=True)
@@ -134,7 +134,7 @@ def test_predicates_on_codes_are_those_on_values(tmp_path: Path) -> None:
 
 @pytest.mark.usefixtures("compiler")
 @pytest.mark.parametrize("predicate", WITHOUT_VALUE)
-def test_a_predicate_on_codes_without_a_value(predicate: str, tmp_path: Path) -> None:
+def test_a_failing_predicate_on_packed_values(predicate: str, tmp_path: Path) -> None:
     posed = problem(tmp_path, CONFIG + "INVARIANT Claim\n", FORMS % f"Claim == {predicate}")
     expected = essence(InterpretedEngine().check(posed, options=OPTIONS))
     assert essence(CompiledEngine().check(posed, options=OPTIONS)) == expected
@@ -151,7 +151,7 @@ Next == x < 300000 /\ x' = x + 60000 /\ y' = {x' %% 7}
 
 @pytest.mark.usefixtures("compiler")
 @pytest.mark.parametrize("workers", [1, 2])
-def test_what_does_not_fit_is_searched_again_without_layouts(workers: int, tmp_path: Path) -> None:
+def test_an_encoding_overflow_restarts_the_search_unpacked(workers: int, tmp_path: Path) -> None:
     config = "INIT Init\nNEXT Next\nINVARIANT Low\nCHECK_DEADLOCK FALSE\n"
     posed = problem(tmp_path, config, COUNTER % "Low == x < 240000")
     assert "make_numbers" in translation(posed, OPTIONS)
@@ -172,7 +172,7 @@ Next == x' = y /\ y' = x /\ z' = z
 
 @pytest.mark.usefixtures("compiler")
 @pytest.mark.parametrize("first", [0, 40])
-def test_what_has_no_value_yet_is_read_by_no_code(first: int, tmp_path: Path) -> None:
+def test_an_unassigned_variable_is_not_read_as_a_packed_value(first: int, tmp_path: Path) -> None:
     arms = " [] ".join(f"a = {first + n} /\\ x = {first + n} -> {n}" for n in range(20))
     config = "INIT Init\nNEXT Next\nCHECK_DEADLOCK FALSE\n"
     posed = problem(tmp_path, config, EARLY % arms)
@@ -184,7 +184,7 @@ def test_what_has_no_value_yet_is_read_by_no_code(first: int, tmp_path: Path) ->
 
 @pytest.mark.usefixtures("compiler")
 @pytest.mark.parametrize("claim", ["x < 2 ^ 61", r"x \in 0..2 ^ 70", r"x \in 2 ^ 65..2 ^ 66"])
-def test_numbers_beyond_a_word_have_no_codes(claim: str, tmp_path: Path) -> None:
+def test_integers_wider_than_a_word_are_not_packed(claim: str, tmp_path: Path) -> None:
     for start in ("1", "2 ^ 65"):
         body = f"""---- MODULE Large ----
 EXTENDS Integers
@@ -197,11 +197,11 @@ Claim == {claim}
         posed = problem(tmp_path, config, body.replace("\\\\", "\\"))
         expected = InterpretedEngine().check(posed, options=OPTIONS)
         found = CompiledEngine().check(posed, options=OPTIONS)
-        if not isinstance(found.error, (UnsupportedModelError, BeyondEngine)):  # which say so
+        if not isinstance(found.error, (UnsupportedModelError, BeyondEngine)):  # these errors name the limit
             assert essence(found) == essence(expected)
 
 
-# --- codes -----------------------------------------------------------------------------------------------------------
+# --- encoding --------------------------------------------------------------------------------------------------------
 
 ATOMS = [*map(model_value, "pqr"), "one", "two", *range(-2, 4), TRUE, FALSE]
 
@@ -218,7 +218,7 @@ def of_like_elements(values: st.SearchStrategy[Value]) -> st.SearchStrategy[Valu
 
 
 @given(st.lists(st.recursive(st.sampled_from(ATOMS), of_like_elements, max_leaves=6), min_size=1, max_size=4))
-def test_codes_tell_the_values_of_a_type_apart(some: list[Value]) -> None:
+def test_distinct_values_of_a_type_have_distinct_encodings(some: list[Value]) -> None:
     t: Type = type_of(some[0])
     for value in some[1:]:
         t = join(t, type_of(value))
@@ -235,7 +235,7 @@ def test_codes_tell_the_values_of_a_type_apart(some: list[Value]) -> None:
     assert all(code is not None and code.bit_length() <= layout.bits for code in codes)
 
 
-def test_what_a_layout_has_no_code_for() -> None:
+def test_values_outside_a_layout_have_no_encoding() -> None:
     layouts = Layouts()
     p, q = model_value("p"), model_value("q")
     layouts.add_variable(

@@ -1,4 +1,4 @@
-"""What is looked up by the codes of listed values, in tables, is what the values have."""
+"""Lookup tables indexed by enumerated values give the same results as evaluating the expressions."""
 
 from __future__ import annotations
 
@@ -65,7 +65,7 @@ CLAIMS = [
     r"\A m \in mail : m.kind = " + r'"end" \/ m.src \notin picked[c] \/ m.tone = HostOf[c]',
     r'\A s \in {"north", "south"} : told[s] \in {None, c} \/ \E m \in mail : m.kind = "reply" /\ m.dst = told[s]',
     r"Cardinality(mail) < 3 \/ \A p \in Client : Friends[p] # picked[p]",
-    # what has no value
+    # These claims fail to evaluate.
     r"\A m \in mail : m.src # None",
     r"\A m \in mail : m.pid # c",
     r"\A m \in mail : Weight[m.src] < 3",
@@ -75,14 +75,14 @@ CLAIMS = [
 
 
 @pytest.mark.parametrize("claim", CLAIMS)
-def test_what_listed_values_have_is_looked_up(claim: str, tmp_path: Path) -> None:
+def test_lookup_tables_match_the_interpreter(claim: str, tmp_path: Path) -> None:
     posed = problem(tmp_path, CONFIG, LETTERS % claim)
     expected = InterpretedEngine().check(posed, options=OPTIONS)
     assert expected.stats.distinct > 1
     assert essence(CompiledEngine(2).check(posed, options=OPTIONS)) == essence(expected)
 
 
-def test_the_next_values_of_listed_values_are_made_without_them(tmp_path: Path) -> None:
+def test_enumerated_next_values_are_computed_without_unpacking(tmp_path: Path) -> None:
     text = translation(problem(tmp_path, CONFIG, LETTERS % "TRUE"), OPTIONS)
     assert "place_or_fault" not in text and "place_of_key" not in text
     assert "static const u8 T" in text and "static const i64 T" in text and "static const bool T" in text

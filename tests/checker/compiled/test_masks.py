@@ -1,4 +1,4 @@
-"""Sets of messages held as masks, of one word and of several: what is found is what the interpreter finds."""
+"""Sets of messages stored as bit sets, of one word or several, give the same results as in the interpreter."""
 
 from __future__ import annotations
 
@@ -61,11 +61,11 @@ CONSTRAINT Few
 CHECK_DEADLOCK FALSE
 """
 SIZES = [("a, b", 2), ("a, b, c", 3), ("a, b, c", 5), ("a, b, c", 6)]
-"""With messages for one word, and for two, three and four."""
+"""Model sizes whose message sets need one, two, three and four words."""
 
 
 def posed_with(folder: Path, size: tuple[str, int], *claims: str) -> Problem:
-    """A problem with these invariants."""
+    """Return the model of the given size, with each claim as an invariant."""
     names = [f"Claim{number}" for number in range(len(claims))]
     text = "\n".join(f"{name} == {claim}" for name, claim in zip(names, claims, strict=True))
     return problem(folder, CONFIG % size + "".join(f"INVARIANT {name}\n" for name in names), LETTERS % text)
@@ -114,7 +114,7 @@ FAILING = [
 
 
 @pytest.mark.parametrize("size", SIZES)
-def test_messages_as_masks_are_the_same_states(size: tuple[str, int], tmp_path: Path) -> None:
+def test_bit_sets_give_the_same_states(size: tuple[str, int], tmp_path: Path) -> None:
     posed, limits = posed_with(tmp_path, size, *CLAIMS), Limits(max_states=600)
     held = translation(posed, OPTIONS).partition("layouts[] = {")[2].partition("}")[0]
     assert "nullptr" not in held.removesuffix(", nullptr"), "every variable has a layout"
@@ -127,7 +127,7 @@ def test_messages_as_masks_are_the_same_states(size: tuple[str, int], tmp_path: 
 
 
 @pytest.mark.parametrize("size", SIZES[:2])
-def test_what_the_guards_of_loops_over_masks_were_is_noticed(size: tuple[str, int], tmp_path: Path) -> None:
+def test_guards_in_loops_over_bit_sets_give_the_same_warnings(size: tuple[str, int], tmp_path: Path) -> None:
     posed, limits = posed_with(tmp_path, size, "TRUE"), Limits()
     expected = InterpretedEngine().check(posed, limits)
     assert expected.warnings
@@ -135,7 +135,7 @@ def test_what_the_guards_of_loops_over_masks_were_is_noticed(size: tuple[str, in
 
 
 @pytest.mark.parametrize(("claim", "size"), [*zip(FAILING, itertools.cycle(SIZES))])
-def test_a_claim_about_masks_that_has_no_value(claim: str, size: tuple[str, int], tmp_path: Path) -> None:
+def test_a_failing_claim_about_bit_sets(claim: str, size: tuple[str, int], tmp_path: Path) -> None:
     posed, limits = posed_with(tmp_path, size, claim), Limits(max_depth=5)
     expected = InterpretedEngine().check(posed, limits, options=OPTIONS)
     assert expected.verdict is Verdict.ERROR
@@ -190,7 +190,7 @@ WALKS_CONFIG = "CONSTANTS a = a b = b c = c P = {a, b, c}\nSPECIFICATION Spec\nC
         "INVARIANTS TypeOK Ready\nACTION_CONSTRAINT Falls",
     ],
 )
-def test_all_that_reads_states_reads_masks_of_some_words(added: str, tmp_path: Path) -> None:
+def test_every_feature_reads_multi_word_bit_sets(added: str, tmp_path: Path) -> None:
     posed = problem(tmp_path, WALKS_CONFIG + added, WALKS)
     assert "bits_at<2>" in translation(posed, OPTIONS)
     expected = essence(InterpretedEngine().check(posed, options=Options(vacuity=False)))
@@ -203,11 +203,11 @@ def test_all_that_reads_states_reads_masks_of_some_words(added: str, tmp_path: P
 
 
 def shown(state: Sequence[Value]) -> list[str]:
-    """As text, since values of two runs are not to be compared."""
+    """Return a state as text, because the values of two runs cannot be compared."""
     return [values.show(value) for value in state]
 
 
-def test_behaviours_counts_and_graphs_of_masks_are_those_of_the_interpreter(tmp_path: Path) -> None:
+def test_behaviours_counts_and_graphs_match_the_interpreter(tmp_path: Path) -> None:
     posed = problem(tmp_path, WALKS_CONFIG + "CONSTRAINT Short\nINVARIANT TypeOK", WALKS)
     assert facts(CompiledEngine(), posed, 7, 60) == facts(InterpretedEngine(), posed, 7, 60)
     for options in (Options(coverage=True), Options(record_graph=True)):
@@ -222,7 +222,7 @@ def test_behaviours_counts_and_graphs_of_masks_are_those_of_the_interpreter(tmp_
 
 
 @pytest.mark.parametrize("added", ["INVARIANT Apart\nPROPERTY Kept", "PROPERTY Beyond"])
-def test_functions_of_the_state_have_codes(added: str, tmp_path: Path) -> None:
+def test_state_functions_are_packed(added: str, tmp_path: Path) -> None:
     posed = problem(tmp_path, WALKS_CONFIG + added, WALKS)
     assert "static u64 Numbers" in translation(posed, OPTIONS)
     expected = essence(InterpretedEngine().check(posed, options=OPTIONS))
@@ -246,8 +246,8 @@ Ever == {m \in mail : (Even(m) => m.c = "u") /\ m.c = "u"} = mail
 ===="""
 
 
-def test_left_sides_within_what_narrows_a_loop_are_those_of_states(tmp_path: Path) -> None:
-    """They are not counted for elements that no state has, nor left out for those that some have."""
+def test_prefilters_do_not_distort_vacuity_warnings(tmp_path: Path) -> None:
+    """An antecedent in a prefilter counts for exactly those elements that occur in some state."""
     posed = problem(tmp_path, "INIT Init\nNEXT Next\nINVARIANT Never Ever\n", IMPLIED)
     expected = InterpretedEngine().check(posed)
     assert "Never" in str(expected.warnings) and "Ever" not in str(expected.warnings)

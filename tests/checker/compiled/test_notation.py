@@ -1,4 +1,4 @@
-"""Values as text, there and back."""
+"""The text encoding in which Python and the compiled search exchange values."""
 
 from __future__ import annotations
 
@@ -30,11 +30,11 @@ VALUES: dict[str, Callable[[], core.Value]] = {
     "sequences": lambda: sets.Sequences(frozenset({1})),
     "function": lambda: core.function({core.model_value("m1"): 1, core.model_value("A_1"): 2}),
 }
-"""Made after the order of strings is set: the order of domains depends on it."""
+"""Factories, because values must be built after the string order is set: domains are sorted by it."""
 
 
 @pytest.mark.parametrize("name", VALUES)
-def test_what_is_written_reads_as_it_was(name: str) -> None:
+def test_values_round_trip(name: str) -> None:
     set_string_order(NAMES)
     value = VALUES[name]()
     written = encode(value)
@@ -43,11 +43,11 @@ def test_what_is_written_reads_as_it_was(name: str) -> None:
     assert reader.at == len(written)
 
 
-def test_a_string_that_was_not_known() -> None:
+def test_an_unknown_string_is_decoded() -> None:
     assert Reader("x3;6cc3a4", []).value() == "lä"
 
 
-def test_strings_beyond_those_that_the_reader_knows_are_spelled() -> None:
+def test_strings_unknown_to_the_reader_are_written_in_full() -> None:
     set_string_order(NAMES)
     value = core.sequence(("a", "b", "lä"))
     known = NAMES.index("b")
@@ -60,7 +60,7 @@ def test_strings_beyond_those_that_the_reader_knows_are_spelled() -> None:
         encode(core.model_value("unknown"), known)
 
 
-def test_what_is_known_by_a_rule_alone_is_not_encoded() -> None:
+def test_lazy_values_and_huge_integers_are_not_encoded() -> None:
     set_string_order(NAMES)
     rule = core.LazyFunction(sets.NAT, lambda argument: argument)
     for value in (rule, sets.filtered(sets.NAT, lambda value: True), 1 << 60, -(1 << 60) - 1):

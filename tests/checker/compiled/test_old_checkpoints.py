@@ -1,4 +1,4 @@
-"""Checkpoints of earlier formats, as the versions that wrote them left them: a search goes on from each."""
+"""A search resumes from checkpoint files that earlier versions wrote in older formats."""
 
 from __future__ import annotations
 
@@ -19,13 +19,13 @@ from comitia.checker.runs.checkpoint_header import FILE, line_of
 FILES = Path(__file__).parents[2] / "testdata" / "checkpoints"
 ENGINES: dict[str, Engine] = {"interpreted": InterpretedEngine(), "compiled": CompiledEngine(2)}
 WHOLE = ("pass", 457, 168, 9)
-"""What the whole search finds; the checkpoints hold 30 states."""
+"""The verdict, generated states, distinct states and depth of the full search. Each checkpoint holds 30 states."""
 
 pytestmark = pytest.mark.usefixtures("compiler")
 
 
 def resumed(engine: str, folder: Path, line: bytes, data: bytes) -> list[str]:
-    """The warnings of a search that goes on from a file, and comes to its end."""
+    """Resume from the given checkpoint, assert that the search completes correctly, and return its warnings."""
     (folder / FILE).write_bytes(line + data)
     problem = load_problem(find_target(str(FILES / "Jobs.tla"), None))
     options = Options(checkpointing=Checkpointing(folder, resume=folder))
@@ -37,26 +37,24 @@ def resumed(engine: str, folder: Path, line: bytes, data: bytes) -> list[str]:
 
 
 def stored(engine: str) -> tuple[bytes, bytes]:
-    """The first line of a file of format 2, and the rest."""
+    """Return the header line and the body of a stored format 2 checkpoint."""
     line, end, data = (FILES / f"format-2-{engine}.checkpoint").read_bytes().partition(b"\n")
     return line + end, data
 
 
 @pytest.mark.parametrize("engine", ENGINES)
-def test_a_search_goes_on_from_format_2(tmp_path: Path, engine: str) -> None:
+def test_a_search_resumes_from_format_2(tmp_path: Path, engine: str) -> None:
     (warning,) = resumed(engine, tmp_path, *stored(engine))
     assert "was written by an older version of comitia, which missed states or violations" in warning
 
 
-def test_the_compiled_search_starts_again_where_states_have_other_fingerprints(
-    tmp_path: Path, monkeypatch: pytest.MonkeyPatch
-) -> None:
+def test_the_compiled_search_restarts_if_fingerprints_differ(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setenv(build.FLAGS_VARIABLE, "-O0 -DFINGERPRINT_MASK=0xffffffffffff")
     (warning,) = resumed("compiled", tmp_path, *stored("compiled"))
     assert "the search starts again" in warning
 
 
-def test_the_interpreted_search_starts_again_where_there_are_other_actions(tmp_path: Path) -> None:
+def test_the_interpreted_search_restarts_if_the_actions_differ(tmp_path: Path) -> None:
     line, data = stored("interpreted")
     header, contents = json.loads(line), unpickled(data)
     contents["generated_by"].append(0)
@@ -66,7 +64,7 @@ def test_the_interpreted_search_starts_again_where_there_are_other_actions(tmp_p
     assert "the search starts again" in warning
 
 
-def test_a_search_goes_on_with_the_old_fingerprints_of_a_symmetric_view(tmp_path: Path) -> None:
+def test_a_search_resumes_with_the_old_fingerprints_of_a_symmetric_view(tmp_path: Path) -> None:
     (tmp_path / FILE).write_bytes((FILES / "format-2-view.checkpoint").read_bytes())
     problem = load_problem(find_target(str(FILES / "Votes.tla"), None))
     options = Options(checkpointing=Checkpointing(tmp_path, resume=tmp_path))

@@ -1,4 +1,4 @@
-"""A search that ends in another way than by its answer gives an error, never a verdict."""
+"""The protocol with the search process. If the process ends without a result, that is an error, never a verdict."""
 
 from __future__ import annotations
 
@@ -33,7 +33,7 @@ def test_progress_then_the_answer(tmp_path: Path) -> None:
     assert (found.verdict, found.generated, found.distinct, found.depth) == ("pass", 5, 4, 2)
 
 
-def test_a_search_with_checkpoints_is_told_where_and_tells_of_them(tmp_path: Path) -> None:
+def test_checkpoint_paths_are_passed_and_checkpoint_events_are_read(tmp_path: Path) -> None:
     told = f'read line\necho "$@" "$line" > {tmp_path}/told\necho \'{{"resumed":1500}}\''
     told += f'\necho \'{{"checkpoint":""}}\'\necho \'{{"checkpoint":"full"}}\'\necho \'{ANSWER}\''
     saving = Saving(tmp_path / "to", 0.5, b"line\n", tmp_path / "from", Interruption())
@@ -43,7 +43,7 @@ def test_a_search_with_checkpoints_is_told_where_and_tells_of_them(tmp_path: Pat
     assert (tmp_path / "told").read_text().split()[-5:] == [f"{tmp_path}/to", "30000", f"{tmp_path}/from", "5", "line"]
 
 
-def test_the_search_is_told_its_bounds(tmp_path: Path) -> None:
+def test_limits_are_passed_as_arguments(tmp_path: Path) -> None:
     file = executable(tmp_path, f"echo \"$@\" > {tmp_path}/told\necho '{ANSWER}'")
     run(file, 3, Limits(max_states=7, max_depth=9), False, lambda *figures: None)
     *told, queue = (tmp_path / "told").read_text().split()
@@ -70,8 +70,8 @@ def test_no_verdict(tmp_path: Path, script: str, reason: str) -> None:
     assert reason in failure.value.message
 
 
-def test_a_search_that_contradicts_itself_is_an_error_of_ours(tmp_path: Path) -> None:
-    """When it says so at its end, and when it is asked about its graph."""
+def test_a_contradiction_in_the_search_is_an_internal_error(tmp_path: Path) -> None:
+    """The process may report the contradiction as its result, or in reply to a query about its graph."""
     fault = '"fault":"contradiction","what":"a state was found twice"'
     with pytest.raises(AssertionError, match="a state was found twice"):
         answer(tmp_path, f'echo \'{{"verdict":"failed",{fault}}}\'')
@@ -82,12 +82,12 @@ def test_a_search_that_contradicts_itself_is_an_error_of_ours(tmp_path: Path) ->
             process.ask("fair")
 
 
-def test_what_cannot_be_started(tmp_path: Path) -> None:
+def test_a_program_that_cannot_be_started(tmp_path: Path) -> None:
     with pytest.raises(SearchFailed, match="cannot be started"):
         run(tmp_path / "missing", 1, Limits(), True, lambda *figures: None)
 
 
-def test_a_search_that_recorded_its_graph_lives_on_to_be_asked(tmp_path: Path) -> None:
+def test_a_search_that_recorded_its_graph_stays_alive_for_queries(tmp_path: Path) -> None:
     script = f"echo '{ANSWER}'\nread line\necho '{{\"bytes\":3}}'\necho -n $line | tail -c 3\nexit 3"
     with SearchProcess(executable(tmp_path, script), 1, Limits(), True, records_graph=True) as process:
         assert process.answer(lambda *figures: None).verdict == "pass"

@@ -1,4 +1,4 @@
-"""What expressions of actions were is recalled, and changes nothing: neither figures nor what is an error."""
+"""Memoising the expressions of actions changes neither the state counts nor the errors."""
 
 from __future__ import annotations
 
@@ -88,10 +88,10 @@ Next == Leave \\/ Return \\/ \\E p \\in P : Send(p) \\/ Take(p)
 @pytest.mark.parametrize(
     ("limit", "outside", "flags"), [("3", "{}", "-O0"), ("2", "{}", "-O0 -DTRIAL_MISSES=2"), ("3", "sent", "-O0")]
 )
-def test_parts_of_components_are_words(
+def test_memo_keys_use_parts_of_variables(
     tmp_path: Path, limit: str, outside: str, flags: str, monkeypatch: pytest.MonkeyPatch
 ) -> None:
-    """Next values included; a part that a component does not have is an error where it is asked for."""
+    """Keys may use parts of next values too. A missing part is an error only where the specification reads it."""
     monkeypatch.setenv(build.FLAGS_VARIABLE, flags)
     text = RECEIVED.replace("LIMIT", limit).replace("OUTSIDE", outside)
     posed = problem(tmp_path, "INIT Init\nNEXT Next\nCHECK_DEADLOCK FALSE\n", text)
@@ -133,10 +133,10 @@ Alike == \\A u \\in V : <<{u}, u>> \\notin edges
 
 @pytest.mark.parametrize("invariant", ["Reached", "Some", "Apart", "Alike"])
 @pytest.mark.parametrize("flags", ["-O0", "-O0 -DTRIAL_MISSES=2"])
-def test_what_is_looked_for_and_what_recursion_gives_is_recalled(
+def test_lookups_and_recursive_calls_are_memoised(
     tmp_path: Path, invariant: str, flags: str, monkeypatch: pytest.MonkeyPatch
 ) -> None:
-    """A tuple that TLC does not compare with the elements is an error each time."""
+    """Looking up a tuple that TLC cannot compare with the set's elements is an error every time."""
     monkeypatch.setenv(build.FLAGS_VARIABLE, flags)
     posed = problem(tmp_path, f"INIT Init\nNEXT Next\nINVARIANT {invariant}\nCHECK_DEADLOCK FALSE", PATHS)
     options = Options(vacuity=False)
@@ -154,8 +154,8 @@ def test_what_is_looked_for_and_what_recursion_gives_is_recalled(
 
 @pytest.mark.parametrize("more", ["INVARIANT Once", "INVARIANT Short", "INVARIANT Once\nCONSTRAINT Short"])
 @pytest.mark.parametrize("flags", ["-O0", "-O0 -DTRIAL_MISSES=2"])
-def test_recalling_changes_nothing(tmp_path: Path, more: str, flags: str, monkeypatch: pytest.MonkeyPatch) -> None:
-    """With two misses in place of many, places of the generated code rest, and are tried again, all the time."""
+def test_memoisation_changes_nothing(tmp_path: Path, more: str, flags: str, monkeypatch: pytest.MonkeyPatch) -> None:
+    """With the miss threshold lowered to two, memo sites are bypassed and enabled again all the time."""
     monkeypatch.setenv(build.FLAGS_VARIABLE, flags)
     posed = problem(tmp_path, CONFIG + more, VOTES)
     options = Options(vacuity=False)
@@ -167,15 +167,15 @@ def test_recalling_changes_nothing(tmp_path: Path, more: str, flags: str, monkey
         assert (found.verdict, behaviour(found)) == (expected.verdict, behaviour(expected))
 
 
-def test_nothing_is_recalled_where_evaluations_are_counted(tmp_path: Path) -> None:
+def test_coverage_turns_off_memoisation(tmp_path: Path) -> None:
     posed = problem(tmp_path, CONFIG, VOTES)
     assert " = memo_lookup(" in translation(posed, Options())
     assert " = memo_lookup(" not in translation(posed, Options(coverage=True))
 
 
 @pytest.mark.parametrize(("limit", "verdict"), [("5", Verdict.PASS), ("2", Verdict.ERROR)])
-def test_a_value_that_no_state_has_need_not_fit_into_one(tmp_path: Path, limit: str, verdict: Verdict) -> None:
-    """An infinite set as a next value is an error where a state has it: here only if a later conjunct holds."""
+def test_a_discarded_next_value_need_not_be_finite(tmp_path: Path, limit: str, verdict: Verdict) -> None:
+    """An infinite next value is an error only if the state is generated, which depends on a later conjunct."""
     posed = problem(tmp_path, "INIT Init\nNEXT Next\n", UNREACHED.replace("LIMIT", limit))
     assert CompiledEngine().check(posed).verdict is InterpretedEngine().check(posed).verdict is verdict
 
@@ -203,7 +203,7 @@ Next == \E p \in {"a", "b"}, v \in 1..2 : Step(p, v)
 
 @pytest.mark.parametrize("flags", ["-O0", "-O0 -DTRIAL_MISSES=2"])
 def test_updated_items_and_loops_over_arguments_are_cached(tmp_path, flags, monkeypatch):
-    """An item depends on `@`, on names and on other variables. An argument without a value is never evaluated."""
+    """The new item of an EXCEPT depends on `@`, bound names and variables. A failing argument is never evaluated."""
     monkeypatch.setenv(build.FLAGS_VARIABLE, flags)
     posed = problem(tmp_path, "INIT Init NEXT Next", ITEMS)
     text = translation(posed, Options())
@@ -235,7 +235,7 @@ Incomparable == Absent /\ \A e \in Strings : e \notin edges
 
 @pytest.mark.parametrize(("invariant", "verdict"), [("Absent", Verdict.PASS), ("Incomparable", Verdict.ERROR)])
 def test_an_indexed_set_has_the_same_members_and_errors(tmp_path, invariant, verdict):
-    """Under SYMMETRY, sets are arrays and not masks."""
+    """SYMMETRY makes the engine store sets as arrays instead of bit sets."""
     posed = problem(tmp_path, f"{CONFIG}SYMMETRY Swaps INVARIANT {invariant}", EDGES)
     found, expected = (engine.check(posed) for engine in (CompiledEngine(2), InterpretedEngine()))
     assert found.verdict is expected.verdict is verdict

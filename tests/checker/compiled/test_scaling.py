@@ -1,4 +1,4 @@
-"""Shapes of specifications whose translation must stay small, and shortcuts that must change no result."""
+"""The generated code stays small for specifications that could blow it up, and optimisations keep the results."""
 
 from __future__ import annotations
 
@@ -20,7 +20,10 @@ def module(*lines: str) -> str:
 
 
 def optional_updates(count: int) -> str:
-    """Each variable is changed or left alone: numbers, sets of several words, and values without a layout by turns."""
+    """Return a module in which each variable may or may not change.
+
+    The variables cycle through three kinds: integers, multi-word bit sets and unpacked values.
+    """
     kinds = [("0", "1"), ("{}", "{e \\in 1..100 : e > step}"), ('""', "ToString(step)")]
     variables = [(f"v{number}", *kinds[number % 3]) for number in range(count)]
     return module(

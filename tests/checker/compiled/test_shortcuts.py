@@ -1,4 +1,4 @@
-"""The compiled engine reuses values and skips known states. Its results stay those of the interpreter."""
+"""The compiled engine's optimisations, such as reusing values and skipping known states, do not change results."""
 
 from __future__ import annotations
 
@@ -20,7 +20,7 @@ def posed(folder, body, config=""):
 
 
 def agreed(model):
-    """The result, which must be the same in both engines and for any number of workers."""
+    """Check a model in both engines and with several workers, assert that the results agree, and return one."""
     results = [engine.check(model) for engine in (InterpretedEngine(), CompiledEngine(1), CompiledEngine(3))]
     facts = [
         (one.verdict, str(one.error), one.stats.generated, one.stats.distinct, behaviour(one), one.warnings)
@@ -73,11 +73,11 @@ def test_an_invariant_sees_a_change_of_any_word(tmp_path, changing):
 @pytest.mark.parametrize(
     ("action", "verdict"),
     [
-        # An application is reused only where it was certainly evaluated.
+        # A function application is reused only if it was evaluated on every path.
         (r"\E i \in 1..4 : (i <= Len(s) /\ s[i] = 1 /\ Push(2)) \/ (i <= Len(s) /\ Push(s[i]))", Verdict.PASS),
         (r"\E i \in 1..2 : Push(2) \/ (s[i] = 1 /\ Push(3)) \/ Push(s[i])", Verdict.ERROR),
         (r"(s[1] = 1 /\ s' = <<2>> /\ s'[1] = 2) \/ (s[1] = 2 /\ Push(s[1]))", Verdict.PASS),
-        # Keys of another kind are outside a domain, however close their words are.
+        # A key of another type is outside the domain, even if its encoding is close to that of a valid key.
         (r"Push([i \in 0..Len(s) |-> 1][s # <<>>])", Verdict.ERROR),
         (r"Push([i \in -1..Len(s) |-> i][-1])", Verdict.PASS),
         (r"Push([p \in (0..Len(s)) \X (0..Len(s)) |-> p[1] + 2 * p[2]][1, Len(s)])", Verdict.PASS),
@@ -224,7 +224,7 @@ Refined == [][%s]_<<values, %s>>
         ("Grow", "0", Verdict.PASS),
         ("Grow /\\ noise < 2", "0", Verdict.ACTION),
         ("Grow /\\ Cardinality(values') < 3", "noise - noise", Verdict.ACTION),
-        # The action needs no value of `second` where that has none.
+        # In the first case, the action does not read `second` in the states where its evaluation fails.
         ("(Grow \\/ UNCHANGED values) /\\ (values # {1, 2} \\/ second < 3)", "second", Verdict.PASS),
         ("Grow /\\ second < 4", "second", Verdict.ERROR),
     ],

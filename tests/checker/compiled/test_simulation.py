@@ -1,4 +1,4 @@
-"""Random behaviours in the compiled engine: the same as in the interpreter, on any number of workers."""
+"""For a given seed, the compiled engine simulates the same behaviours as the interpreter, with any worker count."""
 
 from __future__ import annotations
 
@@ -56,7 +56,7 @@ def facts(engine: Engine, posed: Problem, seed: int, behaviours: int = 700) -> t
         "INIT Again NEXT Next",
     ],
 )
-def test_behaviours_are_those_of_the_interpreter(tmp_path: Path, config: str) -> None:
+def test_behaviours_match_the_interpreter(tmp_path: Path, config: str) -> None:
     posed = problem(tmp_path, config + "\n", MODULE)
     for seed in (1, 1 << 70):
         expected = facts(InterpretedEngine(), posed, seed)
@@ -64,7 +64,7 @@ def test_behaviours_are_those_of_the_interpreter(tmp_path: Path, config: str) ->
             assert facts(CompiledEngine(workers), posed, seed) == expected
 
 
-def test_another_process_goes_on_where_one_has_had_enough(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
+def test_a_simulation_continues_in_a_fresh_process(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
     posed = problem(tmp_path, SPREAD_CONFIG, SPREAD)
     expected = facts(CompiledEngine(), posed, 5)
     firsts: list[int] = []
@@ -83,7 +83,7 @@ def test_another_process_goes_on_where_one_has_had_enough(tmp_path: Path, monkey
     assert firsts == [0, 300, 600]
 
 
-def test_what_no_initial_state_allows_is_told(tmp_path: Path) -> None:
+def test_a_constraint_that_excludes_all_initial_states_is_an_error(tmp_path: Path) -> None:
     posed = problem(tmp_path, SPREAD_CONFIG + "CONSTRAINT Rare Never", SPREAD.replace("====", "Never == x < 0\n===="))
     result: CheckResult = CompiledEngine().simulate(posed, Simulation(5, 5, 1))
     assert result.verdict is Verdict.ERROR

@@ -1,4 +1,4 @@
-"""What is split into parts, and what becomes a function of its own, is the same program."""
+"""Splitting the generated C++ into translation units and outlining long paths do not change the program."""
 
 from __future__ import annotations
 
@@ -121,7 +121,9 @@ def test_a_short_path_is_not_outlined() -> None:
 
 @pytest.mark.usefixtures("compiler")
 @pytest.mark.parametrize("shortest_lines", [1, 6, 10_000])
-def test_how_it_is_cut_changes_nothing(tmp_path: Path, shortest_lines: int, monkeypatch: pytest.MonkeyPatch) -> None:
+def test_splitting_and_outlining_change_nothing(
+    tmp_path: Path, shortest_lines: int, monkeypatch: pytest.MonkeyPatch
+) -> None:
     monkeypatch.setattr("comitia.checker.compiled.generate.outlining.SHORTEST_LINES", shortest_lines)
     monkeypatch.setattr(translations, "PART_CHARACTERS", 1 if shortest_lines == 1 else 10**6)
     monkeypatch.setattr(build, "processors", lambda: 3)

@@ -1,4 +1,4 @@
-"""Under SYMMETRY, a VIEW that is a tuple of variables is hashed without images. The results stay those of TLC's way."""
+"""Under SYMMETRY, a VIEW that is a tuple of variables is hashed without permuting the state, with TLC's results."""
 
 from __future__ import annotations
 
@@ -33,7 +33,7 @@ View == %s
     ],
 )
 def test_the_name_of_a_hidden_variable_decides_whether_it_splits_views(tmp_path, variables, hidden, view, distinct):
-    """The counts are TLC's, which compares `last` before `sent`, and `latest` after it."""
+    """The expected counts come from TLC, which compares `last` before `sent`, but `latest` after it."""
     result = agreed(posed(tmp_path, (VOTES % (variables, view)).replace("last", hidden), CONFIG))
     assert (result.verdict, result.stats.distinct) == (Verdict.PASS, distinct)
 

@@ -22,7 +22,7 @@ EXPECTED_TO_FAIL = {
     'IOUtilsUnixTests: IOExec(<<"java"': "runs TLC from there",
     "IOUtilsUnixTests: IOEnvExec([SOME_NESTED_VAR": "runs TLC from there",
 }
-"""Maps (module, fragment of an assumption) to the reason why that assumption fails in Comitia."""
+"""Maps "module: fragment of an assumption" to the reason why that assumption fails in Comitia."""
 VARIABLES = {
     "SOME_TEST_ENV_VAR": "TLCFTW",
     "SOME-TEST-ENV-VAR": "TLCFTW",
