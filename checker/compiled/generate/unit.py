@@ -6,7 +6,6 @@ The unit has the constants, a function for each definition that is called, Init,
 
 from __future__ import annotations
 
-import re
 from collections.abc import Mapping, Sequence
 
 from ....model.problem import NamedExpr, Problem
@@ -372,10 +371,10 @@ def _name(text: str) -> str:
     return f'{{"{_escaped(text)}", {len(text.encode())}}}'
 
 
-_SPECIAL = re.compile(r'[^ -~]|["\\?]')
-"""The bytes that need an escape in a C++ string literal. `?` may begin a trigraph."""
+_ESCAPES = {byte: f"\\{byte:03o}" for byte in (*range(32), *b'"\\?', *range(127, 256))}
+"""The escapes for bytes that a C++ string literal cannot contain as they are. `?` may begin a trigraph."""
 
 
 def _escaped(text: str) -> str:
     """Escape a string for use inside a C++ string literal."""
-    return _SPECIAL.sub(lambda found: f"\\{ord(found[0]):03o}", text.encode().decode("latin-1"))
+    return text.encode().decode("latin-1").translate(_ESCAPES)

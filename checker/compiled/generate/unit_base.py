@@ -5,10 +5,10 @@
 
 from __future__ import annotations
 
-import re
 from abc import ABC, abstractmethod
 from collections.abc import Iterable, Iterator, Mapping, Sequence
 from contextlib import contextmanager
+from functools import cache
 from typing import Never
 
 from ....model.semantics import ir
@@ -313,9 +313,10 @@ class UnitBase(ABC):
         return number
 
 
+@cache
 def _identifier(hint: str) -> str:
     """Return a C++ identifier that resembles a TLA+ name."""
-    text = re.sub(r"[^A-Za-z0-9]+", "_", hint).strip("_")
+    text = "_".join("".join(char if char.isascii() and char.isalnum() else " " for char in hint).split())
     return text if text and text[0].isalpha() else f"x{text}"
 
 
