@@ -69,7 +69,7 @@ def pruned_subsets(emitter: Emitter, pruning: SubsetPruning, context: Context) -
     identifier, cache = emitter.unit.fresh("subsets"), NULLPTR
     if emitter.unit.constant(pruning.base) is not None:
         cache = prim("&{}", global_name(f"{identifier}_known", "KnownSubsets"))
-        emitter.unit.declare(f"static __thread KnownSubsets {identifier}_known;")
+        emitter.unit.declare(f"__thread KnownSubsets {identifier}_known;")
     subsets = emitter.writer.construct(Name(identifier, "Subsets"), base.boxed, cache)
     steps = [partial(_restrict, emitter, subsets, one, pruning.action, context) for one in pruning.conditions]
     emitter.writer.do(prim("(void)({})", emitter.chain(steps, is_and=True)))

@@ -26,7 +26,7 @@ from ..notation import NotEncodable, encode
 from ..optimise.effects import Dependence, callback_uses
 from ..optimise.fair_actions import FairActions, Labelled, NextWalk, to_compile
 from ..optimise.layouts import Array, BitSet, Enumeration, Integers, Layout, Layouts
-from ..toolchain.translation import HEADERS, Translation
+from ..toolchain.translation import HEADERS, Declaration, Translation
 from . import operators
 from .actions import CppWalk, finish_state
 from .cpp import CURRENT_STATE, NEXT_STATE, NULLPTR, Cpp, global_name, type_of
@@ -244,15 +244,15 @@ class Unit(UnitBase):
         ]
         tail = self._tail(len(variables))  # first, because it adds the domains to the constants
         tables = [
-            f"static V C[{len(self._constants) + 1}];",
-            f"static const Domain* D[{len(self._domains) + 1}];",
-            f"static __thread Memo memos[{self._memo_count + 1}];",
-            f"static __thread MemoSite sites[{self._site_count + 1}];",
-            f"static Layout L[{len(self.layouts.all) + 1}];",
+            f"V C[{len(self._constants) + 1}];",
+            f"const Domain* D[{len(self._domains) + 1}];",
+            f"__thread Memo memos[{self._memo_count + 1}];",
+            f"__thread MemoSite sites[{self._site_count + 1}];",
+            f"Layout L[{len(self.layouts.all) + 1}];",
         ]
         return Translation(
             "\n".join(head),
-            [*tables, *self._declarations],
+            [*(Declaration(table, is_variable=True) for table in tables), *self._declarations],
             self._bodies,
             "\n".join(tail),
             self.optimisations.parallel_compilation,

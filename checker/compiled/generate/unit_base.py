@@ -8,7 +8,7 @@ from __future__ import annotations
 from abc import ABC, abstractmethod
 from collections.abc import Iterable, Iterator, Mapping, Sequence
 from contextlib import contextmanager
-from functools import cache
+from functools import cache, partial
 from typing import Never
 
 from ....model.semantics import ir
@@ -30,7 +30,9 @@ from ..notation import NotEncodable, encode
 from ..optimise.effects import Dependence
 from ..optimise.folding import Folding
 from ..optimise.layouts import Enumeration, Layout, Layouts
+from ..toolchain.translation import Declaration, Definition
 from .bits import word_count
+from .compile_cost import compile_cost
 from .cpp import CURRENT_STATE, FALSE, TRUE, Cpp, Integer, Kind, atom, global_name
 from .printer import prototype_of, source_of
 from .writer import Writer
@@ -103,8 +105,8 @@ class UnitBase(ABC):
         self._starts = [0]
         self._functions: dict[ir.Definition, Function] = {}
         self._once: dict[int, tuple[ir.Expr, Name | None]] = {}
-        self._declarations: list[str] = []
-        self._bodies: list[str] = []
+        self._declarations: list[Declaration] = []
+        self._bodies: list[Definition] = []
         self._definitions: list[str] = []
         self._constants: dict[str, int] = {}
         self._domains: dict[frozenset[str], Name] = {}
@@ -145,8 +147,8 @@ class UnitBase(ABC):
         return global_name(self.fresh(hint))
 
     def declare(self, text: str) -> None:
-        """Add a declaration that precedes all functions."""
-        self._declarations.append(text)
+        """Declare a global variable, without `static`, ahead of all functions."""
+        self._declarations.append(Declaration(text, is_variable=True))
 
     def define(self, text: str) -> None:
         """Add a definition that follows all functions."""
@@ -157,8 +159,8 @@ class UnitBase(ABC):
         function = writer.finished()
         if is_verifying():
             verify([function])
-        self._bodies.append(source_of(function))
-        self.declare(prototype_of(function))
+        self._bodies.append(Definition(source_of(function), partial(compile_cost, function)))
+        self._declarations.append(Declaration(prototype_of(function), is_variable=False))
 
     @contextmanager
     def attempt(self, *failures: type[Exception]) -> Iterator[None]:

@@ -96,7 +96,7 @@ class Writer:
         self, name: Name, result: str, parameters: Sequence[Name] = (), *, maybe_unused: Collection[Name] = ()
     ) -> AbstractContextManager[None]:
         """Open a top-level function. `result` is its return type, with any attributes."""
-        header = prim(f"static {result} {{}}({{}})", name, parameter_list(parameters, maybe_unused))
+        header = prim(f"{result} {{}}({{}})", name, parameter_list(parameters, maybe_unused))
         return self._open(Func(name, header, parameters), 0)
 
     def closure(

@@ -2,59 +2,64 @@
 
 from __future__ import annotations
 
-from collections.abc import Sequence
+from collections.abc import Callable, Sequence
 
 from ....model.structs import Struct
 
 HEADERS = '#include "prelude.hpp"\n'
 """The include line with which every generated translation unit starts."""
-STATIC = "static "
 PART_CHARACTERS = 1_500
 """The minimum code size, in characters, that justifies another compiler process."""
-FUNCTION_COST, LOOP_COST, TAIL_COST = 12, 10, 50
-"""Rough compile times of a function, a loop and a unit's tail, relative to one call or branch."""
+TAIL_COST = 50
+"""The rough compile time of a unit's tail, relative to one call or branch."""
 
 
-def _cost(function: str) -> int:
-    closures = function.count("[=]") * 3 + function.count("[&]")
-    return function.count("(") + LOOP_COST * function.count("for (") + FUNCTION_COST * (1 + closures)
+class Declaration(Struct):
+    """A global variable or a function prototype, without `static` or `extern`."""
+
+    text: str
+    is_variable: bool
 
 
-class Translation(Struct, eq=True):
-    """The sections of a generated translation unit, in order.
+class Definition(Struct):
+    """A top-level function, without `static`."""
 
-    Every declaration and function starts with `static`. `declarations` covers all functions and variables; a function's
-    declaration ends with `);`.
-    """
+    text: str
+    cost: Callable[[], int]
+    """Estimates the compile time, relative to one call or branch. It is called only if the unit is split."""
+
+
+class Translation(Struct):
+    """The sections of a generated translation unit, in order. `head` opens a namespace, and `tail` closes it."""
 
     head: str
-    declarations: Sequence[str]
-    functions: Sequence[str]
+    declarations: Sequence[Declaration]
+    functions: Sequence[Definition]
     tail: str
     may_split: bool = True
 
     @property
     def text(self) -> str:
-        """The whole program as one translation unit."""
-        return "\n".join([self.head, *self.declarations, "", *self.functions, self.tail])
+        """The whole program as one translation unit, in which everything has internal linkage."""
+        declared = [f"static {one.text}" for one in self.declarations]
+        return "\n".join([self.head, *declared, "", *(f"static {one.text}" for one in self.functions), self.tail])
 
     def parts(self, most: int) -> list[str]:
         """Split the program into at most `most` translation units with similar compile times."""
-        count = max(1, min(most, sum(map(len, self.functions)) // PART_CHARACTERS))
+        count = max(1, min(most, sum(len(one.text) for one in self.functions) // PART_CHARACTERS))
         if count == 1 or not self.may_split:
             return [self.text]
         shares: list[list[str]] = [[] for _ in range(count)]
         costs = [TAIL_COST] + [0] * (count - 1)
-        for index, function in enumerate(sorted(self.functions, key=_cost, reverse=True)):
+        functions = sorted(((one.cost(), one.text) for one in self.functions), reverse=True)
+        for index, (cost, text) in enumerate(functions):
             least = index if index < count else costs.index(min(costs))
-            shares[least].append(function)
-            costs[least] += _cost(function)
+            shares[least].append(text)
+            costs[least] += cost
         return [self._part(share, owns_variables=share is shares[0]) for share in shares]
 
     def _part(self, functions: Sequence[str], *, owns_variables: bool) -> str:
         declared = [
-            one.removeprefix(STATIC) if owns_variables or one.endswith(");") else f"extern {one.removeprefix(STATIC)}"
-            for one in self.declarations
+            f"extern {one.text}" if one.is_variable and not owns_variables else one.text for one in self.declarations
         ]
-        defined = [one.removeprefix(STATIC) for one in functions]
-        return "\n".join([self.head, *declared, "", *defined, self.tail if owns_variables else "}", ""])
+        return "\n".join([self.head, *declared, "", *functions, self.tail if owns_variables else "}", ""])

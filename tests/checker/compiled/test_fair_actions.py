@@ -172,11 +172,11 @@ def test_no_verdict_if_memory_runs_out_while_a_state_is_expanded_again(tmp_path,
     text = FORMS.format(next="B(0, 1)", fairness="WF_x(B(0, 1))").replace("Live ==", "Low == y = 0\nLive ==")
     posed = problem(tmp_path, "SPECIFICATION Spec PROPERTY Live CONSTRAINT Low", text)
     assert CompiledEngine().check(posed).verdict is Verdict.PROPERTY
-    built, header = Compilation.build, "static void next(const V* s) {"
+    built, header = Compilation.build, "void next(const V* s) {"
     failing = header + 'static int calls; if (calls++) throw Fault{FaultKind::MEMORY, "out of memory"};'
 
     def built_to_fail(run, translation):
-        functions = [function.replace(header, failing) for function in translation.functions]
+        functions = [replace(one, text=one.text.replace(header, failing)) for one in translation.functions]
         return built(run, replace(translation, functions=functions))
 
     monkeypatch.setattr(Compilation, "build", built_to_fail)

@@ -12,7 +12,7 @@ from comitia.checker.compiled.generate.outlining import SHORTEST_LINES, paramete
 from comitia.checker.compiled.generate.writer import Writer
 from comitia.checker.compiled.toolchain import build
 from comitia.checker.compiled.toolchain import translation as translations
-from comitia.checker.compiled.toolchain.translation import Translation
+from comitia.checker.compiled.toolchain.translation import Declaration, Definition, Translation
 from comitia.checker.engine import Options
 from comitia.checker.interpreted.engine import InterpretedEngine
 from comitia.model.diagnostics import UnsupportedModelError
@@ -22,8 +22,13 @@ from ..interpreted.models import problem
 
 PIECES = Translation(
     "namespace specification {",
-    ["static V C[2];", "static void f(V a);", "static __thread Memo<1> m;", "static void g();"],
-    ["static void f(V a) {\n}\n" + "// long\n" * 100, "static void g() {\n}\n"],
+    [
+        Declaration("V C[2];", True),
+        Declaration("void f(V a);", False),
+        Declaration("__thread Memo<1> m;", True),
+        Declaration("void g();", False),
+    ],
+    [Definition("void f(V a) {\n}\n", lambda: 100), Definition("void g() {\n}\n", lambda: 1)],
     "}\nthe tail",
 )
 
