@@ -30,7 +30,7 @@ class Archive:
         return arguments
 
     def unpack(self, folder: Path, names: list[str]) -> None:
-        """Write some of the files below `folder`."""
+        """Write the named files into `folder`."""
         for name in names:
             path = folder / name
             path.parent.mkdir(parents=True, exist_ok=True)
@@ -42,6 +42,6 @@ class Archive:
 
 
 def read_archive(path: Path) -> Archive:
-    """The case that a file holds."""
+    """Parse a test case file into its heading and its embedded files."""
     heading, *parts = MARKER.split(path.read_bytes().decode("utf-8"))
     return Archive(heading, dict(zip(parts[::2], parts[1::2], strict=True)))

@@ -1,4 +1,4 @@
-"""The programs in docs/examples do what they say."""
+"""The programs in docs/examples run and behave as documented."""
 
 from __future__ import annotations
 
@@ -16,7 +16,7 @@ HONEST = ("ada", "ben", "cyd")
 
 
 def is_over(acts: list[str]) -> bool:
-    """Whether an agent has done all eight steps, and has gone back to the first of those before."""
+    """Return True once an agent has done eight steps, including a rollback to the first step on the way."""
     done = [act for act in acts if act.startswith("does")]
     undone = len(acts) - len(done)
     return len(done) == 8 and undone > 0 and undone == [act.startswith("undoes") for act in acts].index(True) - 1
@@ -27,7 +27,7 @@ def test_agents_act_on_the_same_plan_although_one_lies(tmp_path: Path) -> None:
     for number, address in enumerate(free_addresses(4), 1):
         program = program.replace(f"127.0.0.1:710{number}", address)
     (tmp_path / "plan.py").write_text(program, encoding="utf-8")
-    # Lines of several programs must not be mixed.
+    # Unbuffered output could interleave the lines of different processes.
     environment = {name: value for name, value in os.environ.items() if name != "PYTHONUNBUFFERED"}
     running = subprocess.Popen(
         [sys.executable, "plan.py"],
@@ -48,7 +48,7 @@ def test_agents_act_on_the_same_plan_although_one_lies(tmp_path: Path) -> None:
             if all(is_over(acts[name]) for name in HONEST) and len(heard) == 8:
                 break
     finally:
-        # As a terminal does with Ctrl-C.
+        # Interrupt the whole process group, as a terminal does on Ctrl-C.
         os.killpg(running.pid, signal.SIGINT)
         rest, _ = running.communicate(timeout=30)
     assert running.returncode == 0 and "Traceback" not in rest

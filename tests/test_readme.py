@@ -1,4 +1,4 @@
-"""What README.md shows works as it stands there: the specification, the counterexample, the program."""
+"""The examples in README.md work exactly as printed."""
 
 from __future__ import annotations
 
@@ -16,7 +16,7 @@ README = (Path(__file__).parent.parent / "README.md").read_text(encoding="utf-8"
 
 
 def blocks(language: str) -> list[str]:
-    """The fenced blocks of that language."""
+    """Return the README's fenced code blocks in the given language."""
     return re.findall(rf"^```{language}\n(.*?)^```$", README, re.DOTALL | re.MULTILINE)
 
 

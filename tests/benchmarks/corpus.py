@@ -28,9 +28,9 @@ import click
 from ..differential.examples import examples
 
 MANIFEST_SECONDS = range(5, 301)
-"""The running times in the manifests of tlaplus/Examples that are worth a trial."""
+"""Models of tlaplus/Examples get a trial only if their recorded running time is in this range."""
 START_SECONDS = 20
-"""What a trial may take beyond its search."""
+"""The time that a trial may spend on start-up and compilation, in addition to its search."""
 COMMENTS = re.compile(r"\\\*[^\n]*|\(\*.*?\*\)", re.DOTALL)
 STATEMENTS = (
     "CONSTANTS?|INVARIANTS?|PROPERT(?:Y|IES)|INIT|NEXT|SPECIFICATION|SYMMETRY|VIEW|CONSTRAINTS?|ACTION_CONSTRAINTS?"
@@ -41,7 +41,7 @@ PROPERTIES = re.compile(rf"\bPROPERT(?:Y|IES)\b(?:\s+(?!(?:{STATEMENTS})\b)[\w!]
 
 @dataclass(frozen=True, slots=True)
 class Model:
-    """`name` is a name of the catalog, or the path of the configuration in the corpus without its ending."""
+    """A benchmark model. `name` is a catalog name, or the configuration's path in the corpus without the suffix."""
 
     name: str
     module: Path
@@ -49,21 +49,24 @@ class Model:
     check_deadlock: bool = True
 
     def command(self, *options: str) -> list[str]:
-        """`comitia check` for this model."""
+        """Return the `comitia check` command line for this model."""
         program = [sys.executable, "-c", "from comitia.checker.start import main; main()"]
         deadlock = [] if self.check_deadlock else ["--no-deadlock"]
         return [*program, "check", str(self.module), "--config", str(self.config), *deadlock, *options]
 
     def safety_config(self) -> str | None:
-        """The text of the configuration without its PROPERTY statements; None if it has none."""
+        """Return the configuration without its PROPERTY statements, or None if it has none."""
         text = COMMENTS.sub("", self.config.read_text(encoding="utf-8"))
         has_properties = any(len(statement.split()) > 1 for statement in PROPERTIES.findall(text))
         return PROPERTIES.sub("", text) if has_properties else None
 
 
 def module_of(config: Path) -> Path | None:
-    """The module with the longest name that begins the configuration's name, in its folder or the one above; or else
-    the only module in its folder."""
+    """Guess the root module of a configuration.
+
+    Prefer the module, in the same or the parent folder, whose name is the longest prefix of the configuration's name.
+    Otherwise take the only module in the folder, or return None.
+    """
     for folder in (config.parent, config.parent.parent):
         named = [module for module in folder.glob("*.tla") if config.stem.startswith(module.stem)]
         if named:
@@ -73,7 +76,7 @@ def module_of(config: Path) -> Path | None:
 
 
 def models_in(corpus: Path) -> Iterator[Model]:
-    """The models of all repositories. Of exact copies only the first counts."""
+    """Yield the models of all repositories, skipping exact duplicates."""
     seen: set[bytes] = set()
     for repository in sorted(filter(Path.is_dir, corpus.iterdir())):
         if listed := list(examples(repository)):
@@ -91,7 +94,7 @@ def models_in(corpus: Path) -> Iterator[Model]:
 
 
 def trial(model: Model, seconds: float) -> dict[str, Any]:
-    """What a check with a time limit finds."""
+    """Check a model with a time limit, and return its verdict, counts and times."""
     start = time.monotonic()
     command = model.command("--json", "-", "--stop-after", str(seconds))
     with subprocess.Popen(command, stdout=subprocess.PIPE, stderr=subprocess.PIPE, text=True) as process:
@@ -113,7 +116,7 @@ def is_candidate(found: dict[str, Any]) -> bool:
 
 
 def candidates(corpus: Path, survey: Path) -> Iterator[Model]:
-    """The models that a survey has chosen."""
+    """Yield the models that passed their trial in a survey."""
     found = json.loads(survey.read_text(encoding="utf-8"))
     for model in models_in(corpus):
         if model.name in found and is_candidate(found[model.name]):
@@ -126,7 +129,7 @@ def candidates(corpus: Path, survey: Path) -> Iterator[Model]:
 @click.option("--seconds", default=50.0, show_default=True, help="The time limit of each search.")
 @click.option("--jobs", default=1, show_default=True, help="Trials at the same time.")
 def main(corpus: Path, out: Path, seconds: float, jobs: int) -> None:
-    """Try every model that the survey lacks."""
+    """Run a trial of every model that is not yet in the survey."""
     survey = json.loads(out.read_text(encoding="utf-8")) if out.exists() else {}
     models = [model for model in models_in(corpus) if model.name not in survey]
     with ThreadPoolExecutor(jobs) as pool:

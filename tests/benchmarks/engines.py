@@ -1,11 +1,10 @@
-"""The compiled engine beside TLC on the same machine, in the same run, with as many workers: tables in Markdown.
+"""Benchmarks the compiled engine against TLC on one machine with equal worker counts, and prints Markdown tables.
 
     python -m tests.benchmarks.engines ../corpus --survey survey.json --json engines.json
 
-The models are the candidates of a survey (see `corpus`). Times are those of whole processes, start-up and the
-compilation of the specification included. What an installation brings is compiled before: the runtime and Python's
-bytecode. A row whose verdict or figures differ fails. TLC takes long: `--tlc-from FILE` takes its figures from the JSON
-of an earlier run.
+The models are the candidates of a survey (see `corpus`). Times cover whole processes, including start-up and compiling
+the specification. The C++ runtime and Python bytecode are compiled beforehand, as in an installed package. A row fails
+if the verdicts or counts differ. Since TLC is slow, `--tlc-from FILE` reuses its results from an earlier run's JSON.
 """
 
 from __future__ import annotations
@@ -32,12 +31,12 @@ from .corpus import Model, candidates
 from .peer import Run, run_theirs
 
 REPEATED_SECONDS = 10
-"""A longer run of ours varies little, and is not repeated."""
+"""Comitia runs that take longer than this vary little, and are not repeated."""
 
 
 @dataclass(frozen=True, slots=True)
 class Row:
-    """One model. `safety_seconds` is our time without its properties; None if it has none."""
+    """The results for one model. `safety_seconds` is Comitia's time without properties, or None if there are none."""
 
     name: str
     tlc: Run
@@ -55,7 +54,7 @@ class Row:
 
     @property
     def bound(self) -> str:
-        """The phase that takes most of our time, with its share."""
+        """Name the phase that takes most of Comitia's time, with its share."""
         total, search, start = self.ours.seconds, self.ours.search_seconds, self.translation_seconds
         seconds, phase = max((search, "search"), (start, "start"), (total - search - start, "compiler"))
         return f"{phase} {min(seconds / total, 1):.0%}" if self.ours.distinct else "assumptions"
@@ -74,7 +73,7 @@ class Row:
 
 
 def without_properties(model: Model, folder: Path) -> Model | None:
-    """The model without its PROPERTY statements; None if it has none."""
+    """Return the model without its PROPERTY statements, or None if it has none."""
     text = model.safety_config()
     if text is None:
         return None
@@ -84,9 +83,10 @@ def without_properties(model: Model, folder: Path) -> Model | None:
 
 
 def recounted(row: Row, model: Model, timeout: float) -> Row:
-    """The row with the counts of TLC on one worker, if only the counts differ.
+    """If only the counts differ, rerun TLC with one worker and use those counts.
 
-    Under SYMMETRY or VIEW, TLC's counts may depend on which worker finds a state first. Ours are those of one worker.
+    Under SYMMETRY or VIEW, TLC's counts may depend on which worker finds a state first. Comitia always gives the counts
+    of a single worker.
     """
     if not row.differs or row.tlc.verdict != row.ours.verdict:
         return row
@@ -103,7 +103,7 @@ def _timed(command: list[str]) -> tuple[subprocess.CompletedProcess[str], float]
 
 
 def run_ours(model: Model, workers: int) -> Run:
-    """`comitia check` of the compiled engine, in a process of its own."""
+    """Run `comitia check` with the compiled engine in a separate process."""
     done, seconds = _timed(model.command("--json", "-", "--engine", "compiled", "--workers", str(workers)))
     if not done.stdout:
         return Run("error", None, None, seconds, message=done.stderr.strip())
@@ -113,7 +113,7 @@ def run_ours(model: Model, workers: int) -> Run:
 
 
 def measure(model: Model, theirs: Run, workers: int, repeats: int, cache: Path) -> Row:
-    """Our side of a row. Each run compiles the specification again.
+    """Time Comitia on a model, recompiling the specification for each run.
 
     Runs with and without properties alternate, so that a change in the machine's speed affects both.
     """
@@ -134,7 +134,7 @@ def measure(model: Model, theirs: Run, workers: int, repeats: int, cache: Path) 
 
 
 def compile_bytecode() -> None:
-    """What an installation from an archive has, and a working copy may not."""
+    """Compile the Python bytecode, which an installed package has and a working copy may lack."""
     for package in (comitia.checker, comitia.model):
         for folder in package.__path__:
             compileall.compile_dir(folder, quiet=1)
@@ -146,7 +146,7 @@ def summary(rows: list[Row]) -> str:
 
 
 def report(rows: list[Row], least_seconds: float) -> Iterator[str]:
-    """The tables of the models that TLC finishes and needs long enough for, then all rows that differ."""
+    """Yield the report: tables of the models that TLC finishes in `least_seconds` or more, then all mismatches."""
     agreed = [row for row in rows if not row.differs and row.tlc.verdict != "timeout"]
     long = sorted((row for row in agreed if row.tlc.seconds >= least_seconds), key=lambda row: -row.tlc.seconds)
     for has_properties in (False, True):
@@ -172,14 +172,14 @@ EXISTING = click.Path(path_type=Path, exists=True)
 
 @click.command()
 @click.argument("corpus", type=EXISTING)
-@click.option("--survey", type=EXISTING, required=True, help="What `tests.benchmarks.corpus` has written.")
+@click.option("--survey", type=EXISTING, required=True, help="The output of `tests.benchmarks.corpus`.")
 @click.option("--model", "names", multiple=True, help="Only models whose names end like this; may be repeated.")
-@click.option("--workers", default=2, show_default=True, help="Worker threads, of both.")
-@click.option("--repeats", default=1, show_default=True, help="Runs of ours; the median counts.")
+@click.option("--workers", default=2, show_default=True, help="Worker threads for each checker.")
+@click.option("--repeats", default=1, show_default=True, help="Runs of Comitia; the median is reported.")
 @click.option("--timeout", default=300.0, show_default=True, help="Seconds that TLC may take.")
 @click.option("--least-seconds", default=10.0, show_default=True, help="Models that TLC finishes sooner get no row.")
-@click.option("--tlc-from", type=EXISTING, help="TLC's figures of an earlier run.")
-@click.option("--json", "out", type=click.Path(path_type=Path), help="Write all figures there, after each model.")
+@click.option("--tlc-from", type=EXISTING, help="Reuse TLC's results from this JSON file.")
+@click.option("--json", "out", type=click.Path(path_type=Path), help="Write all results here after each model.")
 def main(
     corpus: Path,
     survey: Path,
@@ -191,7 +191,7 @@ def main(
     tlc_from: Path | None,
     out: Path | None,
 ) -> None:
-    """Print tables of the compiled engine beside TLC; the exit code is 1 where figures differ."""
+    """Print tables that compare the compiled engine with TLC. Exit with 1 if any counts differ."""
     earlier = [] if tlc_from is None else json.loads(tlc_from.read_text(encoding="utf-8"))
     known = {row["name"]: Run(**row["tlc"]) for row in earlier}
     models = [model for model in candidates(corpus, survey) if not names or model.name.endswith(names)]

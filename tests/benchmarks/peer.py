@@ -18,18 +18,18 @@ from comitia.checker.tlc import FIGURES, parse_output, staged
 from .corpus import Model
 
 FREQUENT_PROGRESS = "-Dtlc2.TLC.progressInterval=10"
-"""Only for models without properties: TLC may check properties at each report, so more reports would slow it down."""
+"""Makes TLC report every 10 seconds. Not used with properties, since TLC may check them at each report."""
 WARM_SECONDS = 20
 """TLC is not stopped for its pace before this time, because Java is still compiling it."""
 PACE_MARGIN = 2
-"""How much faster than its best pace so far TLC is assumed to become."""
+"""When predicting a timeout, assume that TLC may still get this many times faster than its best rate so far."""
 FEW_STATES = 1000
-"""On a model that generates fewer, TLC's pace says nothing: a few states may take nearly all the time."""
+"""Below this many generated states TLC's rate predicts nothing: a few states may take nearly all the time."""
 
 
 @dataclass(frozen=True, slots=True)
 class Run:
-    """What one checker said of a model, and how long its process and its search took."""
+    """One checker's result for a model, with the duration of its process and of its search."""
 
     verdict: str
     generated: int | None
@@ -40,12 +40,12 @@ class Run:
 
     @property
     def figures(self) -> tuple[str, int | None, int | None]:
-        """What must be equal. The depth that TLC prints varies with several workers."""
+        """The verdict and counts that must agree. Depth is left out, as TLC's varies with several workers."""
         return self.verdict, self.generated or 0, self.distinct or 0
 
 
 def is_hopeless(reports: Sequence[tuple[float, int]], generated: int, timeout: float) -> bool:
-    """Whether TLC is too slow to generate so many states in time. A report holds seconds and generated states."""
+    """Return True if TLC is too slow to reach `generated` states in time. Reports are (seconds, states) pairs."""
     if generated < FEW_STATES:
         return False
     seconds, reached = reports[-1]
@@ -55,7 +55,7 @@ def is_hopeless(reports: Sequence[tuple[float, int]], generated: int, timeout: f
 
 
 def watched(command: list[str], folder: Path, generated: int, timeout: float) -> Run:
-    """The result of TLC's process. The verdict is "timeout" if it was stopped."""
+    """Run TLC while watching its progress. The verdict is "timeout" if it had to be stopped."""
     start = time.monotonic()
     lines: list[str] = []
     reports: list[tuple[float, int]] = []
@@ -83,7 +83,7 @@ def watched(command: list[str], folder: Path, generated: int, timeout: float) ->
 
 
 def run_theirs(model: Model, workers: int, generated: int, timeout: float) -> Run:
-    """TLC on what `comitia export` writes, since TLC does not bring the modules for proofs.
+    """Run TLC on the exported model, because TLC does not bundle the proof modules.
 
     `generated` is the number of states that a complete search generates.
     """

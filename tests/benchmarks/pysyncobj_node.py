@@ -1,6 +1,8 @@
-"""A store on PySyncObj, for `tests.benchmarks.services`: takes `["key", "value"]` a line, answers true if it leads.
+"""A PySyncObj key-value store for `tests.benchmarks.services`.
 
-python -m tests.benchmarks.pysyncobj_node CLIENT_ADDRESS OWN_ADDRESS OTHER_ADDRESS…
+    python -m tests.benchmarks.pysyncobj_node CLIENT_ADDRESS OWN_ADDRESS OTHER_ADDRESS…
+
+It reads one `["key", "value"]` per line, and replies true once it has replicated the write as the leader.
 """
 
 from __future__ import annotations
@@ -15,10 +17,10 @@ from pysyncobj import SyncObj, SyncObjConf, replicated
 
 
 class Store(SyncObj):
-    """Keys and values."""
+    """A replicated dictionary of strings."""
 
     def __init__(self, own: str, others: list[str]) -> None:
-        # By default it waits for a batch, which takes 50 ms, and 5 s until it connects again.
+        # By default PySyncObj waits 50 ms to fill a batch, and 5 s before it reconnects.
         super().__init__(own, others, SyncObjConf(appendEntriesUseBatch=False, connectionRetryTime=0.1))
         self.values: dict[str, str] = {}
 
@@ -33,12 +35,12 @@ async def main(clients: str, own: str, *others: str) -> None:
 
     async def serve(reader: asyncio.StreamReader, writer: asyncio.StreamWriter) -> None:
         while not all(map(store.isNodeConnected, store.otherNodes)):
-            # Without one of its members it would have less to do.
+            # Wait for all members: with one missing, the leader would have less work and look faster.
             await asyncio.sleep(0.05)
         while line := await reader.readline():
             done = loop.create_future()
             if store._getLeader() == store.selfNode:
-                # Called by the thread of PySyncObj.
+                # The callback runs in PySyncObj's thread.
                 store.put(*json.loads(line), callback=lambda result, _: loop.call_soon_threadsafe(finish, done, result))  # noqa: B023
             else:
                 done.set_result(False)

@@ -1,13 +1,11 @@
-"""Writes to replicated key-value stores, side by side: one load generator, clients that wait for each answer.
+"""Compares the write throughput and latency of replicated key-value stores, using closed-loop clients.
 
     python -m tests.benchmarks.services --folder /dev/shm/stores --seconds 10 --repeats 5 --etcd /usr/bin/etcd
-
     python -m tests.benchmarks.services --folder /dev/shm/stores --protocols pbft,tendermint,hotstuff --alone
 
-Each store has three members on this machine, or four where members may do anything at all, with their data in a folder;
-one on /dev/shm measures without a disk.
-PySyncObj takes part if it is installed. It keeps its log in memory, so compare it there. etcd is asked by its JSON
-gateway. The stores take turns in each round.
+Each store runs three members on this machine, or four for a Byzantine protocol. Data goes into `--folder`; use /dev/shm
+to measure without a disk. PySyncObj takes part if it is installed. It keeps its log in memory, so compare it on
+/dev/shm only. etcd is accessed through its JSON gateway. The stores take turns within each round.
 """
 
 from __future__ import annotations
@@ -44,7 +42,7 @@ Put = Callable[[str, bytes], Awaitable[None]]
 
 
 class Comitia:
-    """`comitia node` with one of the protocols, three or four times."""
+    """A local cluster of three or four `comitia node` processes that run one protocol."""
 
     def __init__(self, protocol: str, folder: Path) -> None:
         self.file = folder / CLUSTER_FILE
@@ -63,7 +61,7 @@ class Comitia:
 
 
 class Programs:
-    """Three members of another store, each a program, with addresses for its peers and for clients."""
+    """Base class for a third-party store: three processes, each with a peer address and a client address."""
 
     def __init__(self, folder: Path) -> None:
         self.folder = folder
@@ -91,7 +89,7 @@ class Programs:
 
 
 class Etcd(Programs):
-    """etcd, by the JSON gateway of its leader."""
+    """An etcd cluster, accessed through the JSON gateway of its leader."""
 
     name = "etcd"
     program = "etcd"
@@ -139,7 +137,7 @@ class Etcd(Programs):
 
 
 class PySyncObj(Programs):
-    """PySyncObj behind a line of JSON for each command; see `pysyncobj_node`."""
+    """A PySyncObj cluster that takes one JSON line per command; see `pysyncobj_node`."""
 
     name = "PySyncObj"
 
@@ -175,7 +173,7 @@ class PySyncObj(Programs):
 
 @dataclass
 class Figures:
-    """Of one store with one number of clients, by rounds."""
+    """The measurements for one store and one client count, with one entry per round."""
 
     writes_per_second: list[float] = field(default_factory=list)
     median_ms: list[float] = field(default_factory=list)
@@ -183,7 +181,7 @@ class Figures:
 
 
 async def measure(store, clients: int, seconds: float, figures: Figures) -> None:
-    """Let `clients` clients write, each after its last answer."""
+    """Run one round in which each client sends its next write when the previous one is acknowledged."""
     puts = [await store.connect() for _ in range(clients)]
     begin = time.perf_counter() + WARM_UP_SECONDS
     latencies: list[float] = []
@@ -205,12 +203,12 @@ async def measure(store, clients: int, seconds: float, figures: Figures) -> None
 
 @click.command()
 @click.option("--folder", type=click.Path(path_type=Path), required=True, help="New data goes there, and is deleted.")
-@click.option("--clients", default="1,16,64,256", show_default=True, help="How many clients, one after the other.")
+@click.option("--clients", default="1,16,64,256", show_default=True, help="Client counts to measure in turn.")
 @click.option("--seconds", type=float, default=10, show_default=True)
 @click.option("--repeats", type=int, default=5, show_default=True)
-@click.option("--protocols", default="raft", show_default=True, help="Those of Comitia, separated by commas.")
+@click.option("--protocols", default="raft", show_default=True, help="Comitia protocols, separated by commas.")
 @click.option("--alone", is_flag=True, help="Leave out the other stores.")
-@click.option("--etcd", help="The program etcd, if it is to take part.")
+@click.option("--etcd", help="The path of etcd, to include it in the comparison.")
 @click.option("--json", "out", type=click.Path(path_type=Path), help="Write all figures there.")
 def main(
     folder: Path,
@@ -222,7 +220,7 @@ def main(
     etcd: str | None,
     out: Path | None,
 ) -> None:
-    """Measure, and print the medians of all rounds."""
+    """Run the benchmark, and print the medians over all rounds."""
     stores: dict[str, Callable] = {}
     for protocol in protocols.split(","):
         if protocol not in PROTOCOLS:

@@ -1,4 +1,4 @@
-"""The benchmark of engines: which models it takes, and what its tables count."""
+"""The engine benchmark: model selection, and the contents of its tables."""
 
 from __future__ import annotations
 
@@ -15,7 +15,7 @@ def row(theirs, ours, *, distinct=50, safety=None, verdict="pass"):
     return Row("M", Run(verdict, 100, 50, theirs), Run("pass", 100, distinct, ours, ours / 2), ours / 4, safety)
 
 
-def test_properties_are_left_out_where_safety_is_compared(tmp_path):
+def test_the_safety_variant_has_no_properties(tmp_path):
     model = Model("M", tmp_path / "M.tla", tmp_path / "M.cfg")
     model.config.write_text(
         "SPECIFICATION Spec \\* PROPERTY Old\n"
@@ -27,7 +27,7 @@ def test_properties_are_left_out_where_safety_is_compared(tmp_path):
     assert without_properties(safety, tmp_path) is None
 
 
-def test_the_mean_is_over_equal_models_that_take_long():
+def test_the_mean_covers_only_slow_models_with_equal_counts():
     rows = [row(40, 1), row(40, 4, safety=3), row(1, 1), row(300, 1, verdict="timeout"), row(90, 1, distinct=49)]
     lines = list(report(rows, 10))
     assert "| M | 50 | 40 | 4.0 | 10 | search 50% | 3.0 |" in lines
@@ -39,7 +39,7 @@ def test_the_mean_is_over_equal_models_that_take_long():
     ]
 
 
-def test_a_model_is_found_once_and_tried_without_its_deadlock(tmp_path):
+def test_a_model_is_found_once_and_retried_without_a_deadlock_check(tmp_path):
     for name in ("first", "fork"):
         (tmp_path / name / "models").mkdir(parents=True)
         (tmp_path / name / "Count.tla").write_text("")

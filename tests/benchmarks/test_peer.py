@@ -1,4 +1,4 @@
-"""When the benchmark stops TLC, and what it reads from a run."""
+"""The benchmark stops TLC runs that cannot finish in time, and parses the results of the others."""
 
 from __future__ import annotations
 
@@ -41,7 +41,7 @@ def test_a_process_is_stopped_by_its_reports_or_by_the_timeout(tmp_path, monkeyp
     assert (run.verdict, seen) == ("timeout", [1200])
 
 
-def test_tlc_gives_the_figures_of_the_survey(tmp_path):
+def test_tlc_gives_the_counts_of_the_survey(tmp_path):
     model = Model("Counter", tmp_path / "Counter.tla", tmp_path / "Counter.cfg")
     model.module.write_text(COUNTER)
     model.config.write_text(COUNTER_CONFIG)

@@ -1,4 +1,4 @@
-"""The benchmark of services runs: one short round of our own store."""
+"""Smoke test of the service benchmark: one short round with Comitia's store."""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""The table of traces is made."""
+"""Smoke test of the trace validation benchmark."""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""The table of workers: gains are of the times of all rounds, and the machine's is that of searches at once."""
+"""The worker benchmark: how it computes speed-ups, and how it runs independent searches concurrently."""
 
 from __future__ import annotations
 
@@ -15,13 +15,13 @@ from .workers import Times, measure, row
 MODEL = Model("M", Path("M.tla"), Path("M.cfg"))
 
 
-def test_gains_are_of_all_rounds() -> None:
+def test_speed_ups_cover_all_rounds() -> None:
     times = Times([4.0, 3.0, 5.0], [2.0, 2.5, 1.5], [5.0, 5.0, 4.0, 6.0, 4.5, 5.5])
     assert (times.gain, times.gain_of_machine) == (2.0, 1.6)
     assert row("M", 1000, times).split() == ["M", "1,000", "4.00", "2.00", "2.00", "1.60"]
 
 
-def test_searches_beside_each_other_run_at_once(monkeypatch: pytest.MonkeyPatch) -> None:
+def test_independent_searches_run_concurrently(monkeypatch: pytest.MonkeyPatch) -> None:
     together = threading.Barrier(3)
 
     def search(_model: Model, count: int) -> tuple[float, int]:
@@ -35,7 +35,7 @@ def test_searches_beside_each_other_run_at_once(monkeypatch: pytest.MonkeyPatch)
     assert (distinct, times) == (10, Times([10.0] * 2, [10 / 3] * 2, [7.0] * 6))
 
 
-def test_a_search_that_finds_other_states_is_told(monkeypatch: pytest.MonkeyPatch) -> None:
+def test_a_different_state_count_is_an_error(monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr(workers, "search", lambda _model, count: (1.0, count))
     with pytest.raises(click.ClickException, match="M: 1 states with 1 workers, 2 before"):
         measure(MODEL, 2, 1)

@@ -1,8 +1,9 @@
-"""How fast long traces are validated: `python -m tests.benchmarks.traces` prints a table.
+"""Measures the speed of validating long traces.
 
-Simulated runs are cut at each length, and each is validated by a process of its own. Time is that of the processor,
-start-up included; memory is the most that the process had at once. `python -m tests.benchmarks.traces pbft 100000`
-measures one protocol, at that length.
+    python -m tests.benchmarks.traces [PROTOCOL [LENGTH…]]
+
+Simulated runs are truncated to each length, and each is validated in a separate process. The table shows CPU time,
+including start-up, and peak memory.
 """
 
 from __future__ import annotations
@@ -31,7 +32,7 @@ LENGTHS = (1_000, 5_000, 20_000)
 
 
 def _raft(events: int) -> Run:
-    """Heartbeats between a few commands."""
+    """Simulate a Raft run that consists mostly of heartbeats, with a few commands."""
     scenario = replace(RAFT["calm"], commands=max(1, events // 800), safety_phase_ms=10 * events)
     return simulate_raft(1, scenario, judge=False)
 
@@ -46,7 +47,7 @@ def _tendermint(events: int) -> Run:
 
 
 def _service(protocol: str) -> Callable[[int], Run]:
-    """Runs of a service whose clients are never idle."""
+    """Return a function that simulates a replicated service whose clients are never idle."""
 
     def run(events: int) -> Run:
         scenario = replace(REPLICATION["quiet"], operations=events // 10 + 10, safety_phase_ms=5 * events)
@@ -61,11 +62,11 @@ RUNS: dict[str, Callable[[int], Run]] = {
     "tendermint": _tendermint,
     **{protocol: _service(protocol) for protocol in ("zab", "multipaxos", "epaxos")},
 }
-"""A run with at least that many events, by protocol."""
+"""For each protocol, a function that simulates a run with at least the given number of events."""
 
 
 class Row(NamedTuple):
-    """One trace: the seconds of processor time that it took, and the megabytes."""
+    """The CPU time and peak memory for validating one trace."""
 
     protocol: str
     events: int
@@ -78,13 +79,13 @@ class Row(NamedTuple):
 
 
 def lines(protocol: str, events: int) -> list[str]:
-    """The header and so many events of a run without faults."""
+    """Return the header and the first `events` events of a fault-free run."""
     header, *recorded = RUNS[protocol](events).recorder.lines()[: events + 1]
     return [json.dumps({**json.loads(header), "events": len(recorded)}), *recorded]
 
 
 def measured(protocol: str, events: int, folder: Path) -> Row:
-    """Validate one trace in a process of its own. Raises CalledProcessError where it does not conform."""
+    """Validate one trace in a separate process. Raise CalledProcessError if it does not conform."""
     path = folder / f"{protocol}-{events}.ndjson"
     recorded = lines(protocol, events)
     path.write_text("\n".join(recorded) + "\n", encoding="utf-8")

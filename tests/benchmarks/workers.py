@@ -1,11 +1,10 @@
-"""What several workers of the compiled engine gain over one, beside what the machine gains by several processors.
+"""Measures the compiled engine's speed-up with several workers, next to the best that the machine allows.
 
     python -m tests.benchmarks.workers --corpus ../corpus --workers 2 --repeats 5
 
-Each round has a search with one worker, one with several, and as many searches with one worker each, all at once: these
-share nothing but the machine. Processors that share a core, or memory, gain less than their number, and workers can
-hardly gain more than searches that know nothing of each other. Times are summed over the rounds, for the speed of a
-machine with neighbours changes from one second to the next.
+Each round runs one search with one worker, one with N workers, and N independent single-worker searches at once. The
+independent searches give a practical upper bound, which is below N if processors share a core or memory. Times are
+summed over the rounds, because the speed of a shared machine changes from second to second.
 """
 
 from __future__ import annotations
@@ -30,12 +29,12 @@ MODELS = (
     "EWD998Small",
     "raft/medium",
 )
-"""Models of a million states or some more, which take no minutes."""
+"""Models with about a million states or a few more, which finish within a minute."""
 
 
 @dataclass
 class Times:
-    """Seconds of the same search, by rounds: alone with one worker, with several, with one beside others."""
+    """Search times in seconds over all rounds: with one worker, with several, and with one next to other searches."""
 
     one: list[float] = field(default_factory=list)
     several: list[float] = field(default_factory=list)
@@ -43,18 +42,18 @@ class Times:
 
     @property
     def gain(self) -> float:
-        """How many times as fast several workers are."""
+        """The speed-up of several workers over one."""
         return sum(self.one) / sum(self.several)
 
     @property
     def gain_of_machine(self) -> float:
-        """How many times as much is searched where several searches run at once."""
+        """The throughput of concurrent independent searches, relative to a single search."""
         searches = len(self.beside) / len(self.one)
         return searches * statistics.mean(self.one) / statistics.mean(self.beside)
 
 
 def model_named(name: str, corpus: Path | None) -> Model:
-    """A model of the corpus by the end of its name, or one of the catalog."""
+    """Find a corpus model by the last part of its name, or else a catalog model."""
     for model in () if corpus is None else models_in(corpus):
         if model.name.endswith(f"/{name}"):
             return model
@@ -63,7 +62,7 @@ def model_named(name: str, corpus: Path | None) -> Model:
 
 
 def search(model: Model, workers: int) -> tuple[float, int]:
-    """The seconds of a search, and how many states it finds."""
+    """Run a search, and return its duration in seconds and its number of distinct states."""
     run = run_ours(model, workers)
     if run.verdict == "error" or run.distinct is None:
         raise click.ClickException(f"{model.name}: {run.message}")
@@ -78,8 +77,8 @@ def row(name: str, distinct: int, times: Times) -> str:
 
 
 def measure(model: Model, workers: int, repeats: int) -> tuple[int, Times]:
-    """The states of a model, and the seconds to find them."""
-    _, distinct = search(model, workers)  # compiles it
+    """Run all rounds for a model, and return its number of distinct states and the times."""
+    _, distinct = search(model, workers)  # warm-up run, which compiles the model
     times = Times()
 
     def seconds(count: int) -> float:
@@ -99,12 +98,14 @@ def measure(model: Model, workers: int, repeats: int) -> tuple[int, Times]:
 @click.command()
 @click.option("--corpus", type=click.Path(path_type=Path, exists=True), help="A folder that holds tlaplus/Examples.")
 @click.option("--model", "names", multiple=True, help="Only this model; may be given again.")
-@click.option("--workers", type=click.IntRange(min=1), default=2, show_default=True, help="Worker threads, beside one.")
 @click.option(
-    "--repeats", type=click.IntRange(min=1), default=3, show_default=True, help="Rounds, of which means are told."
+    "--workers", type=click.IntRange(min=1), default=2, show_default=True, help="Workers to compare with one."
+)
+@click.option(
+    "--repeats", type=click.IntRange(min=1), default=3, show_default=True, help="Rounds; the mean is reported."
 )
 def main(corpus: Path | None, names: tuple[str, ...], workers: int, repeats: int) -> None:
-    """Print a table of what several workers gain over one, and several searches at once."""
+    """Print the speed-up of several workers over one, and that of concurrent independent searches."""
     click.echo(f"{'model':26} {'distinct':>11} {'1 s':>9} {f'{workers} s':>9} {'gain':>7} {'searches':>9}")
     gains: list[float] = []
     for name in names or (MODELS if corpus is not None else ("raft/medium",)):

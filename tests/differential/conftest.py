@@ -1,4 +1,4 @@
-"""A quicker start of TLC, and the table of public models at the end of a run of `test_examples`."""
+"""Speeds up TLC's start-up, and prints the table of public models after a run of `test_examples`."""
 
 from __future__ import annotations
 
@@ -19,7 +19,7 @@ HEADINGS = ("model", "as recorded", "generated", "distinct", "depth", "seconds",
 
 @pytest.fixture(scope="session", autouse=True)
 def archived_classes(quick_java: None, tmp_path_factory: pytest.TempPathFactory) -> Iterator[None]:
-    """Java starts TLC in half the time where it finds TLC's classes in an archive."""
+    """Give Java a class data sharing archive of TLC, which halves TLC's start-up time."""
     try:
         installed = tlc.installation()
     except InputError:
@@ -35,7 +35,7 @@ def archived_classes(quick_java: None, tmp_path_factory: pytest.TempPathFactory)
 
 
 def _archive_classes(installed: tlc.Installation, folder: Path, patch: pytest.MonkeyPatch) -> Path:
-    """Those that one run of TLC takes."""
+    """Build a class data sharing archive of the classes that one TLC run loads, and return its path."""
     names, archive = folder / "names", folder / "archive"
     with patch.context() as noting:
         noting.setenv(JAVA_OPTIONS, f"-XX:DumpLoadedClassList={names}")

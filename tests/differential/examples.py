@@ -1,4 +1,4 @@
-"""The models of a copy of tlaplus/Examples, with the verdict and the figures that its manifests record."""
+"""Reads the models of a tlaplus/Examples checkout, with the verdicts and state counts from its manifests."""
 
 from __future__ import annotations
 
@@ -23,7 +23,7 @@ UNKNOWN_SECONDS = 10**9
 
 @dataclass(frozen=True, slots=True)
 class Example:
-    """One model of the corpus in `folder`. Figures are None where the manifest has none."""
+    """One model of the corpus in `folder`. A state count is None if the manifest does not record it."""
 
     folder: Path
     module: Path
@@ -34,7 +34,7 @@ class Example:
     distinct: int | None
 
     def difference(self, result: CheckResult) -> str | None:
-        """What is not as recorded; None where all is."""
+        """Describe how a result differs from the manifest, or return None if it matches."""
         if result.verdict not in VERDICTS[self.result]:
             return f"{self.result} expected, got {result.verdict}: {result.error or result.violated}"
         found = (result.stats.generated, result.stats.distinct)
@@ -47,7 +47,7 @@ class Example:
 
 
 def examples(folder: Path) -> Iterator[Example]:
-    """The models for exhaustive search, in the order of the manifests."""
+    """Yield the models that are meant for exhaustive search, in manifest order."""
     for manifest in sorted((folder / "specifications").glob("*/manifest.json")):
         for module in json.loads(manifest.read_text(encoding="utf-8"))["modules"]:
             for model in module["models"]:

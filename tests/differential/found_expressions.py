@@ -1,7 +1,7 @@
-"""Expressions in which Comitia once differed from TLC, in brief. Each is an error or a value in both."""
+"""Minimal expressions on which Comitia once disagreed with TLC. Both must give the same value, or both must fail."""
 
 FOUND: tuple[str, ...] = (
-    # Elements that do not compare, wherever TLC brings a set into normal form.
+    # Incomparable elements are an error wherever TLC normalises a set.
     '{<<FALSE, "b">>, <<FALSE, FALSE>>}',
     '{{}, {<<3>>}, {"x y"}}',
     '{1, "a"} = {}',
@@ -12,7 +12,7 @@ FOUND: tuple[str, ...] = (
     "{[a |-> 1], [x \\in 2..2 |-> 1]}",
     '{("a" :> 2), (TRUE :> 2)}',
     '{[a |-> 1], [b |-> "a"]}',
-    # Set operators are applied at once where TLC can, else when elements are asked for.
+    # TLC applies set operators eagerly where it can, and otherwise when the elements are needed.
     "{} \\subseteq UNION {5}",
     "{x \\in {} : TRUE} \\subseteq UNION <<5>>",
     "({} \\X {0}) \\subseteq 1",
@@ -36,23 +36,23 @@ FOUND: tuple[str, ...] = (
     "{3} \\in {S \\in SUBSET (1..40) : 3 \\in S}",
     "LET T == {S \\in SUBSET (1..40) : 3 \\in S} IN <<{3} \\in T, {4} \\in T>>",
     "<<3, 4>> \\in {f \\in [1..2 -> 1..5000] : f[1] < f[2]}",
-    # A filter is tested when elements are asked for where it is of a set known by its rule, else at once.
+    # A filter over a lazy set is evaluated when its elements are needed. Any other filter is evaluated eagerly.
     "4 \\notin {x \\in 1..4 : IF x > 1 THEN x % 2 = 0 ELSE Head(<<>>) = x}",
     "{} \\in {{}} \\cup {x \\in {1, 2} : x = {}}",
     "1 \\in {1} \\cup Head(<<>>)",
     "{x \\in SUBSET {1, 2} : x = {} \\/ x = 1} \\subseteq {{1}}",
     "{} \\subseteq {x \\in [f : {1}] : x.h = 1}",
     "CHOOSE x \\in {y \\in [f : {1, 2}] : y.f = 1 \\/ y.h = 1} : TRUE",
-    # The elements of a product are combined up to an empty set.
+    # TLC enumerates the factors of a product only up to the first empty one.
     "{} \\X {x \\in Nat : x = 1} = {}",
     "{} \\X Nat = {}",
     "Nat \\X {} = {}",
     "[a : Nat, b : {}] = {}",
     "[{} -> Nat] = {<<>>}",
-    # A set without elements is {} only where it is written so.
+    # An empty lazy set does not behave exactly like the literal {}.
     "\\A R \\in {[a : {1}, b : {}], {5}} : <<1>> \\notin R",
     "<<1>> \\notin UNION {[a : {1}, b : {}]}",
-    # Nothing is said about infinite sets that may be equal, or of which there may be finitely many elements left.
+    # Equality and finiteness are undecided, and so an error, for some sets that are derived from infinite ones.
     "{x \\in Nat : x = 1} = {1}",
     "{1} # {x \\in Nat : x = 1}",
     "{x \\in Nat : x > 0} = {x \\in Nat : x >= 1}",
@@ -73,7 +73,7 @@ FOUND: tuple[str, ...] = (
     "IsFiniteSet({x \\in Nat : x = 1} \\cup Nat)",
     "IsFiniteSet(Nat \\cup {x \\in Nat : x = 1})",
     "IsFiniteSet({1} \\X Nat \\X {x \\in Nat : x = 1})",
-    # Sequences: strings are some, and EXCEPT of one wants an index.
+    # Strings act as sequences for some operators, and EXCEPT on a sequence requires an integer index.
     "[<<>> EXCEPT !.a = 1]",
     '[SelectSeq(<<1>>, LAMBDA x : FALSE) EXCEPT !["a"] = 1]',
     '[Tail(<<1>>) EXCEPT !["a"] = 1]',
@@ -87,7 +87,7 @@ FOUND: tuple[str, ...] = (
     '"ab" \\o <<"c">>',
     'SortSeq("cab", LAMBDA x, y : TRUE)',
     '<<"abc" \\in Seq(STRING), "ab" \\in ({"a"} \\X {"b"}), "ab" \\in ({"a"} \\X {"c"})>>',
-    # Membership of functions in sets of sequences, records and tuples, where TLC cannot tell for some.
+    # Membership of a function in a set of sequences, records or tuples. TLC cannot decide some of these.
     "(3 :> 1 @@ 1 :> 2) \\in Seq({1})",
     "[a |-> 1] \\in Seq({1})",
     "[x \\in {2, 3} |-> 1] \\in [a : {1}]",
@@ -104,11 +104,11 @@ FOUND: tuple[str, ...] = (
     'CopiesIn("a", [a |-> "c"])',
     'BagIn(1, <<"c">>)',
     "CopiesIn(2, 1 :> {})",
-    # The order of strings: in `{e : x \\in S}` TLC comes by those of S first.
+    # String order: in `{e : x \in S}`, TLC sees the strings of S before those of e.
     '{"f1" : x \\in {"f3", "f2"}}',
     '{"f1", "f2", "f3"}',
     '{"f4" : <<x, y>> \\in {<<"f6", "f5">>}}',
     '{"f4", "f5", "f6"}',
-    # A set of tuples that begin with a set filter is no filter of tuples.
+    # A set map whose tuple starts with a set filter must not be parsed as a filter over tuples.
     "{<<{x \\in {1, 2} : TRUE}, y>> : y \\in {3}}",
 )

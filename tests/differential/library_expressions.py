@@ -1,4 +1,4 @@
-"""Random applications of the operators of community modules, for evaluating them in more than one way."""
+"""Generates random calls of community module operators, to compare different implementations of them."""
 
 from __future__ import annotations
 
@@ -178,7 +178,7 @@ APPLICATIONS: dict[str, dict[str, tuple[Type, ...]]] = {
     },
     "VectorClocks": {"IsCausalOrder": (SEQS, "same"), "CausalOrder": ("log", "clock", "owner", "domain")},
 }
-"""Module → operator → what its arguments are: a type, or a kind that `LibraryGenerator` has a method for."""
+"""The argument kinds of each operator, by module. A kind is a type, or a name that `LibraryGenerator` handles."""
 
 CHOICES: dict[str, tuple[str, ...]] = {
     "fold": ("LAMBDA x, y : x + y", "LAMBDA x, y : x - 2 * y", "LAMBDA x, y : 3 * x - y"),
@@ -209,7 +209,7 @@ CHOICES: dict[str, tuple[str, ...]] = {
 
 
 class LibraryGenerator(Generator):
-    """Draws arguments, also of the kinds that no type says. All have values: native operators ask for them."""
+    """Draws arguments, including those of special kinds. No argument fails, because native operators are strict."""
 
     def argument(self, kind: Type) -> str:
         if kind in CHOICES:
@@ -250,7 +250,7 @@ class LibraryGenerator(Generator):
 
 
 def application(module: str, name: str, random: Random) -> str:
-    """One application of the operator to random arguments."""
+    """Return the text of a call of the operator with random arguments."""
     generator = LibraryGenerator(random)
     arguments = [generator.argument(kind) for kind in APPLICATIONS[module][name]]
     if name.isidentifier():

@@ -1,5 +1,4 @@
-"""Syntax trees as text again: on one line, with every operand in parentheses, so that neither layout nor precedence
-matters."""
+"""Prints syntax trees as one-line TLA+. Operands are parenthesised, so layout and precedence do not matter."""
 
 from __future__ import annotations
 
@@ -11,7 +10,7 @@ from comitia.model.syntax.symbols import INFIX, POSTFIX, PREFIX
 
 ESCAPES = {"\\": "\\\\", '"': '\\"', "\t": "\\t", "\n": "\\n", "\f": "\\f", "\r": "\\r"}
 PREFIX_SYMBOLS = {"-.": "-"}
-"""Operators that are written otherwise where they are applied."""
+"""Prefix operators whose spelling in an expression differs from their name."""
 ATOMS = (
     tree.Number,
     tree.String,
@@ -26,16 +25,16 @@ ATOMS = (
     tree.Tuple,
     tree.Except,
 )
-"""What needs no parentheses as an operand."""
+"""Node types that need no parentheses as operands."""
 
 
 def text_of(node: tree.Node) -> str:
-    """An expression, a LAMBDA or a unit of a module as TLA+."""
+    """Return an expression, a LAMBDA or a module-level unit as TLA+ text."""
     return WRITERS[type(node)](node)
 
 
 def operand(node: tree.Node) -> str:
-    """An expression where another operator takes it."""
+    """Return the text of an operand, in parentheses unless it is atomic."""
     is_atom = isinstance(node, ATOMS) or (isinstance(node, tree.Name) and not _is_symbol(node.name))
     return text_of(node) if is_atom else f"({text_of(node)})"
 

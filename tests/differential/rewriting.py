@@ -1,6 +1,6 @@
-"""Rewrites a model by a seed, checks both versions, and shrinks a difference to the rewritings that it takes.
+"""Rewrites a model at random, checks both versions, and shrinks any difference to a minimal set of rewrites.
 
-The figures of a model must not depend on how it is written: see `rewritings`.
+The verdict and state counts of a model must not depend on how it is written: see `rewritings`.
 """
 
 from __future__ import annotations
@@ -22,11 +22,14 @@ from .spec_files import Piece, SpecFiles, strings_in_order
 
 Outcome = tuple[object, ...]
 Check = Callable[[Path, Path], Outcome]
-"""Checks the module with the configuration; what it gives must be equal for both versions."""
+"""Checks a module with a configuration, and returns the outcome that both versions must share."""
 
 
 def applied_rewritings(files: SpecFiles, seed: str, steps: Sequence[int]) -> tuple[SpecFiles, list[str]]:
-    """The model after the steps of a seed, and the names of the rewritings; a step is the same in any selection."""
+    """Apply the given rewrite steps, and return the new model and the names of the rewrites.
+
+    Each step has its own random stream, so dropping one step does not change the draws of the others.
+    """
     names: list[str] = []
     for step in steps:
         random = Random(f"{seed}/{step}")
@@ -44,7 +47,7 @@ def _name(rewriting: Rewriting) -> str:
 
 
 def write(files: SpecFiles, folder: Path, strings: list[str]) -> Path | None:
-    """Write the files so that strings have this order, on which CHOOSE depends; None where that cannot be done."""
+    """Write the model so that its strings keep this order, on which CHOOSE depends. Return None if that fails."""
     literals = tuple(tree.String(HERE, text) for text in strings)
     listed = Piece.of(definition(next(files.fresh_names()), (), tree.SetEnumeration(HERE, literals)))
     versions = [files]
@@ -57,7 +60,7 @@ def write(files: SpecFiles, folder: Path, strings: list[str]) -> Path | None:
 
 
 def engine_check(name: str, limits: Limits | None = None) -> Check:
-    """Checks with the engine of that name."""
+    """Return a check function that uses the named engine."""
 
     def check(module: Path, config: Path) -> Outcome:
         try:
@@ -75,7 +78,7 @@ def engine_check(name: str, limits: Limits | None = None) -> Check:
 
 @dataclass(frozen=True, slots=True)
 class Difference:
-    """A rewritten model with other results."""
+    """A rewritten model whose result differs from the original's."""
 
     seed: str
     rewritings: list[str]
@@ -96,7 +99,7 @@ class Difference:
 def difference(
     files: SpecFiles, seed: str, count: int, check: Check, before: Outcome | None = None
 ) -> Difference | None:
-    """Apply `count` rewritings and compare; a difference is shrunk to fewer rewritings."""
+    """Apply `count` rewrites and compare the results. Return a shrunk difference, or None if they agree."""
     with tempfile.TemporaryDirectory(prefix="comitia-rewriting-") as scratch:
         folder = Path(scratch)
         root = files.write(folder)

@@ -1,7 +1,8 @@
-"""Rewritings of a model that must not change its verdict or any figure, each at a place drawn at random.
+"""Random rewrites of a model that must preserve its verdict and all its counts.
 
-They are exact for how TLC counts too. TLC finds `x` in `x' = e` and in `UNCHANGED x` through names without parameters
-alone: what may name a variable there, a place, is not given parameters and not put under IF or LET.
+They preserve TLC's counts too. In `x' = e` and `UNCHANGED x`, TLC finds the variable only through parameterless names.
+An expression that may name a variable there is called a place; it never gets parameters, and is never wrapped in IF or
+LET.
 """
 
 from __future__ import annotations
@@ -32,12 +33,12 @@ from .spec_files import ModuleText, Piece, SpecFiles
 
 HERE = Span(Source("rewriting", ""), 1, 1, 1, 1)
 PADDING = 70
-"""Nodes by which a definition grows: more than any threshold that an engine may have."""
+"""The number of nodes that `pad` adds to a definition. It exceeds every size threshold of the engines."""
 LONGEST = 20_000
-"""Characters of a definition that may still be made longer."""
+"""A definition with this many characters or more is not rewritten further."""
 Definition = tree.OperatorDefinition | tree.FunctionDefinition
 Rewriting = Callable[[SpecFiles, Random], "SpecFiles | None"]
-"""None where it finds no place in the model."""
+"""Rewrites a model, or returns None if the rewrite applies nowhere."""
 
 
 def name(text: str) -> tree.Name:
@@ -53,7 +54,7 @@ def definition(text: str, parameters: tuple[tree.Parameter, ...], body: Any) -> 
 
 
 def is_place(site: Site) -> bool:
-    """Whether the expression may say which variable is assigned."""
+    """Return True if the expression may name the variable that an action assigns."""
     return "UNCHANGED" in site.operators or _names_places(site.node)
 
 
@@ -70,7 +71,7 @@ def _names_places(node: tree.Node) -> bool:
 
 
 def choices(files: SpecFiles, random: Random) -> Iterator[tuple[ModuleText, Definition, Site]]:
-    """The expressions in definitions of state functions and actions, in random order."""
+    """Yield the subexpressions of state-level and action-level definitions, in random order."""
     skipped = files.temporal_names() | files.replaced_names()
     values = {found for unit in files.units() for found, arity in defined(unit).items() if arity == 0}
     candidates = [
@@ -89,14 +90,14 @@ def choices(files: SpecFiles, random: Random) -> Iterator[tuple[ModuleText, Defi
 
 
 def _is_value(site: Site, values: set[str]) -> bool:
-    """A bare name among arguments may stand for an operator."""
+    """Return False if the site is an argument that may name an operator rather than a value."""
     if not isinstance(site.node, tree.Name) or not isinstance(site.parent, tree.Apply | tree.Selector):
         return True
     return site.scope.get(site.node.name, 0 if site.node.name in values else 1) == 0
 
 
 def changed(files: SpecFiles, module: ModuleText, unit: Definition, site: Site, new: Any, *before: Any) -> SpecFiles:
-    """The model with another expression at the site, and definitions before the one that holds it."""
+    """Return the model with `new` at the site, and with `before` inserted ahead of the enclosing definition."""
     rewritten = copied(replaced(unit, site.node, new))
     return files.with_module(module.with_unit(unit, rewritten, *map(copied, before)))
 
@@ -105,7 +106,7 @@ def changed(files: SpecFiles, module: ModuleText, unit: Definition, site: Site, 
 
 
 def extract(files: SpecFiles, random: Random) -> SpecFiles | None:
-    """Move an expression into a definition. What is bound around it, and some variables, become parameters."""
+    """Move an expression into a new definition. Bound names, and some state variables, become its parameters."""
     fresh = files.fresh_names()
     title = next(fresh)
     for module, unit, site in choices(files, random):
@@ -141,7 +142,7 @@ def _mentions(node: tree.Node, operators: set[str]) -> bool:
 
 
 def _with_parameter_for_next(node: Any, variable: str, parameter: str) -> tuple[Any, bool]:
-    """The node with a parameter in place of each `variable'`, and whether there was any."""
+    """Replace each `variable'` with a parameter. Return the new node, and True if anything was replaced."""
     found = [
         item
         for item in walked(node)
@@ -157,7 +158,7 @@ def _with_parameter_for_next(node: Any, variable: str, parameter: str) -> tuple[
 
 
 def inline(files: SpecFiles, random: Random) -> SpecFiles | None:
-    """Put the body of a definition in place of a use of it."""
+    """Replace one call of a definition with the definition's body."""
     skipped = files.temporal_names() | files.replaced_names()
     recursive = {each for unit in files.units() if isinstance(unit, tree.Recursive) for each in defined(unit)}
     for module, unit, site in choices(files, random):
@@ -172,13 +173,13 @@ def inline(files: SpecFiles, random: Random) -> SpecFiles | None:
 
 
 def _used(node: tree.Node) -> str | None:
-    """The name of the operator that the expression is an application of."""
+    """Return the name of the operator that an expression calls, or None."""
     operator = node.operator if isinstance(node, tree.Apply) else node
     return operator.name if isinstance(operator, tree.Name) and not operator.path else None
 
 
 def expanded(site: Site, found: tree.OperatorDefinition) -> Any:
-    """The body of the definition with the arguments at the site; None where a name would change its meaning."""
+    """Return a definition's body with the call's arguments substituted, or None if a name would be captured."""
     arguments = site.node.args if isinstance(site.node, tree.Apply) else ()
     if len(arguments) != len(found.params) or any(isinstance(item, tree.Label) for item in walked(found.body)):
         return None
@@ -193,7 +194,7 @@ def expanded(site: Site, found: tree.OperatorDefinition) -> Any:
 
 
 def introduce_let(files: SpecFiles, random: Random) -> SpecFiles | None:
-    """Name a part of an expression by a LET around the expression."""
+    """Wrap an expression in a LET that names one of its subexpressions."""
     title = next(files.fresh_names())
     for module, unit, site in choices(files, random):
         if is_place(site):
@@ -210,7 +211,7 @@ def introduce_let(files: SpecFiles, random: Random) -> SpecFiles | None:
 
 
 def remove_let(files: SpecFiles, random: Random) -> SpecFiles | None:
-    """Put the bodies of a LET's definitions where they are used."""
+    """Remove a LET by inlining its definitions."""
     for module, unit, site in choices(files, random):
         lets = [part for part in sites(definition("_", (), site.node)) if isinstance(part.node, tree.Let)]
         for part in lets:
@@ -244,7 +245,7 @@ def _without_definitions(node: tree.Let) -> Any:
 
 
 def group(files: SpecFiles, random: Random) -> SpecFiles | None:
-    """Put some neighbours among conjuncts or disjuncts into parentheses, or take such parentheses away."""
+    """Parenthesise adjacent conjuncts or disjuncts, or flatten such a nested group."""
     for module, unit, site in choices(files, random):
         node = site.node
         if not isinstance(node, tree.Junction):
@@ -267,13 +268,13 @@ def group(files: SpecFiles, random: Random) -> SpecFiles | None:
 
 
 def pad(files: SpecFiles, random: Random) -> SpecFiles | None:
-    """Make a definition large: by a test that holds, before an expression or in an IF around it."""
+    """Enlarge a definition with a big always-true test, as a leading conjunct or as the condition of an IF."""
     for module, unit, site in choices(files, random):
         if is_place(site) or isinstance(site.parent, tree.Selector):
             continue
         item: Any = tree.Number(HERE, random.randrange(3))
         read = sorted(free_names(unit.body) & files.variables())
-        if read and _mentions(unit.body, {"'", "UNCHANGED"}):  # no part of Init
+        if read and _mentions(unit.body, {"'", "UNCHANGED"}):  # an action, so not part of Init
             item = name(random.choice(read))
         many = tree.Tuple(HERE, (item,) * PADDING)
         test = applied(random.choice(["#", "="]), many, many)
@@ -292,13 +293,13 @@ def pad(files: SpecFiles, random: Random) -> SpecFiles | None:
 
 
 def _large_module(files: SpecFiles, random: Random) -> ModuleText | None:
-    """One that can be split."""
+    """Pick a module that has enough units to be split, or return None."""
     modules = [module for module in files.modules.values() if len(module.pieces) > 1]
     return random.choice(modules) if modules else None
 
 
 def split_by_extends(files: SpecFiles, random: Random) -> SpecFiles | None:
-    """Move the first units of a module into one that it extends."""
+    """Move the first units of a module into a new module that it EXTENDS."""
     module = _large_module(files, random)
     if module is None:
         return None
@@ -314,7 +315,7 @@ def split_by_extends(files: SpecFiles, random: Random) -> SpecFiles | None:
 
 
 def split_by_instance(files: SpecFiles, random: Random) -> SpecFiles | None:
-    """Move the first definitions of a module into one that it instances, with the same constants and variables."""
+    """Move the first definitions of a module into a new module, imported with a plain INSTANCE."""
     module = _large_module(files, random)
     if module is None or any(other in files.modules for other in module.extends):
         return None
@@ -333,7 +334,7 @@ def split_by_instance(files: SpecFiles, random: Random) -> SpecFiles | None:
 
 
 def _stands_alone(units: list[tree.Unit]) -> bool:
-    """Whether units can be a module: nothing is LOCAL, and what is declared RECURSIVE is defined among them."""
+    """Return True if the units can form a module: nothing is LOCAL, and every RECURSIVE name is defined."""
     names = {each for unit in units if isinstance(unit, Definition) for each in defined(unit)}
     for unit in units:
         if isinstance(unit, Definition | tree.Instance) and unit.is_local:

@@ -1,4 +1,4 @@
-"""Names and places in a syntax tree: what is bound where, which names are free, and copies with parts replaced."""
+"""Scope analysis on syntax trees: bound and free names, substitution and copying."""
 
 from __future__ import annotations
 
@@ -10,13 +10,13 @@ from comitia.model.structs import replace
 from comitia.model.syntax import tree
 
 Names = Mapping[str, int]
-"""Bound names with the number of their parameters."""
+"""Maps bound names to their arities."""
 Visit = Callable[[tree.Node, Names], tree.Node]
-"""Takes a part of a node, and the names that the node binds in it; gives what is to stand there."""
+"""Takes a child node and the names that its parent binds in it, and returns the child's replacement."""
 
 NOTHING: Names = {}
 PREVIOUS = "@"
-"""The name under which `@` is bound."""
+"""The pseudo-name that stands for the `@` of an EXCEPT in sets of names."""
 BODIES: dict[type, str] = {
     tree.Quantifier: "body",
     tree.Choose: "body",
@@ -30,11 +30,11 @@ BODIES: dict[type, str] = {
     tree.FunctionDefinition: "body",
     tree.Instance: "substitutions",
 }
-"""The field of a node in which the names that it binds have a meaning."""
+"""For each binding construct, the field in which its bound names are in scope."""
 
 
 def binds(node: tree.Node) -> Names:
-    """The names that a node binds in the field of `BODIES`."""
+    """Return the names that a node binds in its body (see `BODIES`)."""
     match node:
         case tree.Quantifier() | tree.SetMap() | tree.FunctionConstructor():
             return {name.name: 0 for bound in node.bounds for name in bound.names}
@@ -53,7 +53,7 @@ def binds(node: tree.Node) -> Names:
 
 
 def mapped(node: tree.Node, visit: Visit) -> Any:
-    """A copy of the node with what `visit` gives for each of its parts."""
+    """Return a copy of the node in which each child is replaced with the result of `visit`."""
     if isinstance(node, tree.Let):
         return _mapped_let(node, visit)
     body, names = BODIES.get(type(node)), binds(node)
@@ -81,7 +81,7 @@ def _mapped_let(node: tree.Let, visit: Visit) -> tree.Let:
 
 
 def defined(unit: tree.Node) -> Names:
-    """The names that a unit of a module or of a LET gives a meaning."""
+    """Return the names that a unit of a module or LET declares or defines."""
     match unit:
         case tree.OperatorDefinition():
             return {unit.name.name: len(unit.params)}
@@ -100,7 +100,7 @@ def defined(unit: tree.Node) -> Names:
 
 
 def walked(node: tree.Node) -> Iterator[tree.Node]:
-    """The node and all nodes in it."""
+    """Yield a node and all its descendants."""
     stack: list[object] = [node]
     while stack:
         item = stack.pop()
@@ -112,12 +112,12 @@ def walked(node: tree.Node) -> Iterator[tree.Node]:
 
 
 def head(name: tree.Name) -> str:
-    """What has to be in scope for the name to have a meaning."""
+    """Return the first component of a name such as `I!Op`, which is the one that must be in scope."""
     return name.path[0].name if name.path else name.name
 
 
 def free_names(node: tree.Node) -> set[str]:
-    """The names, and `@`, that have their meaning from outside the node."""
+    """Return the free names of a node, including `@`."""
     out: set[str] = set()
 
     def visit(part: tree.Node, names: Names, outer: frozenset[str]) -> tree.Node:
@@ -134,7 +134,7 @@ def free_names(node: tree.Node) -> set[str]:
 
 
 def bound_names(node: tree.Node) -> set[str]:
-    """The names that anything in the node binds."""
+    """Return all names that are bound anywhere inside a node."""
     out: set[str] = set()
     for item in walked(node):
         out |= binds(item).keys()
@@ -144,9 +144,9 @@ def bound_names(node: tree.Node) -> set[str]:
 
 
 def substituted(node: tree.Node, values: Mapping[str, tree.Node]) -> Any:
-    """A copy with expressions in place of free names. No name that is free in them may be bound in the node.
+    """Return a copy with expressions substituted for free names. The caller must rule out name capture.
 
-    What stands for an operator is a Name, or a LAMBDA where the name is an argument.
+    An operator must be replaced with a Name, or with a LAMBDA where it is passed as an argument.
     """
     if isinstance(node, tree.At) and PREVIOUS in values:
         return values[PREVIOUS]
@@ -162,10 +162,7 @@ def substituted(node: tree.Node, values: Mapping[str, tree.Node]) -> Any:
 
 @dataclass(frozen=True, slots=True)
 class Site:
-    """An expression within a definition: what is bound there, and the operators that it is an operand of.
-
-    `parent` is the node that it is a part of.
-    """
+    """A subexpression of a definition, with its parent node, the names in scope and the enclosing operators."""
 
     node: Any
     parent: tree.Node
@@ -174,7 +171,7 @@ class Site:
 
 
 def sites(definition: tree.Node) -> Iterator[Site]:
-    """The expressions of a definition; the operator of an application and the definitions of a LET are none."""
+    """Yield the subexpressions of a definition. Operator names in calls and LET definitions are not sites."""
     out: list[Site] = []
 
     def visit(part: tree.Node, names: Names, parent: tree.Node, scope: Names, operators: frozenset[str]) -> tree.Node:
@@ -192,12 +189,12 @@ def sites(definition: tree.Node) -> Iterator[Site]:
 
 
 def replaced(node: tree.Node, old: tree.Node, new: tree.Node) -> Any:
-    """A copy of the node with `new` where `old`, this very object, stands."""
+    """Return a copy of the tree in which the node `old`, matched by identity, is replaced with `new`."""
     if node is old:
         return new
     return mapped(node, lambda part, _: replaced(part, old, new))
 
 
 def copied(node: tree.Node) -> Any:
-    """A copy that shares no node with the original."""
+    """Return a deep copy of a tree."""
     return mapped(node, lambda part, _: copied(part))

@@ -1,4 +1,4 @@
-"""The files of a model, taken apart into units that can be replaced, and written again."""
+"""Splits the files of a model into replaceable units, and writes them back."""
 
 from __future__ import annotations
 
@@ -19,12 +19,12 @@ from .printing import text_of
 from .scoping import defined, free_names, walked
 
 FRESH = re.compile(r"\brw(\d+)\b")
-"""Names that rewritings introduce."""
+"""Matches the names that rewrites introduce."""
 
 
 @dataclass(frozen=True, slots=True)
 class Piece:
-    """A unit of a module, with its text up to the next unit."""
+    """One unit of a module (a declaration or definition), with its source text up to the next unit."""
 
     unit: tree.Unit
     text: str
@@ -36,7 +36,7 @@ class Piece:
 
 @dataclass(frozen=True, slots=True)
 class ModuleText:
-    """A module: what stands before its first unit, its units, and the end."""
+    """A module's source text, split into its header, its units and its closing line."""
 
     name: str
     extends: tuple[str, ...]
@@ -53,7 +53,7 @@ class ModuleText:
         return {unit.name.name: unit for unit in units if isinstance(unit, tree.OperatorDefinition)}
 
     def with_unit(self, old: tree.Unit, new: tree.Unit, *before: tree.Unit) -> ModuleText:
-        """A copy with `new` in place of `old`, and further units before it."""
+        """Return a copy in which `old` is replaced with the units `before`, followed by `new`."""
         pieces: list[Piece] = []
         for piece in self.pieces:
             pieces += [*map(Piece.of, before), Piece.of(new)] if piece.unit is old else [piece]
@@ -61,7 +61,7 @@ class ModuleText:
 
 
 def module_text(module: tree.Module) -> ModuleText:
-    """Take the text of a module apart."""
+    """Split the source text of a parsed module into units."""
     lines = module.span.source.lines
     starts = [(unit.span.line, unit.span.column) for unit in module.units]
     ends = [*starts, (module.span.end_line, 1)][1:]
@@ -75,7 +75,7 @@ def module_text(module: tree.Module) -> ModuleText:
 
 
 def _between(lines: list[str], start: tuple[int, int], end: tuple[int, int]) -> str:
-    """The text from one place up to another, ended by a line break."""
+    """Return the text between two (line, column) positions, with a final newline."""
     if start[0] == end[0]:
         return lines[start[0] - 1][start[1] - 1 : end[1] - 1] + "\n"
     middle = lines[start[0] : end[0] - 1]
@@ -84,9 +84,9 @@ def _between(lines: list[str], start: tuple[int, int], end: tuple[int, int]) -> 
 
 @dataclass(frozen=True, slots=True)
 class SpecFiles:
-    """A model: its own modules by name, the text of its configuration, and how the files are saved.
+    """A model's files: its own modules by name, its configuration, and the function that encodes them.
 
-    `others` are files that no rewriting touches.
+    `others` holds the files that are never rewritten.
     """
 
     root: str
@@ -96,7 +96,7 @@ class SpecFiles:
     save: Callable[[str], bytes] = str.encode
 
     def write(self, folder: Path) -> Path:
-        """Write the files into a folder; the path of the root module."""
+        """Write the files into a folder, and return the path of the root module."""
         for name, module in self.modules.items():
             (folder / f"{name}.tla").write_bytes(self.save(module.text))
         for name, text in self.others.items():
@@ -113,7 +113,7 @@ class SpecFiles:
                 yield piece.unit
 
     def fresh_names(self) -> Iterator[str]:
-        """Names that occur nowhere."""
+        """Yield names that the model does not use yet."""
         texts = [module.text for module in self.modules.values()]
         number = max((int(found) for text in texts for found in FRESH.findall(text)), default=0)
         while True:
@@ -124,12 +124,12 @@ class SpecFiles:
         return read_config(Source(f"{self.root}.cfg", self.config))
 
     def replaced_names(self) -> set[str]:
-        """Definitions whose meaning the configuration changes."""
+        """Return the names that the configuration assigns or overrides."""
         config = self.model_config()
         return {item.name for item in (*config.assignments, *config.replacements)}
 
     def temporal_names(self) -> set[str]:
-        """Definitions that are temporal formulas, or use one."""
+        """Return the names of the definitions that contain a temporal formula, directly or through calls."""
         uses = {name: free_names(unit) for unit in self.units() for name in defined(unit) if _is_definition(unit)}
         out = {name for unit in self.units() if _is_temporal(unit) for name in defined(unit)}
         while more := {name for name, used in uses.items() if name not in out and used & out}:
@@ -160,7 +160,7 @@ def _is_temporal(unit: tree.Unit) -> bool:
 
 
 def spec_files(module: Path, config: Path) -> SpecFiles:
-    """The files of a model on disk. Raises SpecError where a module cannot be read."""
+    """Read a model's files from disk. Raise SpecError if a module cannot be read."""
     closure = load_closure(module, Library(module))
     own, others = {}, {}
     for name, parsed in closure.modules.items():
@@ -184,7 +184,7 @@ def _nested(module: tree.Module) -> bool:
 
 
 def strings_in_order(root: Path) -> list[str]:
-    """The string literals of the modules in the order in which TLC meets them, which is the order of their values."""
+    """Return the modules' string literals in the order in which TLC reads them, which is also their sort order."""
     closure = load_closure(root, Library(root))
     literals = {
         node.value for module in closure.modules.values() for node in walked(module) if isinstance(node, tree.String)

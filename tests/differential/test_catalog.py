@@ -1,9 +1,9 @@
-"""Every model of the catalog, here and in TLC: verdict, states generated, distinct states and depth are equal.
+"""Comitia and TLC agree on the verdict, state counts and depth of every catalog model.
 
     pytest tests/differential/test_catalog.py --catalog-states 0 --tlc-states 0
 
-checks the largest models too, and has TLC check all, which may take minutes for each. Without `--tlc-states` the larger
-ones are compared with the figures that TLC had when they were recorded.
+This command includes the largest models and runs TLC on all of them, which may take minutes each. Without
+`--tlc-states`, larger models are compared with TLC's recorded counts.
 """
 
 from __future__ import annotations
@@ -22,12 +22,12 @@ from comitia.model.diagnostics import InputError
 from ..conftest import JAVA_OPTIONS
 
 LONG_DISTINCT = 60_000
-"""Models with more distinct states than this take long; their tests start first."""
+"""Models with more distinct states than this are slow, so their tests start first."""
 TLC_SECONDS = 3_600
 INTERPRETED_STATES = 8_000
-"""Compiling a model takes longer than to interpret so many states."""
+"""Models that generate fewer states are interpreted, because compiling them would take longer."""
 QUICK_STATES = 20_000
-"""Models that generate more than this are worth what Java takes to optimise TLC."""
+"""For models that generate more states, TLC runs with Java's optimising compiler."""
 
 
 @pytest.fixture(autouse=True, scope="module")
@@ -39,7 +39,7 @@ def installed() -> None:
 
 
 def models() -> list[object]:
-    """Every model of the catalog as a test parameter."""
+    """Return every catalog model as a pytest parameter."""
     return [pytest.param(model, id=model.name, marks=marks_of(model)) for model in catalog()]
 
 
@@ -49,7 +49,7 @@ def marks_of(model: CatalogModel) -> list[pytest.MarkDecorator]:
 
 
 @pytest.mark.parametrize("model", models())
-def test_a_model_in_both(
+def test_a_model_matches_tlc(
     model: CatalogModel, catalog_states: int, tlc_states: int, monkeypatch: pytest.MonkeyPatch, tmp_path: Path
 ) -> None:
     if catalog_states and (model.generated or 0) > catalog_states:
@@ -63,12 +63,12 @@ def test_a_model_in_both(
     assert figures_of(ours)[2:] == (model.generated, model.distinct, model.depth), "the catalog is out of date"
     assert (ours.verdict, ours.violated) == (model.verdict, model.violated), "the catalog is out of date"
     if model.simulate is not None:
-        return  # TLC draws other behaviours
+        return  # TLC's simulation picks different behaviours
     if tlc_states and (model.generated or 0) > tlc_states:
         assert (model.source or "").startswith("TLC"), "figures that are not TLC's have to be compared with TLC's"
         return
     theirs = run_in_tlc(model, tmp_path)
-    if ours.verdict is Verdict.PROPERTY:  # TLC looks for those as it searches, and stops there
+    if ours.verdict is Verdict.PROPERTY:  # TLC checks liveness during the search, so its counts are partial
         assert theirs.verdict is ours.verdict
     else:
         assert figures_of(ours) == (theirs.verdict, theirs.violated, theirs.generated, theirs.distinct, theirs.depth)

@@ -48,7 +48,7 @@ def test_corner(engine, name, tmp_path):
 
 @pytest.mark.skipif("TLA2TOOLS_JAR" not in os.environ, reason="needs a current TLC in $TLA2TOOLS_JAR")
 @pytest.mark.parametrize("name", CORNERS)
-def test_the_recorded_result_is_that_of_tlc(name, tmp_path):
+def test_the_recorded_result_matches_tlc(name, tmp_path):
     corner = CORNERS[name]
     module = corner.write(tmp_path)
     theirs = tlc.run_tlc(module, module.with_suffix(".cfg"))
@@ -89,7 +89,7 @@ def test_a_guard_protects_a_field_test_along_a_trace():
 
 @pytest.mark.parametrize("seed", ["1", "2", "3"])
 def test_a_quantifier_along_a_trace_does_not_depend_on_the_hash_seed(seed, tmp_path):
-    """The first element is a witness, and the body has no value for any other."""
+    """The first element is a witness, and evaluating the body fails for all other elements."""
     names = ", ".join(f'"n{number}"' for number in range(20))
     step = r"""(\E n \in x : [n0 |-> TRUE][n]) = TRUE /\ UNCHANGED <<x, y>>"""
     spec = Corner(f"Init == x = {{{names}}} /\\ y = 0\nNext == {step}", "INIT Init NEXT Next", "").write(tmp_path)

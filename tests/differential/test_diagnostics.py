@@ -1,4 +1,4 @@
-"""The exit codes of TLC that the cases of tests/testdata/diagnostics hold are those of TLC: a sample."""
+"""TLC still gives the exit codes that are recorded in tests/testdata/diagnostics (checked on a sample)."""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""The compiled engine beside the interpreted one: verdicts, all figures, behaviours, errors and warnings are equal."""
+"""The compiled and interpreted engines agree on verdicts, counts, counterexamples, errors and warnings."""
 
 from __future__ import annotations
 
@@ -56,13 +56,15 @@ OF_ALL_SHAPES = (
     "(5 :> <<>>)",
 )
 LARGEST = 2_000
-"""Distinct states of the models of the catalog that are checked here: others are compared with TLC's figures. So are
-those of seeded bugs, which differ from the others in one rule that they leave out."""
+"""Only catalog models with fewer distinct states run here; `test_catalog` compares the others with TLC.
+
+Seeded bugs are left to `test_catalog` too, since each differs from a correct model by just one rule.
+"""
 MODELS = [model.name for model in catalog() if model.bug is None and (model.distinct or LARGEST) < LARGEST]
 
 
 def facts(result: CheckResult) -> dict[str, object]:
-    """Everything that is to be equal."""
+    """Return the parts of a result on which the engines must agree."""
     stats = result.stats
     return {
         "verdict": str(result.verdict),
@@ -76,7 +78,7 @@ def facts(result: CheckResult) -> dict[str, object]:
 
 
 def compare(module: str, workers: int) -> None:
-    """Both engines on the model of a module, or of a name of the catalog."""
+    """Assert that both engines give the same result for a module or catalog model."""
     problem = load_problem(find_target(module))
     theirs, ours = InterpretedEngine().check(problem), CompiledEngine(workers).check(problem)
     assert facts(ours) == facts(theirs)
@@ -105,7 +107,7 @@ def test_a_random_spec(seed: int, tmp_path: Path) -> None:
     "name", ["BagNetwork", "CaseAndIf", "EnabledInInstance", "Laziness", "Symmetric", "raft/single"]
 )
 def test_coverage(name: str) -> None:
-    """All that was evaluated. One engine may have points, never reached, that the other has not."""
+    """Only evaluated coverage points are compared, since the engines may differ in their unreached points."""
     module = name if "/" in name else str(SPECS / f"{name}.tla")
     theirs, ours = (
         engine.check(load_problem(find_target(module)), options=Options(coverage=True))
@@ -132,8 +134,8 @@ def counted(result: CheckResult) -> list[tuple[str, str, int, int]]:
         (r"y' = 1 /\ x' = Given(3)'", False),
     ],
 )
-def test_what_a_definition_reads_before_it_has_a_value(tmp_path: Path, action: str, is_wrong: bool) -> None:
-    """The definition is too large to be written in the place of its calls."""
+def test_a_definition_that_reads_an_unassigned_variable(tmp_path: Path, action: str, is_wrong: bool) -> None:
+    """The definition is too large to be inlined."""
     cases = " ELSE ".join(f"IF n = {n} THEN y" for n in range(20))
     module = tmp_path / "Early.tla"
     for init in ("x = 0 /\\ y = 0", re.sub(r"\bx' = 1\b|'", lambda found: "x = 1" if found[0] != "'" else "", action)):
@@ -150,7 +152,7 @@ def test_what_a_definition_reads_before_it_has_a_value(tmp_path: Path, action: s
 
 
 def test_compositions(tmp_path: Path) -> None:
-    """In Next, in an action property, under ENABLED; TLC 2.15 has none of it."""
+    """Action composition in Next, in an action property and under ENABLED. TLC 2.15 does not support it."""
     module = tmp_path / "Composed.tla"
     module.write_text(
         r"""---- MODULE Composed ----
@@ -171,7 +173,7 @@ Inv == x < 2 \/ ENABLED ((x' = x + 1 /\ S' = S) \cdot (x' = 3 * x /\ S' = {}))
 
 
 def test_a_subset_condition_that_assigns(tmp_path: Path) -> None:
-    """`v \\subseteq r` says which subsets; where v is a next value it assigns, which TLC 2.15 refuses."""
+    r"""`v \subseteq r` normally prunes the subsets, but assigns if v is a primed variable. TLC 2.15 rejects that."""
     module = tmp_path / "Given.tla"
     module.write_text(
         r"""---- MODULE Given ----
@@ -189,8 +191,8 @@ Next == (Below(x) /\ x' \in {{}, x}) \/ Below(x')
 
 @pytest.mark.parametrize("seed", SEEDS)
 def test_a_random_temporal_property(seed: int, tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
-    """The behaviour is one, and violates the property, by what a formula means on a lasso."""
-    if seed % 4 > 1:  # the property is checked after each level too
+    """Each counterexample must be a fair behaviour that violates the property under the reference lasso semantics."""
+    if seed % 4 > 1:  # also check the property after each level
         monkeypatch.setattr(Run, "first_early_check", 1)
         monkeypatch.setattr(Run, "early_growth", 1)
     random = Random(seed)
@@ -199,7 +201,7 @@ def test_a_random_temporal_property(seed: int, tmp_path: Path, monkeypatch: pyte
     (theirs,) = results(tmp_path, system, [formula])
     (ours,) = results(tmp_path, system, [formula], CompiledEngine(1 + seed % 2))
     assert facts(ours) == facts(theirs)
-    # A state predicate is violated by an initial state, of which no behaviour is said to follow.
+    # If an initial state violates a state predicate, the counterexample has no loop.
     if ours.counterexample is not None and ours.counterexample.loop is not None:
         lasso = lasso_of(ours.counterexample)
         assert is_behaviour(lasso, system)
@@ -264,7 +266,7 @@ def test_expressions_that_once_differed_from_tlc(tmp_path: Path) -> None:
 
 
 def test_membership_of_values_of_all_shapes(tmp_path: Path) -> None:
-    """TLC's errors are looked for only between values whose shapes may not compare."""
+    """The engine checks for TLC's comparison errors only if the shapes of the values may be incomparable."""
     batch = [f"{value} \\in {{{other}}}" for value, other in itertools.product(OF_ALL_SHAPES, repeat=2)]
     expected = _values(batch, tmp_path)
     assert 0.2 < sum(value is None for value in expected) / len(batch) < 0.8
@@ -304,7 +306,7 @@ def _module(batch: list[str], initial: str, invariant: str) -> str:
 
 
 def _values(batch: list[str], folder: Path) -> list[str | None]:
-    """What the interpreter makes of each expression, printed; None where it has no value."""
+    """Return the interpreter's printed value for each expression, or None where the evaluation fails."""
     file = folder / "Expressions.tla"
     file.write_text(_module(batch, "k = 0", "TRUE"), encoding="utf-8")
     file.with_suffix(".cfg").write_text("INIT Init\nNEXT Next\n")
@@ -322,7 +324,7 @@ def _values(batch: list[str], folder: Path) -> list[str | None]:
 
 
 def _checked(batch: list[str], expected: list[str | None], folder: Path) -> CheckResult:
-    """The compiled search of a model whose invariant says that each expression has the value that is expected."""
+    """Run the compiled engine on a model whose invariant asserts the expected value of each expression."""
     arms = [
         f'AssertError("", [x \\in {{E{number}}} |-> x])'
         if printed is None
@@ -342,5 +344,5 @@ _ESCAPES = {"\\": "\\\\", '"': '\\"', "\n": "\\n", "\t": "\\t", "\r": "\\r", "\f
 
 
 def _quoted(text: str) -> str:
-    """A TLA+ string."""
+    """Return `text` as a TLA+ string literal."""
     return '"' + "".join(_ESCAPES.get(character, character) for character in text) + '"'

@@ -1,9 +1,9 @@
-"""The public corpus of specs, by `--examples DIR`: verdicts and figures as its manifests record them.
+"""Comitia reproduces the verdicts and state counts in the manifests of tlaplus/Examples.
 
     pytest tests/differential/test_examples.py --examples ../Examples --examples-seconds 30 -rA
 
-checks every model recorded at no more than so many seconds of TLC, and prints a table at the end. The engine and the
-number of workers are those of `--examples-engine` and `--examples-workers`.
+This checks every model whose recorded TLC time is at most 30 seconds, and prints a table at the end.
+`--examples-engine` and `--examples-workers` select the engine and the number of workers.
 """
 
 from __future__ import annotations
@@ -26,7 +26,7 @@ from comitia.model.diagnostics import SpecError
 from .examples import Example, examples
 
 PATIENCE = 10
-"""Times the recorded seconds, and at least a minute, that a model may take here."""
+"""A model may take this multiple of its recorded time, or one minute if that is longer."""
 
 
 def pytest_generate_tests(metafunc: pytest.Metafunc) -> None:
@@ -69,12 +69,12 @@ def test_a_public_model(
 def check(
     example: Example, folder: Path, engine: str, workers: int, answers: multiprocessing.Queue[CheckResult]
 ) -> None:
-    """In a process of its own, which can be ended: put the result into `answers`. The model writes into `folder`."""
+    """Check a model in `folder` and put the result into `answers`. This runs in a child process that can be killed."""
     os.chdir(folder)
     try:
         problem = load_problem(Target(example.config.stem, example.module, example.config, True))
         result = make_engine(engine, workers).check(problem, Limits())
     except SpecError as error:
         result = CheckResult(Verdict.ERROR, Stats(), engine, error=error)
-    # Counterexamples are not compared, and large.
+    # Drop the counterexample: it is large, and is not compared.
     answers.put(CheckResult(result.verdict, result.stats, result.engine, result.violated, None, result.error))

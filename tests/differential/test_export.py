@@ -1,4 +1,4 @@
-"""What `comitia export` writes, in TLC: the figures are those of the original model here."""
+"""TLC, run on the output of `comitia export`, gives the same counts as Comitia on the original model."""
 
 from __future__ import annotations
 
@@ -28,7 +28,7 @@ def installed() -> None:
 
 
 def run_exported(target: Target, folder: Path) -> tlc.TlcResult:
-    """What TLC finds in the exported model."""
+    """Export a model and run TLC on it."""
     output = folder / "exported"
     write(exported(target), output, target.module)
     (config,) = output.glob("*.cfg")
@@ -45,7 +45,7 @@ def compare(target: Target, folder: Path) -> None:
 
 
 @pytest.mark.parametrize("path", CASES, ids=lambda path: path.stem)
-def test_what_tlc_cannot_read_itself(path: Path, tmp_path: Path) -> None:
+def test_models_that_tlc_can_read_only_after_export(path: Path, tmp_path: Path) -> None:
     case = read_archive(path)
     given = [name for name in case.files if "/" not in name]
     case.unpack(tmp_path, given)
@@ -61,7 +61,7 @@ def test_a_spec_exported(module: Path, tmp_path: Path) -> None:
 
 
 def test_raft_exported(tmp_path: Path) -> None:
-    """Against the figures of the catalog, which other tests hold ours to."""
+    """Compare TLC with the catalog's counts. Other tests check that Comitia matches those."""
     target = find_target("raft/single")
     theirs = run_exported(target, tmp_path)
     model = target.model

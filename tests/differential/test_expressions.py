@@ -1,4 +1,4 @@
-"""Random constant expressions, here and in TLC: the same value, printed alike, or an error in both."""
+"""For random constant expressions, Comitia and TLC print the same value, or both report an error."""
 
 from __future__ import annotations
 
@@ -34,7 +34,7 @@ DIFFERENT_ON_PURPOSE = {
     r'''EXCEPT ![1] = FALSE])}, {(IF (2 < 2) THEN [a |-> "x y", b |-> 5].a ELSE (5 :> <<3>>)[5])}}''':
     "TLC 2.15 compares a tuple with the characters of a string, where it comes by the tuple first; newer ones do not",
 }  # fmt: skip
-"""Expression → why Comitia has another value than TLC, or an error where TLC has a value."""
+"""Maps each expression on which Comitia deliberately differs from TLC to the reason."""
 
 
 @pytest.fixture(autouse=True, scope="module")
@@ -68,7 +68,7 @@ def test_expressions_that_once_differed(tmp_path: Path) -> None:
 
 
 def compare(batch: list[str], tmp_path: Path) -> None:
-    """The values of the expressions here and in TLC."""
+    """Assert that Comitia and TLC give the same value for each expression."""
     theirs = tlc.evaluate_constants(batch, timeout_seconds=TLC_SECONDS)
     differences = [
         f"{expression}\n    TLC:     {expected}\n    comitia: {actual}"
@@ -79,7 +79,7 @@ def compare(batch: list[str], tmp_path: Path) -> None:
 
 
 def evaluate(batch: list[str], folder: Path) -> list[str]:
-    """What Comitia prints for each expression, or `error`; fast and checked code must agree."""
+    """Return Comitia's printed value, or `error`, for each expression. Fast and checked code must agree."""
     file = folder / f"{tlc.CONSTANTS_MODULE}.tla"
     file.write_text(tlc.constants_module(batch), encoding="utf-8")
     module = load_module(file)
@@ -93,10 +93,10 @@ def evaluate(batch: list[str], folder: Path) -> list[str]:
 
 
 def value_of(program: Program, body: object) -> str:
-    """The printed value or `error`. Fast code may fail with what Python raises, checked code with a SpecError only."""
+    """Return the printed value, or `error`. Checked code may not raise the raw Python errors that fast code may."""
     failures = (SpecError, RecursionError) if program.checked else (SpecError, RecursionError, *FAILURES)
     try:
-        # TLC brings a value that it prints into normal form, which a set of incomparable elements has not.
+        # TLC normalises a value before printing it, which fails for a set of incomparable elements.
         return normalise(values.show(InternTable().normalised(program.evaluate(body))))
     except failures:
         return "error"
@@ -105,7 +105,7 @@ def value_of(program: Program, body: object) -> str:
 
 
 def normalise(printed: str | tlc.TlcError) -> str:
-    """The text without spaces outside strings, intervals written out, failures as `error`."""
+    """Make printed values comparable: drop spaces outside strings, expand intervals, and map failures to `error`."""
     if isinstance(printed, tlc.TlcError):
         return "error"
     parts = STRING.split(printed)

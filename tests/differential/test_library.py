@@ -1,4 +1,4 @@
-"""Operators of community modules: what TLC makes of the texts that come along is what Comitia computes."""
+"""Comitia's community operators give the same values as TLC does on the bundled TLA+ definitions."""
 
 from __future__ import annotations
 
@@ -27,7 +27,7 @@ def test_operators(module: str) -> None:
     random = Random(module)
     names = [name for name in APPLICATIONS[module] if (module, name) not in DIFFERENT_ON_PURPOSE]
     if not names:
-        pytest.skip("TLC has all of it in another way")
+        pytest.skip("every operator of this module differs from TLC on purpose")
     texts = [application(module, name, random) for _ in range(ROUNDS) for name in names]
     theirs = tlc.evaluate_constants(texts, [*SUPPORT.split(", "), module], TLC_SECONDS, [STANDARD_FOLDER])
     problem, expressions = expressions_of(module, texts)

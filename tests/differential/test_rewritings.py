@@ -1,8 +1,8 @@
-"""Models written in another way have the same verdict and figures: from the catalog, random ones, and public ones.
+"""Rewriting a catalog, random or public model does not change its verdict or state counts.
 
     pytest tests/differential/test_rewritings.py --rewritings 5000 --examples ../Examples
 
-rewrites so many models of the catalog and random ones, and each public model that TLC is recorded to need little for.
+This rewrites 5,000 catalog and random models, and every public model with a short recorded TLC time.
 """
 
 from __future__ import annotations
@@ -25,18 +25,18 @@ from .rewriting import Check, difference, engine_check
 from .spec_files import SpecFiles, spec_files
 
 MAX_DISTINCT = 1_300
-"""States of the models of the catalog that are rewritten."""
+"""Only catalog models with at most this many distinct states are rewritten."""
 MAX_STEPS = 6
-"""Rewritings of one model at most."""
+"""The maximum number of rewrites applied to one model."""
 COMPILED_ONE_IN = 8
-"""How seldom the compiled engine checks: compiling takes longer than these models."""
+"""One seed in this many uses the compiled engine. Compiling takes longer than checking these models."""
 EXAMPLE_SECONDS = 2
 EXAMPLE_STATES = 3_000
-"""Distinct states of the public models that are rewritten; larger ones would take hours."""
+"""Only public models with at most this many distinct states are rewritten; larger ones would take hours."""
 ROUNDS = 10
-"""How often each public model is rewritten."""
+"""The number of rewritten versions of each public model."""
 CHANCE_OR_FILES = re.compile(r"\b(Random\w+|IOEnv|\w*Deserialize\w*|TLCGet)\b")
-"""What gives other values in another run or another folder."""
+"""Matches operators whose values may change between runs or folders."""
 
 
 def pytest_generate_tests(metafunc: pytest.Metafunc) -> None:
@@ -73,7 +73,7 @@ def checking(seed: int) -> Check:
 
 
 @pytest.mark.sampled(2)
-def test_a_model_written_otherwise(seed: int, tmp_path: Path, request: pytest.FixtureRequest) -> None:
+def test_a_rewritten_model_gives_the_same_result(seed: int, tmp_path: Path, request: pytest.FixtureRequest) -> None:
     random = Random(seed)
     files = random_files(seed, tmp_path) if seed % 2 else catalog_files(random.choice(small_models()).name)
     if seed % COMPILED_ONE_IN == 0:
@@ -81,8 +81,10 @@ def test_a_model_written_otherwise(seed: int, tmp_path: Path, request: pytest.Fi
     assert difference(files, str(seed), random.randint(1, MAX_STEPS), checking(seed)) is None
 
 
-def test_a_public_model_written_otherwise(example: Example, tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
-    monkeypatch.chdir(tmp_path)  # some write files
+def test_a_rewritten_public_model_gives_the_same_result(
+    example: Example, tmp_path: Path, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    monkeypatch.chdir(tmp_path)  # some models write files
     files = spec_files(example.module, example.config)
     if any(CHANCE_OR_FILES.search(module.text) for module in files.modules.values()):
         pytest.skip("depends on chance or on files")

@@ -1,4 +1,4 @@
-"""Run modes here and in TLC: figures of actions as its -coverage, the state space of its -continue."""
+"""Comitia's per-action counts match TLC's `-coverage`, and its `--continue` matches TLC's `-continue`."""
 
 from __future__ import annotations
 
@@ -17,7 +17,7 @@ from comitia.model.diagnostics import InputError
 
 SPECS = Path(__file__).parent.parent / "testdata" / "specs"
 ACTION = re.compile(r"^<(\w+) line \d+, col \d+ to line \d+, col \d+ of module \w+>: (\d+):(\d+)$", re.MULTILINE)
-"""A line of TLC's coverage: the action, distinct states found, states generated."""
+"""Matches a line of TLC's coverage output: the action, its distinct states and its generated states."""
 TLC_SECONDS = 60
 GOING_ON = """---- MODULE GoingOn ----
 EXTENDS Integers
@@ -43,7 +43,7 @@ def installed() -> None:
 
 
 def tlc_output(folder: Path, module: Path, *options: str) -> str:
-    """What TLC prints about a module and the configuration beside it, deadlocks allowed."""
+    """Run TLC on a module and its configuration without a deadlock check, and return the output."""
     for file in module.parent.glob("*.tla"):
         shutil.copyfile(file, folder / file.name)
     installation = tlc.installation()
@@ -71,7 +71,7 @@ def models() -> list[Path]:
 
 @pytest.mark.parametrize("module", models(), ids=lambda path: path.stem)
 @pytest.mark.sampled(3)
-def test_the_figures_of_actions(tmp_path: Path, module: Path) -> None:
+def test_action_counts_match_tlc(tmp_path: Path, module: Path) -> None:
     found = ours(module, Options(coverage=True))
     if found.verdict is not Verdict.PASS:
         pytest.skip("TLC's figures are those of a complete search")
@@ -87,7 +87,7 @@ def test_the_figures_of_actions(tmp_path: Path, module: Path) -> None:
     assert compared or set(theirs) <= {"Init"}
 
 
-def test_going_on_sees_the_state_space_of_tlc(tmp_path: Path) -> None:
+def test_continue_explores_the_same_states_as_tlc(tmp_path: Path) -> None:
     module = tmp_path / "GoingOn.tla"
     module.write_text(GOING_ON)
     module.with_suffix(".cfg").write_text(GOING_ON_CONFIG)

@@ -1,4 +1,4 @@
-"""The small specs of tests/testdata/specs, one for each point of semantics, here and in TLC: equal in every figure."""
+"""Comitia and TLC agree on all counts for tests/testdata/specs, where each spec tests one point of semantics."""
 
 from __future__ import annotations
 
@@ -25,7 +25,7 @@ def installed() -> None:
 
 @pytest.mark.parametrize("module", sorted(SPECS.glob("*.tla")), ids=lambda path: path.stem)
 @pytest.mark.sampled(2)
-def test_a_spec_in_both(module: Path) -> None:
+def test_a_spec_matches_tlc(module: Path) -> None:
     if not module.with_suffix(".cfg").exists():
         pytest.skip("a module that others use")
     target = find_target(str(module))

@@ -1,4 +1,4 @@
-"""Temporal properties, here and in TLC: of random systems with fairness, and the cases of `checker.liveness.cases`."""
+"""Comitia and TLC agree on temporal properties, for random fair systems and for `checker.liveness.cases`."""
 
 from __future__ import annotations
 
@@ -17,7 +17,7 @@ from ..checker.liveness.harness import NAME, results
 from .generator.systems import Formula, random_formula, random_system, text
 
 SEEDS = range(10)
-"""Each costs a start of TLC, and one more for each formula that is violated."""
+"""Few seeds, because each one starts TLC up to twice."""
 FORMULAS = 6
 TLC_SECONDS = 60
 VIOLATED = (Verdict.INVARIANT, Verdict.ACTION, Verdict.PROPERTY)
@@ -42,8 +42,8 @@ def figures(result: CheckResult | tlc.TlcResult) -> tuple[object, ...]:
 
 @pytest.mark.parametrize("seed", SEEDS)
 @pytest.mark.sampled(2)
-def test_random_formulas_in_both(seed: int, tmp_path: Path) -> None:
-    """Those that hold are put to TLC together; of the others, which it must find violated one by one, the first."""
+def test_random_formulas_match_tlc(seed: int, tmp_path: Path) -> None:
+    """TLC checks all formulas that hold in one run, and the first violated formula in a second run."""
     random = Random(seed)
     system = random_system(random)
     formulas = [random_formula(random, random.randint(1, 3)) for _ in range(FORMULAS)]
@@ -60,7 +60,7 @@ def test_random_formulas_in_both(seed: int, tmp_path: Path) -> None:
 
 
 def posed(folder: Path, indices: list[int]) -> Target:
-    """The properties of those indices of the module that is in the folder."""
+    """Configure the module in `folder` to check the formulas with these indices, and return it as a target."""
     config = folder / f"{NAME}.cfg"
     names = " ".join(f"F{index}" for index in indices)
     config.write_text(f"SPECIFICATION Spec PROPERTIES {names}", encoding="utf-8")
@@ -68,13 +68,13 @@ def posed(folder: Path, indices: list[int]) -> Target:
 
 
 def is_unrolled(formula: Formula) -> bool:
-    """Whether what stands in a `\\A` becomes a property of its own, as in TLC since 2023; before, the whole is one."""
+    r"""Return True if a `\A` splits the formula into separate properties, as in TLC since 2023 but not before."""
     head, *parts = formula
     return head == "forall" or (head == "and" and any(map(is_unrolled, parts)))
 
 
 @pytest.mark.parametrize("spec", sorted({spec for spec, _ in HOLDS}))
-def test_what_holds(spec: str, tmp_path: Path) -> None:
+def test_tlc_confirms_the_properties_that_hold(spec: str, tmp_path: Path) -> None:
     formulas = [formula for of, formula in HOLDS if of == spec]
     theirs = in_tlc(lift(tmp_path, spec, formulas))
     assert theirs.verdict is Verdict.PASS, theirs.message
@@ -83,7 +83,7 @@ def test_what_holds(spec: str, tmp_path: Path) -> None:
 @pytest.mark.parametrize(
     ("spec", "formula"), [next(cases) for _, cases in groupby(sorted(FAILS), key=lambda case: case[0])]
 )
-def test_what_fails(spec: str, formula: str, tmp_path: Path) -> None:
-    """One case of each specification: each costs a start of TLC."""
+def test_tlc_confirms_the_violated_properties(spec: str, formula: str, tmp_path: Path) -> None:
+    """Only one case per specification runs, because each case starts TLC."""
     theirs = in_tlc(lift(tmp_path, spec, [formula]))
     assert theirs.verdict in VIOLATED, theirs.message

@@ -1,4 +1,4 @@
-"""Verdicts, exit codes and figures on small models, by both engines: those that TLC gives."""
+"""On small models, both engines give TLC's verdicts, exit codes and state counts."""
 
 from __future__ import annotations
 
@@ -18,7 +18,7 @@ pytestmark = pytest.mark.usefixtures("compiler")
 
 
 class Case(NamedTuple):
-    """What a module with this body gives under a configuration; the figures: generated, distinct, depth, on queue."""
+    """A module body and configuration with the expected result. `figures` is (generated, distinct, depth, queued)."""
 
     body: str
     config: str
@@ -28,7 +28,7 @@ class Case(NamedTuple):
 
 
 def checked(folder: Path, body: str, config: str) -> CheckResult:
-    """What both engines make of a module with that body."""
+    """Check a module with this body in both engines, assert that they agree, and return the result."""
     module = folder / "Small.tla"
     module.write_text(f"---- MODULE Small ----\nEXTENDS Integers, Sequences, TLC\n{body}\n====\n")
     module.with_suffix(".cfg").write_text(config)
@@ -58,7 +58,7 @@ COUNT = r"""VARIABLE n
 Spec == n = 0 /\ [][n' = n + 2]_n
 """
 CASES = {
-    # A successor is put on the queue once its predicates hold.
+    # A successor is queued only after its invariants and action properties have been checked.
     "queue, action property": Case(
         STEPS + r"P == [][x' # 3]_x", "SPECIFICATION Spec PROPERTY P", 13, "P", (4, 4, 2, 2)
     ),
@@ -70,14 +70,14 @@ CASES = {
     "queue, asked by an invariant": Case(
         STEPS + 'Inv == TLCGet("queue") < 2', "SPECIFICATION Spec INVARIANT Inv", 12, "Inv", (4, 4, 2, 2)
     ),
-    # The usual way to say that a specification of a trace follows the whole log.
+    # The usual idiom for asserting that a trace specification consumes the whole log.
     "queue, whole log": Case(
         LOG % 5, "INIT Init NEXT Next PROPERTY Matched CHECK_DEADLOCK FALSE", 0, None, (6, 6, 6, 0)
     ),
     "queue, part of a log": Case(
         LOG % 3, "INIT Init NEXT Next PROPERTY Matched CHECK_DEADLOCK FALSE", 12, "Matched", (4, 4, 4, 0)
     ),
-    # What a finite behaviour violates, however it goes on, has the code of an invariant, unless there is fairness.
+    # A property violated by a finite prefix gets the exit code of an invariant, unless the spec has fairness.
     "prefix": Case(
         LAMP + 'P == [](lamp = "on" => [](lamp = "off" => []Off))',
         "SPECIFICATION Spec PROPERTY P",
@@ -103,14 +103,14 @@ CASES = {
         (5, 2, 2, 0),
     ),
     "no prefix": Case(LAMP + 'P == lamp = "on" ~> Off', "SPECIFICATION Spec PROPERTY P", 13, "P", (5, 2, 2, 0)),
-    # Properties are checked while the search goes on, which has no end.
+    # Temporal properties are checked during the search, so an infinite model can still fail.
     "endless, prefix": Case(
         COUNT + "P == [](n = 4 => [](n >= 8))", "SPECIFICATION Spec PROPERTY P", 12, "P", (20_000, 20_000, 20_000, 1)
     ),
     "endless, lasso": Case(
         COUNT + "P == n = 6 ~> n = 0", "SPECIFICATION Spec PROPERTY P", 13, "P", (20_000, 20_000, 20_000, 1)
     ),
-    # A postcondition hides no violation.
+    # A failing postcondition does not hide an earlier violation.
     "postcondition, invariant": Case(
         STEPS + "Inv == x # 3\nPost == Head(<<>>) = 1",
         "INIT Init NEXT Next INVARIANT Inv POSTCONDITION Post",
@@ -131,7 +131,7 @@ CASES = {
 }
 
 
-# Permutations that a definition lists are not used, as in TLC, and a warning says so.
+# As in TLC, a SYMMETRY set of explicitly listed permutations is ignored. Comitia warns about it.
 SEEN = r"""CONSTANTS a, b
 VARIABLE seen
 Init == seen = {}
@@ -156,8 +156,8 @@ def test_a_symmetry(name: str, generated: int, tmp_path: Path) -> None:
 
 
 SPEC = "INIT Init NEXT Next "
-TOLD = {
-    # A specification that is FALSE, whatever the variables are.
+MESSAGES = {
+    # A specification with a constant FALSE conjunct.
     "trivial": (STEPS + "Limits == 3 > 5\nAll == Spec /\\ Limits", "SPECIFICATION All", 151, "`Limits` is FALSE"),
     "trivial, constant": (
         "CONSTANT Few\n" + STEPS + "All == Spec /\\ Few < 3",
@@ -173,7 +173,7 @@ TOLD = {
         0,
         "the CONSTRAINT Bound excludes all initial states",
     ),
-    # What cannot be evaluated has a code of its own in assumptions, in postconditions, and in invariants.
+    # The exit code of an evaluation error depends on whether it is in an assumption, postcondition or invariant.
     "assumption": (STEPS + "ASSUME Head(<<>>) = 1", SPEC, 10, "Head of the empty sequence"),
     "assumption, Assert": (STEPS + 'ASSUME Assert(FALSE, "no")', SPEC, 10, "Assert failed"),
     "postcondition, Assert": (
@@ -206,8 +206,8 @@ TOLD = {
 }
 
 
-@pytest.mark.parametrize(("body", "config", "exit_code", "text"), TOLD.values(), ids=list(TOLD))
-def test_what_is_told(body: str, config: str, exit_code: int, text: str, tmp_path: Path) -> None:
+@pytest.mark.parametrize(("body", "config", "exit_code", "text"), MESSAGES.values(), ids=list(MESSAGES))
+def test_errors_and_warnings(body: str, config: str, exit_code: int, text: str, tmp_path: Path) -> None:
     result = checked(tmp_path, body, config)
     assert result.exit_code == exit_code
     told = [*result.warnings, *([] if result.error is None else [str(result.error)])]

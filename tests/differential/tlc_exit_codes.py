@@ -1,4 +1,4 @@
-"""The exit code of TLC on a case of tests/testdata/diagnostics."""
+"""Runs TLC on a case of tests/testdata/diagnostics to get its exit code."""
 
 from __future__ import annotations
 
@@ -16,7 +16,7 @@ TLC_SECONDS = 60
 
 
 def tlc_exit_code(case: Archive) -> str | None:
-    """`exit code N`; None where the case is none for TLC, or there is no TLC."""
+    """Return `exit code N`, or None if the case does not apply to TLC or TLC is not installed."""
     if "Spec.tla" not in case.files or "Spec.cfg" not in case.files or case.command != COMMAND:
         return None
     try:

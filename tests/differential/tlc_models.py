@@ -38,7 +38,7 @@ JUNIT_CONFIG = re.compile(r'"-config"\s*,\s*"([\w.]+)"')
 TIMEOUT = "timeout"
 MESSAGE_LENGTH = 300
 Outcome = tuple[str, str]
-"""The verdict with the counts of a pass, and the message of an error."""
+"""A pair of the verdict, with the state counts if it is a pass, and the error message if there is one."""
 
 
 def junit_pairs(tools: Path, folder: Path) -> Iterator[tuple[Path, Path]]:
@@ -138,7 +138,8 @@ def main(tools: Path, cache: Path, seconds: float, engine: str, only: str) -> No
                 totals["too long for TLC"] += 1
                 continue
             found, message = run_comitia(model, engine, seconds)
-            is_equal = found == expected or {found, expected} == {Verdict.ACTION, Verdict.PROPERTY}  # one exit code
+            # these two verdicts share an exit code
+            is_equal = found == expected or {found, expected} == {Verdict.ACTION, Verdict.PROPERTY}
             totals["equal" if is_equal else "too long for Comitia" if found == TIMEOUT else "different"] += 1
             if not is_equal:
                 click.echo(f"{model.name}\n  TLC:     {expected}  {reason}\n  Comitia: {found}  {message}")

@@ -1,7 +1,7 @@
-"""A lock service with leases and fencing tokens, a store that checks the tokens, and clients that pause for too long.
+"""A lock service with leases and fencing tokens, a store that checks the tokens, and clients that pause too long.
 
-Time and the network are simulated, so that a seed decides the run. Everybody logs as services do: JSON lines through
-`logging`. Nothing here knows of Comitia.
+Time and the network are simulated, so a seed determines the run. All components write JSON lines through `logging`,
+like a real service. The code does not depend on Comitia.
 """
 
 from __future__ import annotations
@@ -18,7 +18,7 @@ LEASE = 30.0
 
 
 class JsonFormatter(logging.Formatter):
-    """One JSON object a line, with the simulated time."""
+    """Formats each log record as one line of JSON, stamped with the simulated time."""
 
     def __init__(self, clock):
         super().__init__()
@@ -30,7 +30,7 @@ class JsonFormatter(logging.Formatter):
 
 
 class World:
-    """Simulated time: calls that are due later."""
+    """A discrete-event simulator: a clock and a queue of scheduled calls."""
 
     def __init__(self, seed: int, log_file: Path):
         self.now, self.random, self.numbers = 0.0, random.Random(seed), count()
@@ -88,7 +88,7 @@ class LockServer:
 
 
 class Store:
-    """Takes a write unless it has seen a newer token."""
+    """Accepts a write unless it has already seen a newer fencing token."""
 
     def __init__(self, world: World, bug: str | None):
         self.world, self.bug, self.log = world, bug, world.logger("store")
@@ -105,7 +105,7 @@ class Store:
 
 
 class Client:
-    """Takes the lease, thinks for a while, writes, and gives the lease back."""
+    """Acquires the lease, pauses, writes to the store, and releases the lease."""
 
     def __init__(self, world: World, name: str, lock: LockServer, store: Store, rounds: int):
         self.world, self.name, self.lock, self.store, self.rounds = world, name, lock, store, rounds
@@ -130,7 +130,7 @@ class Client:
 
 
 def run(log_file: Path, seed: int, bug: str | None = None, clients: int = 3, rounds: int = 4) -> None:
-    """One run, of which only the log remains."""
+    """Simulate one run and write its log to `log_file`."""
     world = World(seed, log_file)
     lock, store = LockServer(world, bug), Store(world, bug)
     for number in range(clients):

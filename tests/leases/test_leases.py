@@ -1,4 +1,4 @@
-"""A system that knows nothing of Comitia against its specification, in both directions, by one mapping of few lines."""
+"""Checks an uninstrumented lock service against its specification in both directions, with one short mapping."""
 
 from __future__ import annotations
 
@@ -47,7 +47,7 @@ def test_a_bug_is_found(tmp_path: Path, bug: str) -> None:
 
 
 @pytest.mark.parametrize("bug", [None, "same token"])
-def test_the_log_is_judged_while_it_is_written(tmp_path: Path, bug: str | None) -> None:
+def test_the_log_is_validated_while_it_is_written(tmp_path: Path, bug: str | None) -> None:
     run(tmp_path / "run.log", 0, bug)
     text = (tmp_path / "run.log").read_text()
     arguments = ["validate", "-", "--follow", "--spec", str(SPEC), "--json", "-"]
