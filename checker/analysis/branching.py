@@ -78,7 +78,7 @@ class Branching:
             return _TEST
         body = self._definition(resolved)
         found = Ways(body.several, body.names - frozenset(resolved.params))
-        for param, arg in zip(resolved.params, args, strict=False):  # none are given where it is passed as an operator
+        for param, arg in zip(resolved.params, args, strict=False):  # an operator reference has no arguments
             if param in body.names:
                 found |= self.ways(arg)
         return found

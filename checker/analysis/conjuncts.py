@@ -1,34 +1,31 @@
-"""How a predicate is taken apart into what is evaluated each on its own."""
+"""Splits predicates into parts that are evaluated, and cached, separately."""
 
 from __future__ import annotations
 
 from collections.abc import Iterator
 
 from ...model.semantics import ir
-from ..interpreted.program import Program
+from .problem import AnalysedProblem
 
 MAX_KEY = 6
-"""The most variables that a cached conjunct may read. A longer key seldom recurs."""
+"""A conjunct that reads more variables than this is not cached, because their combinations rarely recur."""
 MIN_SIZE = 3
-"""A conjunct with fewer IR nodes is faster to evaluate than to look up."""
+"""A conjunct with fewer IR nodes than this is not cached, because evaluating it is cheaper than a look-up."""
 
 
-def conjuncts(program: Program, expr: ir.Expr) -> Iterator[ir.Expr]:
+def conjuncts(program: AnalysedProblem, expr: ir.Expr) -> Iterator[ir.Expr]:
     """Yield the conjuncts of a predicate, looking through definitions without parameters."""
     if isinstance(expr, ir.Junction) and expr.is_and:
         for item in expr.items:
             yield from conjuncts(program, item)
-        return
-    if isinstance(expr, ir.Call) and not expr.args:
-        target = program.resolve(expr.target)
-        if isinstance(target, ir.Definition) and not target.is_recursive and not program.analysis.is_let_bound(target):
-            yield from conjuncts(program, target.body)
-            return
-    yield expr
+    elif isinstance(expr, ir.Call) and (body := entered(program, expr)) is not expr:
+        yield from conjuncts(program, body)
+    else:
+        yield expr
 
 
-def leaves(program: Program, expr: ir.Expr, *, on_steps: bool) -> Iterator[ir.Expr]:
-    """The parts of a predicate that are evaluated, each on its own."""
+def leaves(program: AnalysedProblem, expr: ir.Expr, *, on_steps: bool) -> Iterator[ir.Expr]:
+    """Yield the operands of nested conjunctions and disjunctions. `on_steps` omits UNCHANGED of plain variables."""
     match expr:
         case ir.Junction():
             for part in expr.items:
@@ -41,9 +38,12 @@ def leaves(program: Program, expr: ir.Expr, *, on_steps: bool) -> Iterator[ir.Ex
                 yield expr
 
 
-def entered(program: Program, expr: ir.Expr) -> ir.Expr:
-    """What an expression stands for: the body of the definition that it is the name of; that each element of a tuple is
-    unchanged, where they are more than variables; else the expression."""
+def entered(program: AnalysedProblem, expr: ir.Expr) -> ir.Expr:
+    """Expand an expression by one step, or return it unchanged.
+
+    The name of a definition expands to its body. UNCHANGED of a tuple that has more than variables expands to a
+    conjunction with one UNCHANGED for each element.
+    """
     if isinstance(expr, ir.Call) and not expr.args:
         target = program.resolve(expr.target)
         if isinstance(target, ir.Definition) and not target.is_recursive and not program.analysis.is_let_bound(target):
@@ -55,8 +55,8 @@ def entered(program: Program, expr: ir.Expr) -> ir.Expr:
     return expr
 
 
-def variables_of(program: Program, expr: ir.Expr) -> list[int] | None:
-    """The variables of a tuple of variables, nested or by name, in order; None for any other expression."""
+def variables_of(program: AnalysedProblem, expr: ir.Expr) -> list[int] | None:
+    """Return the indices of a variable or of a tuple of variables, which may be nested or named. Otherwise None."""
     expr = innermost(program, expr)
     if isinstance(expr, ir.VariableRef):
         return [expr.variable.index]
@@ -66,15 +66,15 @@ def variables_of(program: Program, expr: ir.Expr) -> list[int] | None:
     return None if None in parts else list(dict.fromkeys(index for part in parts for index in part or ()))
 
 
-def innermost(program: Program, expr: ir.Expr) -> ir.Expr:
-    """What is left of an expression when the names that it is are followed."""
+def innermost(program: AnalysedProblem, expr: ir.Expr) -> ir.Expr:
+    """Apply `entered` until the expression no longer changes."""
     while (body := entered(program, expr)) is not expr:
         expr = body
     return expr
 
 
-def is_next(program: Program, expr: ir.Expr) -> bool:
-    """Whether an action is the next-state relation itself, of which every step is known to be one."""
-    following = program.problem.next
-    assert following is not None
-    return innermost(program, expr) is innermost(program, following)
+def is_next(program: AnalysedProblem, expr: ir.Expr) -> bool:
+    """Test whether an action is the next-state relation itself, which every step satisfies."""
+    relation = program.problem.next
+    assert relation is not None
+    return innermost(program, expr) is innermost(program, relation)

@@ -1,8 +1,8 @@
-"""Facts about IR nodes that decide how they are emitted: what they read, what they are free in, how large they are."""
+"""Computes the facts about IR nodes that code generation needs: variables read, free names, effects and size."""
 
 from __future__ import annotations
 
-from collections.abc import Iterable, Sequence
+from collections.abc import Callable, Iterable, Sequence
 from typing import Any
 
 from ...model.diagnostics import UnsupportedError
@@ -15,22 +15,26 @@ from ..operators import Effect, effect_of
 
 
 class Facts(Struct, eq=True):
-    """`free`: the locals, and LET definitions, that the node refers to and does not bind. `shared`: the parameterless
-    definitions it refers to directly. `reads`: the variables it reads, primed or not. `following`: those whose next
-    value it reads. `under_prime`: the names that it refers to under a prime, so that their value is not enough; `own`:
-    those under a prime within ENABLED, which has a next state of its own, and those within `\\cdot`. `enabled`: all
-    names within ENABLED. `impure`: what its value depends on beside them, or what evaluating it does. `size`: nodes,
-    with what would be put in place of calls."""
+    """A summary of an expression, including the bodies of the definitions that it calls."""
 
     free: frozenset[object] = frozenset()
+    """The locals and LET definitions that it uses but does not bind."""
     shared: frozenset[ir.Definition] = frozenset()
+    """The top-level definitions without parameters that it uses directly."""
     reads: frozenset[int] = frozenset()
-    following: frozenset[int] = frozenset()
+    """The variables that it reads, primed or not."""
+    primed_reads: frozenset[int] = frozenset()
+    """The variables whose next value it reads."""
     under_prime: frozenset[object] = frozenset()
+    """The names that it uses under a prime, for which their current value is not enough."""
     own: frozenset[object] = frozenset()
+    """The names that are read in another step: those under a prime in ENABLED, and all those in `\\cdot`."""
     impure: Effect = Effect.NONE
+    """The strongest side effect, or dependence on the time of evaluation, among its operators."""
     size: int = 1
+    """The number of IR nodes it would have with all calls inlined."""
     enabled: frozenset[object] = frozenset()
+    """The names that it uses in ENABLED."""
 
     @property
     def state(self) -> bool:
@@ -38,11 +42,11 @@ class Facts(Struct, eq=True):
 
     @property
     def primed(self) -> bool:
-        """Whether it reads the next state, or may: what a name under a prime stands for is not known."""
-        return bool(self.following or self.under_prime)
+        """True if it reads the next state, or may do so through a name under a prime."""
+        return bool(self.primed_reads or self.under_prime)
 
     def primes(self, param: object) -> bool:
-        """Whether a parameter stands under a prime: its expression is wanted then, and not its value."""
+        """Test whether a parameter is used under a prime, so that its argument cannot be passed as a value."""
         return param in self.under_prime or param in self.own
 
 
@@ -50,9 +54,9 @@ _NOTHING = Facts()
 
 
 class Analysis:
-    """Computes and keeps Facts. Overrides of the configuration are followed through `resolve`."""
+    """Computes and caches `Facts`. `resolve` applies the overrides of the configuration."""
 
-    def __init__(self, resolve: object) -> None:
+    def __init__(self, resolve: Callable[[object], object]) -> None:
         self._resolve = resolve
         self._facts: dict[int, Facts] = {}
         self._bodies: dict[ir.Definition, Facts] = {}
@@ -67,18 +71,17 @@ class Analysis:
         found = self._facts.get(id(node))
         if found is None:
             found = self._facts[id(node)] = self._compute(node)
-            self._kept.append(node)  # an id is only good while its object lives
+            self._kept.append(node)  # an id is valid only while its object is alive
         return found
 
     def body(self, definition: ir.Definition) -> Facts:
-        """Facts of a definition's body, without its parameters, unless they stand under a prime; a recursive reference
-        adds nothing to its size."""
+        """Return the facts of a definition's body. Its parameters are not `free`, and recursion adds no `size`."""
         found = self._bodies.get(definition)
         if found is None:
             try:
                 found = self._bodies[definition] = self._complete_body(definition)
             except RecursionError:
-                self._facts.clear()  # of definitions on the way here too little is known
+                self._facts.clear()  # the facts of the enclosing definitions are incomplete
                 self._bodies.clear()
                 self._active.clear()
                 raise UnsupportedError(TOO_DEEP, definition.span) from None
@@ -91,7 +94,7 @@ class Analysis:
         facts, bodies = len(self._facts), len(self._bodies)
         found = self._body(definition)
         while self._active[definition] and _effects(found) != _effects(self._bodies[definition]):
-            # Of definitions that call this one, and that it calls, too little was known.
+            # The facts computed meanwhile assumed too little about this recursive definition. Discard them and repeat.
             for key in list(self._facts)[facts:]:
                 del self._facts[key]
             for other in list(self._bodies)[bodies:]:
@@ -107,7 +110,7 @@ class Analysis:
         return replace(inner, free=free, impure=max(inner.impure, effect_of(definition)))
 
     def is_closed(self, node: ir.Node) -> bool:
-        """Whether the node has one value, whatever the state and the bindings."""
+        """Test whether a node has the same value in every state and context."""
         facts = self.facts(node)
         return not (facts.free or facts.reads or facts.primed or facts.impure)
 
@@ -115,7 +118,7 @@ class Analysis:
         return definition in self._let_bound
 
     def uses(self, name: object) -> int:
-        """How many places refer to a local or to a definition of LET, among the nodes of which facts are known."""
+        """Return the number of references to a local or LET definition in the nodes analysed so far."""
         return len(self._uses.get(name, ()))
 
     def _compute(self, node: ir.Node) -> Facts:
@@ -137,21 +140,21 @@ class Analysis:
                 found = replace(found, impure=effect)
             case ir.ActionSubscript():
                 subscript = self.facts(node.subscript)
-                following, under_prime = found.following | subscript.reads, found.under_prime | subscript.free
-                found = replace(found, following=following, under_prime=under_prime)
+                primed_reads, under_prime = found.primed_reads | subscript.reads, found.under_prime | subscript.free
+                found = replace(found, primed_reads=primed_reads, under_prime=under_prime)
             case ir.Prime() | ir.Unchanged() | ir.Fairness():
-                found = replace(found, following=found.reads, under_prime=found.free | found.under_prime)
+                found = replace(found, primed_reads=found.reads, under_prime=found.free | found.under_prime)
             case ir.Enabled():
                 nothing: frozenset[Any] = frozenset()
                 own = found.own | found.under_prime
-                found = replace(found, following=nothing, under_prime=nothing, own=own, enabled=found.free)
+                found = replace(found, primed_reads=nothing, under_prime=nothing, own=own, enabled=found.free)
             case ir.TemporalOperator() if node.args:
                 found = replace(found, own=found.own | found.free)
             case _:
                 pass
         bound = set(bound_by(node))
         if bound:
-            values = bound - _operator_params(node)  # what an operator is given may not be known here
+            values = bound - _operator_params(node)  # the arguments for these parameters may not be known here
             found = replace(
                 found,
                 free=found.free - bound,
@@ -166,10 +169,10 @@ class Analysis:
         return self._referring(found, target, getattr(node, "args", ()))
 
     def _referring(self, found: Facts, target: object, args: Sequence[ir.Argument]) -> Facts:
-        """The facts of a node that refers to `target`, from those of its arguments."""
+        """Return the facts of a call of `target`, given the combined facts of its arguments."""
         if isinstance(target, ir.Local):
             return replace(found, free=found.free | {target}, size=found.size + 1)
-        resolved = self._resolve(target)  # type: ignore[operator]
+        resolved = self._resolve(target)
         if not isinstance(resolved, ir.Definition):
             return replace(found, size=found.size + 1)
         body = self.body(resolved)
@@ -180,12 +183,12 @@ class Analysis:
             shared |= {resolved}
             if body.impure is Effect.ONCE and not (body.free or body.reads or body.primed):
                 impure = Effect.NONE
-        following, under_prime, own = found.following | body.following, body.under_prime, body.own
+        primed_reads, under_prime, own = found.primed_reads | body.primed_reads, body.under_prime, body.own
         enabled = body.enabled
-        for param, arg in zip(resolved.params, args, strict=False):  # none are given where it is passed as an operator
+        for param, arg in zip(resolved.params, args, strict=False):  # an operator reference has no arguments
             if param in under_prime:
                 given = self.facts(arg)
-                following, under_prime = following | given.reads, (under_prime - {param}) | given.free
+                primed_reads, under_prime = primed_reads | given.reads, (under_prime - {param}) | given.free
             if param in own:
                 own = (own - {param}) | self.facts(arg).free
             if param in enabled:
@@ -194,7 +197,7 @@ class Analysis:
             free,
             shared,
             found.reads | body.reads,
-            following,
+            primed_reads,
             found.under_prime | under_prime,
             found.own | own,
             max(found.impure, impure),
@@ -205,7 +208,7 @@ class Analysis:
     # --- strictness ---------------------------------------------------------------------------------------------------
 
     def is_strict_in_parameter(self, definition: ir.Definition, index: int) -> bool:
-        """Whether every evaluation of the body that gives a value evaluates that parameter."""
+        """Test whether every successful evaluation of a definition's body evaluates a parameter."""
         key = (definition, index)
         found = self._strict.get(key)
         if found is None:
@@ -214,7 +217,7 @@ class Analysis:
         return found
 
     def is_strict(self, node: ir.Node, local: object) -> bool:
-        """Whether every evaluation of `node` that gives a value evaluates `local`."""
+        """Test whether every successful evaluation of `node` evaluates `local`."""
         if local not in self.facts(node).free:
             return False
         match node:
@@ -253,7 +256,7 @@ class Analysis:
     def _is_call_strict(self, node: ir.Call, local: object) -> bool:
         if node.target is local:
             return True
-        target = node.target if isinstance(node.target, ir.Local) else self._resolve(node.target)  # type: ignore[operator]
+        target = node.target if isinstance(node.target, ir.Local) else self._resolve(node.target)
         if not isinstance(target, ir.Definition):
             return False
         return any(
@@ -266,14 +269,14 @@ class Analysis:
 
 
 def _effects(facts: Facts) -> Facts:
-    """What a recursive reference adds to the facts of an expression."""
+    """Return the facts that a recursive call contributes to its caller."""
     return replace(facts, free=frozenset(), shared=frozenset(), size=1)
 
 
 def _combined(parts: Iterable[Facts]) -> Facts:
-    """The facts of a node that adds nothing to those of its children."""
+    """Return the facts of a node that adds nothing to those of its children."""
     nothing: frozenset[Any] = frozenset()
-    free = shared = reads = following = under_prime = own = enabled = nothing
+    free = shared = reads = primed_reads = under_prime = own = enabled = nothing
     impure, size = Effect.NONE, 1
     for part in parts:
         size += part.size
@@ -283,13 +286,13 @@ def _combined(parts: Iterable[Facts]) -> Facts:
             shared |= part.shared
         if part.reads:
             reads |= part.reads
-        if part.following or part.under_prime or part.own or part.enabled or part.impure:
-            following |= part.following
+        if part.primed_reads or part.under_prime or part.own or part.enabled or part.impure:
+            primed_reads |= part.primed_reads
             under_prime |= part.under_prime
             own |= part.own
             enabled |= part.enabled
             impure = max(impure, part.impure)
-    return Facts(free, shared, reads, following, under_prime, own, impure, size, enabled)
+    return Facts(free, shared, reads, primed_reads, under_prime, own, impure, size, enabled)
 
 
 def _target(node: ir.Node) -> object:
@@ -299,7 +302,7 @@ def _target(node: ir.Node) -> object:
 
 
 def _operator_params(node: ir.Node) -> set[object]:
-    """The parameters among what a node binds."""
+    """Return the parameters of a LAMBDA, or of the operators that a LET defines."""
     match node:
         case ir.Lambda():
             return set(node.params)

@@ -6,11 +6,11 @@ from collections.abc import Iterator
 
 from ...model.problem import Problem
 from ...model.semantics import ir
-from ..interpreted.program import Program
+from .problem import AnalysedProblem
 
 
-def nodes_of(program: Program, *roots: ir.Node) -> Iterator[ir.Node | ir.Definition]:
-    """The nodes of some expressions and of the definitions they refer to, and these definitions."""
+def nodes_of(program: AnalysedProblem, *roots: ir.Node) -> Iterator[ir.Node | ir.Definition]:
+    """Yield the nodes of `roots` and, transitively, the definitions that they use and the nodes of those."""
     seen: set[ir.Definition] = set()
     stack: list[ir.Node] = [*roots]
     while stack:

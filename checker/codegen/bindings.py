@@ -10,20 +10,19 @@ from __future__ import annotations
 from abc import ABC, abstractmethod
 from collections.abc import Callable, Iterator, Sequence
 from contextlib import contextmanager
-from typing import TYPE_CHECKING, Any, Generic, NamedTuple, Protocol, TypeVar
+from typing import Any, Generic, NamedTuple, Protocol, TypeVar
 
 from ...model.diagnostics import UnsupportedError
 from ...model.semantics import ir
 from ...model.structs import Struct
+from ...model.values import sets
 from ...model.values.core import Value
-from ..analysis.facts import Analysis
+from ..analysis.facts import Analysis, Facts
+from ..analysis.problem import AnalysedProblem
 from ..analysis.strings import Traits
 from ..operators import Trait, has_trait, native_of
 from .optimisations import Optimisations
 from .tree import Expr, Name, Role, StateWord, has_role, with_role
-
-if TYPE_CHECKING:
-    from ..interpreted.program import Program
 
 LOCAL_FUNCTION = "recursive"
 """The prefix of the names of the functions generated for recursive LET operators."""
@@ -157,7 +156,7 @@ class Binder(ABC, Generic[T]):
     FUNCTION_TYPE = ""
     OPERATOR_TYPE = ""
 
-    program: Program
+    program: AnalysedProblem
     analysis: Analysis
     optimisations: Optimisations
     writer: Any
@@ -174,7 +173,7 @@ class Binder(ABC, Generic[T]):
         """Return a number that no generated name uses yet."""
 
     @abstractmethod
-    def name(self, hint: str = "w", type: str = "", role: Role = Role.VALUE) -> Name:
+    def name(self, hint: str = "w", type: str = "", role: Role = Role.VALUE, *, is_mutable: bool = False) -> Name:
         """Return an unused name that starts with `hint`."""
 
     @abstractmethod
@@ -298,7 +297,7 @@ class Binder(ABC, Generic[T]):
 
     def _reads_missing(self, node: ir.Node, within: Context) -> bool:
         facts = self.analysis.facts(node)
-        primed_reads = facts.reads if within.primed or self.is_init else facts.following
+        primed_reads = facts.reads if within.primed or self.is_init else facts.primed_reads
         if isinstance(self.next_state, dict) and not primed_reads <= self.next_state.keys():
             return True
         return isinstance(self.current_state, dict) and not facts.reads <= self.current_state.keys()
@@ -528,19 +527,23 @@ class Binder(ABC, Generic[T]):
             return False
         return module.definitions.get(definition.name) is definition and self.analysis.is_closed(node)
 
+    def is_small(self, body: Facts) -> bool:
+        """Test whether the body of a definition is inlined because of its size."""
+        return body.size <= INLINE_SIZE and self.optimisations.inlining
+
     def _is_inlined(self, definition: ir.Definition, args: Sequence[ir.Node], context: Context) -> bool:
         facts = self.analysis.body(definition)
         is_by_name = facts.primed or any(param.arity or facts.primes(param) for param in definition.params)
-        if is_by_name or facts.size <= INLINE_SIZE:
+        if is_by_name or self.is_small(facts):
             return True
-        # A function gets its arguments evaluated in advance, and TLC creates their strings at their first use.
+        # A function's arguments are evaluated in advance, but TLC creates their strings only at their first use.
         return any(Traits.CREATION in self.program.strings.traits(part) for part, _ in self._parts(args, context))
 
     def is_lazy_set(self, node: ir.Expr, context: Context) -> bool:
         """Test whether TLC represents a set lazily, and so also filters it lazily (SetPredValue.java)."""
         constant = self.constant_value(node)
         if constant is not None:
-            return self.program.is_lazy_value(constant)
+            return isinstance(constant, sets.LazySet) and not sets.is_reducible(constant)
         match node:
             case ir.LocalRef():
                 binding = context.env.get(node.local)
@@ -558,11 +561,38 @@ class Binder(ABC, Generic[T]):
             case _:
                 return isinstance(node, (ir.RecordSet, ir.Times))
 
+    def may_be_infinite(self, node: ir.Expr, context: Context) -> bool:
+        """Test whether a set may be infinite, judging by its expression. An evaluated parameter always may be."""
+        constant = self.constant_value(node)
+        if constant is not None:
+            return self.program.is_infinite(constant)
+        match node:
+            case ir.LocalRef():
+                binding = context.env.get(node.local)
+                return not isinstance(binding, Deferred) or self.may_be_infinite(binding.expr, binding.context)
+            case ir.Call():
+                binding = context.env.get(node.target)
+                if isinstance(binding, Deferred):
+                    return self.may_be_infinite(binding.expr, binding.context)
+                entered = self.entered(node, context)
+                return entered is None or self.may_be_infinite(*entered)
+            case ir.Builtin():
+                operands = () if node.operator.name == ".." else node.args
+                return any(isinstance(arg, ir.Expr) and self.may_be_infinite(arg, context) for arg in operands)
+            case ir.SetFilter():
+                return self.may_be_infinite(node.bound.set, context)
+            case ir.FunctionApplication():
+                return self.may_be_infinite(node.function, context)
+            case ir.Prime():
+                return self.may_be_infinite(node.expr, context)
+            case _:
+                return not isinstance(node, (ir.VariableRef, ir.SetEnumeration, ir.SetMap))
+
     def is_certain_set(self, node: ir.Expr, context: Context) -> bool:
         """Test whether evaluating a set is cheap and cannot fail: a constant, or a lazy set of names and constants."""
         constant = self.constant_value(node)
         if constant is not None:
-            return self.program.is_set(constant)
+            return sets.is_set(constant)
         match node:
             case ir.Builtin() if has_trait(node, Trait.LAZY):
                 parts = node.args

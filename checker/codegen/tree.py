@@ -15,7 +15,7 @@ from typing import Any, TypeGuard
 
 
 class Role(Enum):
-    """What a name holds."""
+    """The kind of thing that a name holds."""
 
     VALUE = "value"
     NEXT = "next"

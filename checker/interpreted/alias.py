@@ -7,15 +7,12 @@ shown unchanged. If the evaluation fails, the state gets an extra variable with 
 
 from __future__ import annotations
 
-from collections.abc import Callable
 from itertools import pairwise
 
 from ...model.diagnostics import SpecError
 from ...model.semantics import ir
 from ...model.structs import replace
 from ...model.values import is_function
-from ...model.values.core import Value
-from ..codegen.bindings import Context
 from ..result import Counterexample, Step
 from .failures import checked_program, reproduced
 from .program import Program, State
@@ -30,7 +27,7 @@ class Alias:
     def __init__(self, program: Program, expr: ir.Expr) -> None:
         self.program = program
         self.expr = expr
-        self._value = _compile(program, expr)
+        self._value = program.compile_value(expr, action=True)
 
     def shown(self, counterexample: Counterexample) -> Counterexample:
         """Return the counterexample with the alias applied to each state."""
@@ -57,14 +54,6 @@ class Alias:
 
     def _explained(self, failure: Exception, state: State, successor: State) -> SpecError:
         checked = checked_program(self.program)
-        return reproduced(failure, self.program, checked, lambda: _compile(checked, self.expr)(state, successor))
-
-
-def _compile(program: Program, expr: ir.Expr) -> Callable[[State, State], Value]:
-    """Compile `expr` to a function of the current and the next state."""
-    emitter = program.emitter("s", "t")
-    name = program.fresh("V").replace("_", "")
-    emitter.writer.span = expr.span
-    with emitter.writer.function(name, "s, t"):
-        emitter.writer.write(f"return {emitter.value(expr, Context({})).text}")
-    return program.install(emitter, name)
+        return reproduced(
+            failure, self.program, checked, lambda: checked.compile_value(self.expr, action=True)(state, successor)
+        )

@@ -1,11 +1,11 @@
-r"""Which guards of an action hold it up, and in how many states one alone does.
+r"""Counts how often each guard of an action is FALSE, and in how many states it is the only one that blocks it.
 
-A search evaluates the conjuncts of an action from the left and no further than the first that is FALSE, so it cannot
-tell whether the others would have let the action pass. Here each guard is evaluated on its own, in every state found
-and for every choice of the bound variables around it. Guards are the conjuncts that speak of the current state alone,
-and the sets that an `\E` chooses from. The arms of a disjunction that determines next values are ways of their own; the
-condition of an IF decides the way and is no guard. A guard without a value, which a FALSE one before it would have kept
-from being evaluated, is neither TRUE nor FALSE.
+A search evaluates conjuncts from the left and stops at the first FALSE one, so it cannot tell if the others would have
+passed. Here each guard is evaluated independently, in every state and for every choice of the enclosing bound
+variables. Guards are the conjuncts that read only the current state, and the sets from which an `\E` chooses.
+
+Each arm of a disjunction that assigns next values is a separate path. The condition of an IF selects a path and is not
+a guard. A guard that fails to evaluate, because an earlier FALSE guard normally protects it, is neither TRUE nor FALSE.
 """
 
 from __future__ import annotations
@@ -14,23 +14,25 @@ from collections import Counter
 from collections.abc import Callable, Iterable, Sequence
 
 from ...model.semantics import ir
-from ..codegen.bindings import Context, Deferred
+from ..codegen.bindings import CURRENT, Context, Deferred
+from ..codegen.tree import Expr, Name, call, prim
 from ..operators import native_of
 from ..result import Guard
 from .generate.expressions import Emitter
+from .generate.operands import FALSE, TRUE, tuple_of
 from .program import Program, State
 from .runtime import EVALUATION_FAILURES
 
 Outcome = bool | None
-Passed = tuple[tuple[str, str], ...]
-"""The guards on the way to a place: the key of each and the Python text of its outcome."""
+Passed = tuple[tuple[str, Expr], ...]
+"""The guards on a path so far: the key of each, and the expression of its outcome."""
 Items = list[tuple[ir.Expr, Context]]
 
 
 def guards(program: Program, action: str, states: Iterable[State]) -> tuple[Guard, ...]:
-    """The guards of the action of Next of that name (empty: its unnamed disjuncts), in order of their places."""
+    """Return the counts for the guards of an action of Next, in source order. "" names the unnamed disjuncts."""
     tally = _Tally()
-    examine = _Ways(program, action, tally).function()
+    examine = _Paths(program, action, tally).function()
     for state in states:
         examine(state)
         tally.end_state()
@@ -38,11 +40,11 @@ def guards(program: Program, action: str, states: Iterable[State]) -> tuple[Guar
 
 
 class _Tally:
-    """Counts what is told: the outcomes of the guards on one way through an action, for one choice of variables."""
+    """Adds up the outcomes of guards, which the generated code reports once for each path and choice of variables."""
 
     def __init__(self) -> None:
         self.nodes: dict[str, ir.Expr] = {}
-        """By its place, each guard."""
+        """The guards, keyed by their spans."""
         self._true: Counter[str] = Counter()
         self._false: Counter[str] = Counter()
         self._alone: Counter[str] = Counter()
@@ -53,7 +55,7 @@ class _Tally:
         self.nodes.setdefault(key, node)
         return key
 
-    def tell(self, keys: Sequence[str], outcomes: Sequence[Outcome]) -> None:
+    def report(self, keys: Sequence[str], outcomes: Sequence[Outcome]) -> None:
         refusing: list[str] = []
         for key, outcome in zip(keys, outcomes, strict=True):
             if outcome:
@@ -75,35 +77,37 @@ class _Tally:
         return tuple(sorted(found, key=lambda guard: (guard.span.source.name, guard.span.line, guard.span.column)))
 
 
-class _Ways:
+class _Paths:
     """Writes the function that evaluates the guards of an action in a state."""
 
     def __init__(self, program: Program, action: str, tally: _Tally) -> None:
         self.program = program
         self.action = action
         self.tally = tally
-        self.emitter: Emitter = program.emitter("s", None)
+        self.emitter: Emitter = program.emitter(CURRENT, None)
         self.writer = self.emitter.writer
         self.outcome = program.name_of(_outcome)
-        self.told = program.name_of(tally.tell)
+        self.report_name = program.name_of(tally.report)
 
     def function(self) -> Callable[[State], None]:
         node = self.program.problem.next
         assert node is not None
-        name = self.program.fresh("W").replace("_", "")
+        name = self.program.function_name("W")
         self.writer.span = node.span
-        with self.writer.function(name, "s"):
+        with self.writer.function(name, CURRENT):
             self.splitting(node, Context({}), "", ())
         return self.program.install(self.emitter, name)
 
-    # --- to the action ------------------------------------------------------------------------------------------------
+    # --- above the action ---------------------------------------------------------------------------------------------
 
     def splitting(self, node: ir.Expr, context: Context, name: str, passed: Passed) -> bool:
-        """Write the ways through `node`, reached under the action `name`, if it is or holds the one looked for."""
+        """Write the paths through `node`, a part of the action `name`. Return True if it has the wanted action."""
         match node:
             case ir.Junction() if not node.is_and:
-                ways = [self.way(lambda item=item: self.splitting(item, context, name, passed)) for item in node.items]
-                return any(ways)
+                paths = [
+                    self.path(lambda item=item: self.splitting(item, context, name, passed)) for item in node.items
+                ]
+                return any(paths)
             case ir.Quantifier() if not node.is_forall:
                 return self.choice(node, context, passed, lambda inner: self.splitting(node.body, inner, name, passed))
             case ir.Let():
@@ -119,14 +123,14 @@ class _Ways:
         self.conjuncts([(node, context)], passed)
         return True
 
-    def way(self, emit: Callable[[], bool]) -> bool:
-        """Write what `emit` does, if it comes to the action, as a function of its own: it may fail for itself alone."""
-        name = self.emitter.fresh("w")
-        with self.writer.capture() as lines, self.writer.function(name, ""):
+    def path(self, emit: Callable[[], bool]) -> bool:
+        """Write a path as a function, so that an error ends only that path. Drop it if `emit` returns False."""
+        name = self.emitter.name("w")
+        with self.writer.capture() as statements, self.writer.function(name):
             found = emit()
         if found:
-            self.writer.replay(lines)
-            self.writer.write(f"{self.outcome}({name})")
+            self.writer.replay(statements)
+            self.writer.do(call(self.outcome, name))
         return found
 
     def choice(
@@ -136,29 +140,28 @@ class _Ways:
         passed: Passed,
         then: Callable[[Context], bool],
     ) -> bool:
-        r"""Write an `\E`: its body for each choice, or that there is none."""
+        r"""Write an `\E`: its body for each choice, and a FALSE outcome if its sets are empty."""
 
         def emit() -> bool:
-            key, chosen = self.tally.add(node), self.emitter.fresh("n")
-            self.writer.write(f"{chosen} = False")
+            key, chosen = self.tally.add(node), self.writer.let(self.emitter.name("n"), FALSE)
             with self.emitter.loops(node.bounds, context, [node.body]) as inner:
-                self.writer.write(f"{chosen} = True")
+                self.writer.set(chosen, TRUE)
                 found = then(inner)
-            with self.writer.block(f"if {chosen}:"):
-                self.tell([(key, "True")])
-            with self.writer.block("else:"):
-                self.tell([*passed, (key, "False")])
+            with self.writer.if_(chosen):
+                self.report([(key, TRUE)])
+            with self.writer.else_():
+                self.report([*passed, (key, FALSE)])
             return found
 
         known = set(self.tally.nodes)
-        found = self.way(emit)
+        found = self.path(emit)
         if not found:
             for key in set(self.tally.nodes) - known:
                 del self.tally.nodes[key]
         return found
 
     def entered(self, node: ir.Call | ir.LocalRef, context: Context) -> tuple[ir.Expr, Context, str] | None:
-        """What a name stands for where that is to be walked, its context, and its name as an action."""
+        """Return the body that a name stands for, its context and its action name, or None if it is not walked."""
         binding = context.env.get(node.local if isinstance(node, ir.LocalRef) else node.target)
         if isinstance(binding, Deferred):
             return binding.expr, binding.context, ""
@@ -176,16 +179,16 @@ class _Ways:
     # --- within the action --------------------------------------------------------------------------------------------
 
     def conjuncts(self, items: Items, passed: Passed) -> None:
-        """Write the ways through a conjunction."""
+        """Write the paths through a conjunction."""
         if not items:
-            self.tell(passed)
+            self.report(passed)
             return
         (node, context), rest = items[0], items[1:]
         if isinstance(node, ir.Junction) and node.is_and:
             self.conjuncts([*((item, context) for item in node.items), *rest], passed)
         elif isinstance(node, ir.Let):
             self.conjuncts([(node.body, self.emitter.bind_let(node, context)), *rest], passed)
-        elif not self.speaks_of_next(node, context):
+        elif not self.reads_next(node, context):
             self.guard(node, context, rest, passed)
         else:
             self.effect(node, context, rest, passed)
@@ -198,17 +201,16 @@ class _Ways:
         passed: Passed,
     ) -> None:
         if self.emitter.analysis.facts(node).impure:
-            self.conjuncts(rest, passed)  # it may say one thing in a search and another here
+            self.conjuncts(rest, passed)  # its value here may differ from that in the search
             return
         self.conjuncts(rest, (*passed, (self.tally.add(node), self.truth(node, context))))
 
-    def truth(self, node: ir.Expr, context: Context) -> str:
-        """The Python name of the outcome of a test."""
-        test, name = self.emitter.fresh("g"), self.emitter.fresh("q")
-        with self.writer.function(test, ""):
-            self.writer.write(f"return bool({self.emitter.test(node, context)})")
-        self.writer.write(f"{name} = {self.outcome}({test})")
-        return name
+    def truth(self, node: ir.Expr, context: Context) -> Name:
+        """Write the evaluation of a test, and return the name of its `Outcome`."""
+        test, name = self.emitter.name("g"), self.emitter.name("q")
+        with self.writer.function(test):
+            self.writer.return_(call("bool", self.emitter.test(node, context)))
+        return self.writer.let(name, call(self.outcome, test))
 
     def effect(
         self,
@@ -217,7 +219,7 @@ class _Ways:
         rest: Items,
         passed: Passed,
     ) -> None:
-        """A conjunct that determines next values: the guards within it, and those after it."""
+        """Write the guards inside a conjunct that assigns next values, and those after it."""
 
         def on(expr: ir.Expr, within: Context) -> bool:
             self.conjuncts([(expr, within), *rest], passed)
@@ -226,22 +228,22 @@ class _Ways:
         match node:
             case ir.Junction():
                 for item in node.items:
-                    self.way(lambda item=item: on(item, context))
+                    self.path(lambda item=item: on(item, context))
             case ir.Quantifier() if not node.is_forall:
                 self.choice(node, context, passed, lambda inner: on(node.body, inner))
-            case ir.If() if not self.speaks_of_next(node.condition, context):
+            case ir.If() if not self.reads_next(node.condition, context):
                 name = self.truth(node.condition, context)
-                with self.writer.block(f"if {name}:"):
+                with self.writer.if_(name):
                     on(node.then, context)
-                with self.writer.block(f"elif {name} is not None:"):
+                with self.writer.elif_(prim("{} is not None", name)):
                     on(node.otherwise, context)
             case ir.Call() | ir.LocalRef() if (entered := self.entered(node, context)) is not None:
                 on(*entered[:2])
             case _:
                 self.conjuncts(rest, passed)
 
-    def speaks_of_next(self, node: ir.Expr, context: Context) -> bool:
-        """Whether the value of an expression depends on next values, through parameters and LET definitions too."""
+    def reads_next(self, node: ir.Expr, context: Context) -> bool:
+        """Test whether an expression reads next values, directly or through parameters and LET definitions."""
         pending: list[tuple[ir.Expr, Context]] = [(node, context)]
         seen: set[int] = set()
         while pending:
@@ -256,14 +258,14 @@ class _Ways:
                     pending.append((binding.expr, binding.context))
         return False
 
-    def tell(self, outcomes: Sequence[tuple[str, str]]) -> None:
+    def report(self, outcomes: Sequence[tuple[str, Expr]]) -> None:
         if outcomes:
             keys = self.program.name_of(tuple(key for key, _ in outcomes))
-            self.writer.write(f"{self.told}({keys}, ({''.join(f'{text}, ' for _, text in outcomes)}))")
+            self.writer.do(call(self.report_name, keys, tuple_of(outcome for _, outcome in outcomes)))
 
 
 def _outcome(test: Callable[[], Outcome]) -> Outcome:
-    """What a test says; None where it has no value."""
+    """Run a test, and return None if its evaluation fails."""
     try:
         return test()
     except EVALUATION_FAILURES:

@@ -1,4 +1,4 @@
-"""Closures of generated code that outlive the loop iteration in which they are made.
+"""Copies the closures of generated code that outlive the loop iteration which creates them.
 
 A Python closure shares its variables with the enclosing function, and so sees their last values. A lazy set or function
 must keep the values that they had when it was made.

@@ -1,8 +1,8 @@
-"""Invariants, constraints and action properties compiled to be evaluated as seldom as possible.
+"""Compiles invariants, constraints and action properties so that they are evaluated as rarely as possible.
 
-Each is split into its conjuncts. Components of states are interned (`interning`), so the value of a conjunct is a
-function of the identities of the few variables it reads; it is evaluated once for each combination of them. The
-invariants of a state outside the model, or of a step that changes nothing they speak of, cost a look-up each.
+Each predicate is split into its conjuncts. The components of states are interned (see `interning`), so the value of a
+conjunct depends only on the identities of the variables that it reads, and is cached under them. A conjunct whose
+variables a step leaves unchanged then costs one look-up.
 """
 
 from __future__ import annotations
@@ -13,19 +13,24 @@ from ...model.problem import NamedExpr
 from ...model.semantics import ir
 from ...model.structs import Struct
 from ..analysis.conjuncts import MAX_KEY, MIN_SIZE, conjuncts
+from ..codegen.bindings import CURRENT
+from ..codegen.tree import Const, Expr, Name, Return, Set, StateWord, call, join, prim
+from .generate.operands import FALSE, NEXT, TRUE
 from .generate.writer import Writer
-from .program import Program, State
+from .program import Program, State, state_parameters
 
 MEMO_LIMIT = 1_000_000
-"""Combinations remembered for a conjunct before they are forgotten."""
+"""The cache of a conjunct is cleared when it has this many entries."""
+KEY, RESULT = Name("k"), Name("r")
+IN_STEP = prim("registers.in_step")
 
 StateTest = Callable[[State], int]
-"""The index of the first predicate that is FALSE, or -1."""
+"""Returns the index of the first predicate that is FALSE, or -1."""
 StepTest = Callable[[State, State], int]
 
 
 class Predicates(Struct, frozen=False):
-    """Tests by kind, each over all predicates of the kind, in order."""
+    """One function for each kind of predicate, which tests all predicates of that kind in order."""
 
     invariants: StateTest
     initial: StateTest
@@ -35,7 +40,7 @@ class Predicates(Struct, frozen=False):
 
 
 def compile_predicates(program: Program, dropped: Collection[NamedExpr] = ()) -> Predicates:
-    """All predicates of the problem but those `dropped`."""
+    """Compile all predicates of the problem except `dropped`."""
 
     def compiled(predicates: Sequence[NamedExpr], *, action: bool = False) -> Callable[..., int]:
         kept = [(index, item) for index, item in enumerate(predicates) if not any(item is other for other in dropped)]
@@ -52,7 +57,7 @@ def compile_predicates(program: Program, dropped: Collection[NamedExpr] = ()) ->
 
 
 class Memo(dict[object, bool]):
-    """What a conjunct was for a combination of component identities."""
+    """The cached values of a conjunct, keyed by the identities of the components that it reads."""
 
     def remember(self, key: object, value: bool) -> bool:
         if len(self) >= MEMO_LIMIT:
@@ -62,52 +67,50 @@ class Memo(dict[object, bool]):
 
 
 def _compile(program: Program, predicates: Sequence[tuple[int, NamedExpr]], *, action: bool) -> Callable[..., int]:
-    """One function that evaluates the conjuncts of all predicates in order; it returns the index given with one."""
-    emitter = program.emitter("s", "t" if action else None)
-    name = program.fresh("Q").replace("_", "")
-    arguments = "s, t" if action else "s"
+    """Compile a function that tests indexed predicates in order, and returns the index of the first that fails."""
+    emitter = program.emitter(CURRENT, NEXT if action else None)
+    name = program.function_name("Q")
     writer = emitter.writer
-    with writer.function(name, arguments):
+    with writer.function(name, *state_parameters(action=action)):
         for index, predicate in predicates:
             for conjunct in conjuncts(program, predicate.expr):
-                _write_conjunct(program, writer, conjunct, arguments, index)
-        writer.write("return -1")
+                writer.when(_failure(program, writer, conjunct, action=action), Return(Const(index)))
+        writer.return_(Const(-1))
     return program.install(emitter, name)
 
 
-def _write_conjunct(program: Program, writer: Writer, conjunct: ir.Expr, arguments: str, index: int) -> None:
-    action = "t" in arguments
-    test = program.name_of(program.compile_test(conjunct, action=action))
-    # [A]_v holds where A does; A alone reads few variables where v is often all of them.
+def _failure(program: Program, writer: Writer, conjunct: ir.Expr, *, action: bool) -> Expr:
+    """Write the evaluation or look-up of a conjunct, and return the condition that it is FALSE."""
+    states = state_parameters(action=action)
+    test = call(program.name_of(program.compile_test(conjunct, action=action)), *states)
+    # [A]_v holds if A does. Only A is cached, because it reads few variables while v often has all of them.
     square = conjunct if isinstance(conjunct, ir.ActionSubscript) and not conjunct.is_angle else None
-    remembered = conjunct if square is None else square.action
-    key = _key(program, remembered, action=action)
+    cached = conjunct if square is None else square.action
+    key = _key(program, cached, states)
     if key is None:
-        if action and program.analysis.facts(conjunct).impure:
-            # What an operator such as TLCGet says is then about the first state of the step.
-            writer.write("registers.in_step = True")
-            writer.write(f"r = {test}({arguments})")
-            writer.write("registers.in_step = False")
-            writer.write(f"if not r: return {index}")
-        else:
-            writer.write(f"if not {test}({arguments}): return {index}")
-        return
+        if not (action and program.analysis.facts(conjunct).impure):
+            return prim("not {}", test)
+        writer.set(IN_STEP, TRUE)  # operators such as TLCGet then describe the first state of the step
+        writer.let(RESULT, test)
+        writer.set(IN_STEP, FALSE)
+        return prim("not {}", RESULT)
     memo = program.name_of(Memo())
-    known = test if square is None else program.name_of(program.compile_test(remembered, action=action))
-    writer.write(f"k = {key}")
-    writer.write(f"r = {memo}.get(k)")
-    writer.write(f"if r is None: r = {memo}.remember(k, {known}({arguments}))")
-    failed = "not r" if square is None else f"not r and not {test}({arguments})"
-    writer.write(f"if {failed}: return {index}")
+    value = test if square is None else call(program.name_of(program.compile_test(cached, action=action)), *states)
+    writer.let(KEY, key)
+    writer.let(RESULT, prim("{}.get({})", memo, KEY))
+    writer.when(prim("{} is None", RESULT), Set(RESULT, prim("{}.remember({}, {})", memo, KEY, value)))
+    return prim("not {}", RESULT) if square is None else prim("not {} and not {}", RESULT, test)
 
 
-def _key(program: Program, conjunct: ir.Expr, *, action: bool) -> str | None:
-    """Python text of what the value of a conjunct depends on; None where it is not worth remembering."""
+def _key(program: Program, conjunct: ir.Expr, states: Sequence[Name]) -> Expr | None:
+    """Return the cache key of a conjunct, or None if the conjunct is not cached."""
+    if not program.optimisations.invariant_cache:
+        return None
     if program.coverage is not None and program.coverage.everything:
-        return None  # each evaluation counts
+        return None  # coverage counts every evaluation
     facts = program.analysis.facts(conjunct)
     reads = sorted(facts.reads)
     if facts.impure or not reads or len(reads) > MAX_KEY or facts.size < MIN_SIZE:
         return None
-    identities = [f"id({state}[{index}])" for state in ("s", "t")[: 1 + action] for index in reads]
-    return identities[0] if len(identities) == 1 else f"({', '.join(identities)})"
+    identities = [call("id", StateWord(state, index)) for state in states for index in reads]
+    return identities[0] if len(identities) == 1 else prim("({})", join(", ", identities))

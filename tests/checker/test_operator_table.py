@@ -13,7 +13,7 @@ from comitia.checker.interpreted import (
     runtime,
 )
 from comitia.checker.interpreted.generate import builtins
-from comitia.checker.interpreted.generate.expressions import _VALUES as PYTHON_NODES
+from comitia.checker.interpreted.generate.nodes import VALUES as PYTHON_NODES
 from comitia.checker.interpreted.library import Registers, function_of
 from comitia.checker.operators import INLINE, ROWS
 from comitia.model.files import read_source

@@ -7,7 +7,6 @@ from collections.abc import Sequence
 from ....model.semantics import ir
 from ...codegen.bindings import Binding, Context
 from ...codegen.tree import Const, Expr, Name, Prim, Role, StateWord, call, prim
-from ...interpreted.generate.membership import may_be_infinite
 from ..optimise.expression_layouts import known_value, layout_of
 from ..optimise.layouts import Array, Enumeration
 from .cpp import CURRENT_STATE, Cpp, atom
@@ -21,7 +20,7 @@ from .sets import value_array
 @emits_value(ir.FunctionConstructor)
 def function_constructor(emitter: Emitter, node: ir.FunctionConstructor, context: Context) -> Cpp:
     sets = [bound.set for bound in node.bounds for _ in (bound.locals if not bound.is_tuple else (0,))]
-    if node.this is not None or any(may_be_infinite(emitter, item, context) for item in sets):
+    if node.this is not None or any(emitter.may_be_infinite(item, context) for item in sets):
         return _lazy_function(emitter, node, sets, context)
     writer, domain = emitter.writer, _domain(emitter, sets, context)
     builder, index, key = emitter.name("f", "FunctionBuilder"), emitter.name("i", "u32"), emitter.name("k")

@@ -1,28 +1,30 @@
-"""Init and Next → Python functions that produce states: the walk of `interpreted.walk`, written in Python.
+"""Translates Init and Next to Python functions that produce states. `codegen.walk` decides their structure.
 
-A path that more text follows is a loop of one round, which `continue` leaves.
+A path that more code follows becomes a loop with one iteration, so that `continue` abandons it.
 """
 
 from __future__ import annotations
 
-import re
 from collections.abc import Callable, Iterator, Sequence
-from contextlib import contextmanager
+from contextlib import AbstractContextManager, contextmanager
 
 from ....model.semantics import ir
-from ...codegen.bindings import CURRENT, Binding, Context, Evaluated
+from ...codegen.bindings import Binding, Context, Evaluated
 from ...codegen.coverage import Coverage
-from ...codegen.paths import Continuation, Entry, Instances
-from ...codegen.tree import Const, Expr, NextValue, StateWord
+from ...codegen.paths import Entry, Instances
+from ...codegen.tree import Expr, Name, NextValue, Return, call, prim
 from ...codegen.walk import LoopBody, Walk
 from . import builtins, membership
-from .expressions import MAX_LOOPS, Emitter
-from .field_prefilter import chosen_from
-from .writer import Py
+from .expressions import MAX_LOOPS, Emitter, Exit
+from .field_prefilter import filtered_bound
+from .operands import FALSE, FOUND, TRUE, Py, literal, tuple_of
+
+UNUSED = Name("_")
+ONCE = prim("ONCE")
 
 
 class PythonWalk(Walk):
-    """Writes Python."""
+    """Writes the walk of an action in Python."""
 
     emitter: Emitter
 
@@ -30,34 +32,36 @@ class PythonWalk(Walk):
     def coverage(self) -> Coverage | None:
         return self.emitter.program.coverage
 
-    def statement(self, text: str) -> None:
-        self.emitter.writer.write(str(text))
+    def statement(self, effect: Expr) -> None:
+        self.emitter.writer.do(effect)
 
-    def call(self, text: str) -> None:
-        self.emitter.writer.write(f"if {text}: return True" if self.is_test else str(text))
+    def call(self, invocation: Expr) -> None:
+        if self.is_test:
+            self.emitter.writer.when(invocation, Return(TRUE))
+        else:
+            self.statement(invocation)
 
     def succeed(self) -> None:
-        self.emitter.writer.write("return True")
+        self.emitter.writer.return_(TRUE)
 
     def leave(self) -> None:
-        self.emitter.writer.write("return False" if self.is_test else "return")
+        self.emitter.writer.return_(FALSE if self.is_test else None)
 
-    def fail(self) -> list[str]:
-        if self.emitter.writer.loops:
-            return ["continue"]
-        return ["return False" if self.is_test else "return"]
+    def fail(self) -> Exit:
+        writer = self.emitter.writer
+        return writer.continue_ if writer.loops else self.leave
 
     def failing(self, node: ir.Expr, context: Context) -> None:
         self.emitter.failing(node, context, self.fail())
 
     def branch(self, emit: Callable[[], None]) -> None:
         if self.is_deep(1):
-            name = self.emitter.fresh("f")
+            name = self.function_name("f")
             with self.function(name):
                 emit()
-            self.call(f"{name}()")
+            self.call(call(name))
             return
-        with self.emitter.writer.block("for _ in ONCE:"), self.path():
+        with self.emitter.writer.loop(UNUSED, ONCE), self.path():
             emit()
 
     def last(self, emit: Callable[[], None]) -> None:
@@ -65,8 +69,8 @@ class PythonWalk(Walk):
             emit()
 
     @contextmanager
-    def function(self, name: str, values: Sequence[str] = ()) -> Iterator[None]:
-        with self.emitter.writer.function(name, ", ".join(map(str, values))), self.path():
+    def function(self, name: Name, values: Sequence[Name] = ()) -> Iterator[None]:
+        with self.emitter.writer.function(name, *values), self.path():
             yield
             if self.is_test:
                 self.leave()
@@ -75,132 +79,120 @@ class PythonWalk(Walk):
         loops = self.emitter.writer.loops
         return loops > 0 and loops + more > MAX_LOOPS
 
-    @contextmanager
-    def when(self, condition: str) -> Iterator[None]:
-        with self.emitter.writer.block(f"if {condition}:"):
-            yield
+    def when(self, condition: Expr) -> AbstractContextManager[None]:
+        return self.emitter.writer.if_(condition)
 
-    @contextmanager
-    def otherwise(self) -> Iterator[None]:
-        with self.emitter.writer.block("else:"):
-            yield
+    def otherwise(self) -> AbstractContextManager[None]:
+        return self.emitter.writer.else_()
 
-    def declare(self, name: str, text: str) -> None:
-        self.emitter.writer.write(f"{name} = {text}")
+    def declare(self, name: NextValue, value: Expr) -> None:
+        self.emitter.writer.let(name, value)
 
-    def assign(self, index: int, value: Expr | str, then: Continuation) -> None:
-        word = re.fullmatch(r"s\[(\d+)\]", str(value))
-        super().assign(index, StateWord(CURRENT, int(word[1])) if word else Const(str(value)), then)
-
-    def differ(self, left: Py, right: Py) -> str:
-        return f"not {builtins.equality(self.emitter, left, right)}"
+    def differ(self, left: Py, right: Py) -> Expr:
+        return prim("not {}", builtins.equality(self.emitter, left, right))
 
     def note_change(self) -> None:
-        """Write the test of whether this step changes anything. Values that do not compare count as changed."""
+        """Write code that records if this step changes the state. Values that cannot be compared count as changed."""
         point, emitter = self.change_point(), self.emitter
         if point is None:
             return
         with self.when(emitter.is_new(point)):
-            for index, text in self.assigned.items():
-                if text != emitter.component(index, primed=False):
+            for index, value in self.assigned.items():
+                if value != emitter.component(index, primed=False):
                     after, before = (emitter.variable(index, primed=primed) for primed in (True, False))
-                    with self.when(f"is_changed(lambda: {self.differ(after, before)})"):
+                    with self.when(prim("is_changed(lambda: {})", self.differ(after, before))):
                         self.record(point, holds=True)
 
     @contextmanager
     def elements(self, index: int, node: ir.Expr, context: Context, *, of_powerset: bool) -> Iterator[Py]:
         if of_powerset:
-            domain = f"iterate(Subset({self.emitter.value(node, context).text}))"
+            domain = prim("iterate(Subset({}))", self.emitter.value(node, context).code)
         else:
             domain = membership.loop_domain(self.emitter, node, context)
-        element = self.emitter.fresh("e")
-        with self.emitter.writer.block(f"for {element} in {domain}:"):
+        element = self.emitter.name("e")
+        with self.emitter.writer.loop(element, domain):
             yield Py(element)
 
     @contextmanager
     def search_loops(self, bounds: Sequence[ir.Bound], body: ir.Expr, context: Context) -> Iterator[LoopBody]:
-        if len(bounds) == 1 and self.emitter.program.runs_in_any_order:
-            bounds = [chosen_from(self.emitter, bounds[0], body, context)]
-        with self.emitter.loops(bounds, context, [body]) as inner:
+        emitter = self.emitter
+        if len(bounds) == 1 and emitter.program.runs_in_any_order and emitter.optimisations.field_prefilter:
+            bounds = [filtered_bound(emitter, bounds[0], body, context)]
+        with emitter.loops(bounds, context, [body]) as inner:
             yield inner, body
 
     def begin_iteration(self) -> None:
-        pass  # all rounds are gone through
+        """Write nothing: only the compiled engine skips iterations."""
 
-    def require_member(self, argument: str, domain: Py) -> None:
-        self.statement(f"require_member({argument}, {domain.text})")
+    def require_member(self, argument: Expr, domain: Py) -> None:
+        self.statement(call("require_member", argument, domain.code))
 
-    @contextmanager
-    def reentrant(self, entry: Entry) -> Iterator[None]:
-        names = [*entry.parameters, *entry.next_values, entry.then]
-        with self.function(entry.name, names):
-            yield
+    def reentrant(self, entry: Entry) -> AbstractContextManager[None]:
+        return self.function(entry.name, [*entry.parameters, *entry.next_values, entry.then])
 
-    def reenter(self, entry: Entry, arguments: Sequence[str], continuations: Sequence[str]) -> None:
-        handed = f"({''.join(f'{name}, ' for name in continuations)})"
-        self.call(f"{entry.name}({', '.join(map(str, [*arguments, handed]))})")
+    def reenter(self, entry: Entry, arguments: Sequence[Expr], continuations: Sequence[Name]) -> None:
+        self.call(call(entry.name, *arguments, tuple_of(continuations)))
 
-    @contextmanager
-    def continuation(self, name: str, values: Sequence[str]) -> Iterator[None]:
-        with self.function(name, values):
-            yield
+    def continuation(self, name: Name, values: Sequence[NextValue]) -> AbstractContextManager[None]:
+        return self.function(name, values)
 
-    def resume(self, then: str, index: int, values: Sequence[str]) -> None:
-        self.call(f"{then}[{index}]({', '.join(map(str, values))})")
+    def resume(self, then: Name, index: int, values: Sequence[Expr]) -> None:
+        self.call(call(prim("{}[{}]", then, index), *values))
 
     def instances(self, node: ir.Quantifier, context: Context) -> Instances:
         emitter, writer = self.emitter, self.emitter.writer
-        rows = emitter.fresh("l")
         names = [local for bound in node.bounds for local in bound.locals]
-        writer.write(f"{rows} = []")
+        rows = writer.let(emitter.name("l"), prim("[]"))
         with emitter.loops(node.bounds, context, [node.body]) as inner:
-            texts = "".join(f"{emitter.local(local, inner).text}, " for local in names)
-            writer.write(f"{rows}.append(({texts}))")
-        writer.write(f"{rows} = tlc_conjunction_order({rows})")
+            writer.append(rows, tuple_of(emitter.local(local, inner).code for local in names))
+        writer.set(rows, call("tlc_conjunction_order", rows))
 
-        def bind(index: str) -> dict[object, Binding]:
-            row = emitter.keep(Py(f"{rows}[{index}]"), "k").text
-            return {local: Evaluated(Py(f"{row}[{place}]", None, True)) for place, local in enumerate(names)}
+        def bind(index: Name) -> dict[object, Binding]:
+            row = writer.let(emitter.name("k"), prim("{}[{}]", rows, index))
+            return {local: Evaluated(emitter.operand(prim("{}[{}]", row, place))) for place, local in enumerate(names)}
 
-        return Instances(f"len({rows})", bind)
+        return Instances(call("len", rows), bind)
 
     @contextmanager
-    def instance_function(self, name: str, index: str) -> Iterator[str]:
+    def instance_function(self, name: Name, index: Name) -> Iterator[Expr]:
         with self.function(name, [index]):
-            yield f"{name}({index} + 1)"
+            yield call(name, prim("{} + 1", index))
 
-    def call_instance(self, name: str, index: str) -> None:
-        self.call(f"{name}({index})")
+    def call_instance(self, name: Name, index: Expr) -> None:
+        self.call(call(name, index))
 
     def count_composed(self) -> None:
-        self.emitter.writer.write("registers.composed += 1")
+        self.statement(prim("registers.composed += 1"))
 
 
-def finish_state(walk: PythonWalk, label: int, *, with_arguments: bool = False) -> None:
-    """Write that a state is found: all its values are known, or it is an error naming those that are not."""
-    emitter = walk.emitter
-    count = emitter.program.variable_count
-    missing = [emitter.program.variable_name(i) for i in range(count) if i not in walk.assigned]
+def finish_state(walk: PythonWalk, *, with_arguments: bool = False) -> None:
+    """Write the call of `found` at the end of a path, or an error if the path leaves variables unassigned."""
+    program = walk.emitter.program
+    label = program.label_index(walk.action, is_step=walk.is_step)
+    indices = range(program.variable_count)
+    missing = [program.variable_name(index) for index in indices if index not in walk.assigned]
     if missing:
-        span = walk.disjunct.span if walk.disjunct is not None else emitter.program.labels[label].span
-        place = emitter.program.name_of(span)
-        emitter.writer.write(f"incomplete({', '.join(missing)!r}, {label}, {place}, {emitter.is_init})")
+        span = walk.disjunct.span if walk.disjunct is not None else program.labels[label].span
+        names = literal(", ".join(missing))
+        walk.statement(call("incomplete", names, label, program.name_of(span), walk.emitter.is_init))
         return
     walk.note_change()
-    values = "".join(f"{_interned(walk.assigned[i])}, " for i in range(count))
-    arguments = f", ({''.join(f'{text}, ' for text in _arguments(walk))})" if with_arguments else ""
-    emitter.writer.write(f"found((({values}), {label}{arguments}))")
+    state = tuple_of(_interned(walk.assigned[index]) for index in indices)
+    if with_arguments:
+        walk.statement(prim("{}(({}, {}, {}))", FOUND, state, label, tuple_of(_arguments(walk))))
+    else:
+        walk.statement(prim("{}(({}, {}))", FOUND, state, label))
 
 
-def _arguments(walk: PythonWalk) -> Iterator[str]:
-    """The arguments of the action, without those that are operators."""
+def _arguments(walk: PythonWalk) -> Iterator[Expr]:
+    """Yield the values of the arguments of the current action, without those that are operators."""
     if walk.action_call is not None:
-        call, context = walk.action_call
-        for argument in call.args:
+        node, context = walk.action_call
+        for argument in node.args:
             if not isinstance(argument, (ir.Lambda, ir.OperatorRef)):
-                yield walk.emitter.value(argument, context).boxed
+                yield walk.emitter.value(argument, context).code
 
 
-def _interned(name: str) -> str:
-    """A component of a new state: one taken over unchanged is known already."""
-    return f"INTERNED[{name}]" if isinstance(name, NextValue) else name
+def _interned(value: Expr) -> Expr:
+    """Intern a component of a new state. An unchanged component is interned already."""
+    return prim("INTERNED[{}]", value) if isinstance(value, NextValue) else value

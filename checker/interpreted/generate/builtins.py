@@ -1,4 +1,4 @@
-"""How each row of the operator table is emitted: a test, an inline value, or a call of a runtime function."""
+"""Translates built-in operators to Python: as a condition, as an inline value, or as a call of a library function."""
 
 from __future__ import annotations
 
@@ -9,18 +9,20 @@ from ....model.semantics import ir
 from ....model.semantics.operators import Operator
 from ...analysis.strings import operator_traits
 from ...codegen.bindings import Context
-from ...codegen.coverage import branch
+from ...codegen.emitter import Arguments
+from ...codegen.tree import Expr, Name, Role, call, join, prim
 from ...operators import Key, Row, row_of
 from ..library import check_assert, fails, function_of
 from . import membership
 from .expressions import Emitter
-from .writer import Py
+from .operands import TRUE_VALUE, Py, with_temporaries
 
-Args = Sequence[ir.Argument]
+EmitTest = Callable[[Emitter, Arguments, Context], Expr]
+EmitValue = Callable[[Emitter, Arguments, Context], Py]
 
 
-def builtin_value(emitter: Emitter, operator: Operator, args: Args, context: Context) -> Py:
-    """The value of an operator of the table."""
+def builtin_value(emitter: Emitter, operator: Operator, args: Arguments, context: Context) -> Py:
+    """Return the value of an application of a built-in operator."""
     key = (operator.module, operator.name)
     if key in TESTS:
         return emitter.boolean(TESTS[key](emitter, args, context))
@@ -30,54 +32,51 @@ def builtin_value(emitter: Emitter, operator: Operator, args: Args, context: Con
     if row is None:
         message = f"`{operator.name}` of module {operator.module} is not supported"
         return emitter.program.refusal(emitter.writer.span, message, None)
-    call = native_call(emitter, row, args, _arities(operator), context)
+    result = _library_call(emitter, row, args, _arities(operator), context)
     # A call that has an effect or may create a string becomes a statement, so that later operands cannot overtake it.
-    return emitter.keep(call) if row.effect or operator_traits(key) else call
+    return emitter.keep(result) if row.effect or operator_traits(key) else result
 
 
-def builtin_test(emitter: Emitter, operator: Operator, args: Args, context: Context) -> str:
-    """The truth of an operator of the table."""
+def builtin_test(emitter: Emitter, operator: Operator, args: Arguments, context: Context) -> Expr:
+    """Return an application of a built-in operator as a Python condition."""
     key = (operator.module, operator.name)
     if key in TESTS:
         return TESTS[key](emitter, args, context)
     return emitter.truth(builtin_value(emitter, operator, args, context))
 
 
-def native_call(emitter: Emitter, native: Row, args: Args, arities: Sequence[int], context: Context) -> Py:
-    """A call of a function of the library; `arities` are those of its parameters, 0 for a value."""
-    texts = _passed(emitter, args, arities, context)
-    return Py(f"{native_function(emitter, native)}({', '.join(texts)})", native.kind)
+def replaced_call(emitter: Emitter, definition: ir.Definition, row: Row, args: Arguments, context: Context) -> Py:
+    """Call the library function that replaces a definition.
 
-
-def call_of_native(emitter: Emitter, definition: ir.Definition, native: Row, args: Args, context: Context) -> Py:
-    """A call of the native function of a definition.
-
-    It gets all arguments evaluated. Where TLC has the definition, one that fails may not be needed: then it is the
-    definition that is asked.
+    The function needs all its arguments evaluated. If TLC evaluates the definition instead, it may never need an
+    argument that fails. The generated code then falls back on the definition.
     """
     arities = [param.arity for param in definition.params]
-    if native.in_tlc or not any(
+    if row.in_tlc or not any(
         isinstance(arg, ir.Expr)
         and not emitter.analysis.is_strict_in_parameter(definition, index)
         and not emitter.is_safe(arg, context)
         for index, arg in enumerate(args)
     ):
-        return native_call(emitter, native, args, arities, context)
-    values, whole = emitter.fresh("args"), emitter.fresh("whole")
-    with emitter.writer.function(values, ""):
-        emitter.writer.write(f"return ({', '.join(_passed(emitter, args, arities, context))},)")
-    with emitter.writer.function(whole, ""):
-        emitter.writer.write(f"return {emitter.call_definition(definition, args, context).text}")
-    return Py(f"where_needed({native_function(emitter, native)}, {values}, {whole})", native.kind)
+        return _library_call(emitter, row, args, arities, context)
+    values, whole = emitter.name("args"), emitter.name("whole")
+    with emitter.writer.function(values):
+        emitter.writer.return_(prim("({},)", join(", ", _passed(emitter, args, arities, context))))
+    with emitter.writer.function(whole):
+        emitter.writer.return_(emitter.call_definition(definition, args, context).code)
+    return Py(call("where_needed", _library_function(emitter, row), values, whole), row.kind)
 
 
-def native_function(emitter: Emitter, native: Row) -> str:
-    """Python text of a function of the library."""
-    if native.home == "runtime":
-        return native.python.removeprefix("runtime.")
-    if native.home == "registers":
-        return native.python
-    return emitter.program.name_of(function_of(native, emitter.program.registers))
+def _library_call(emitter: Emitter, row: Row, args: Arguments, arities: Sequence[int], context: Context) -> Py:
+    """Call the function of a row. `arities` holds the arity of each parameter, which is 0 for a value."""
+    arguments = _passed(emitter, args, arities, context)
+    return Py(call(_library_function(emitter, row), *arguments), row.kind)
+
+
+def _library_function(emitter: Emitter, row: Row) -> Expr:
+    if row.home in ("runtime", "registers"):
+        return prim(row.python.removeprefix("runtime."))
+    return emitter.program.name_of(function_of(row, emitter.program.registers))
 
 
 def _arities(operator: Operator) -> list[int]:
@@ -85,134 +84,115 @@ def _arities(operator: Operator) -> list[int]:
     return [arities.get(index, 0) for index in range(operator.arity)]
 
 
-def _passed(emitter: Emitter, args: Args, arities: Sequence[int], context: Context) -> list[str]:
-    """Arguments as Python values, operators as callables."""
+def _passed(emitter: Emitter, args: Arguments, arities: Sequence[int], context: Context) -> list[Expr]:
+    """Evaluate the arguments of a library function. Operators are passed as Python functions."""
     return [
         emitter.callable(emitter.argument(arg, context), arity, primed=context.primed)
         if arity
-        else _value(emitter, arg, context).text
+        else emitter.value(arg, context).code
         for arg, arity in zip(args, arities, strict=True)
     ]
 
 
-def _value(emitter: Emitter, arg: ir.Argument, context: Context) -> Py:
-    assert not isinstance(arg, (ir.Lambda, ir.OperatorRef))
-    return emitter.value(arg, context)
+def _operands(emitter: Emitter, args: Arguments, context: Context) -> tuple[Py, Py]:
+    return emitter.value(args[0], context), emitter.value(args[1], context)
 
 
-def _test(emitter: Emitter, arg: ir.Argument, context: Context) -> str:
-    assert not isinstance(arg, (ir.Lambda, ir.OperatorRef))
-    return emitter.test(arg, context)
+def _if_both(emitter: Emitter, class_: str, fast: str, slow: str, left: Py, right: Py) -> Expr:
+    """Apply the Python operator `fast` if both operands have this class, and otherwise the form `slow`.
+
+    `slow` refers to the operands as `{1}` and `{3}`.
+    """
+    form = f"({{1}} {fast} {{3}} if {{0}}.__class__ is {{2}}.__class__ is {class_} else {slow})"
+    return with_temporaries(form, *emitter.inline(left), *emitter.inline(right))
 
 
-# --- tests -----------------------------------------------------------------------------------------------------------
+# --- conditions ------------------------------------------------------------------------------------------------------
 
 
-def _not(emitter: Emitter, args: Args, context: Context) -> str:
-    return f"(not {_test(emitter, args[0], context)})"
+def _negated(emit: EmitTest) -> EmitTest:
+    return lambda emitter, args, context: prim("(not {})", emit(emitter, args, context))
 
 
-def _implies(emitter: Emitter, args: Args, context: Context) -> str:
+def _not(emitter: Emitter, args: Arguments, context: Context) -> Expr:
+    return prim("(not {})", emitter.test(args[0], context))
+
+
+def _implies(emitter: Emitter, args: Arguments, context: Context) -> Expr:
     antecedent, consequent = args
     assert not isinstance(antecedent, (ir.Lambda, ir.OperatorRef))
     assert not isinstance(consequent, (ir.Lambda, ir.OperatorRef))
 
-    def where_it_holds() -> str:
+    def emit_consequent() -> Expr:
         coverage = emitter.program.coverage
-        point = None if coverage is None else coverage.antecedent(antecedent)
-        emitter.record(point, holds=True)
-        return branch(emitter, consequent, context)
+        emitter.record(None if coverage is None else coverage.antecedent(antecedent), holds=True)
+        return emitter.branch(consequent, context)
 
-    return emitter.chain([lambda: f"(not {branch(emitter, antecedent, context)})", where_it_holds], is_and=False)
+    return emitter.chain([lambda: prim("(not {})", emitter.branch(antecedent, context)), emit_consequent], is_and=False)
 
 
-def _equivalent(emitter: Emitter, args: Args, context: Context) -> str:
-    left = _test(emitter, args[0], context)
-    return f"(bool({left}) is bool({_test(emitter, args[1], context)}))"
+def _equivalent(emitter: Emitter, args: Arguments, context: Context) -> Expr:
+    return prim("(bool({}) is bool({}))", emitter.test(args[0], context), emitter.test(args[1], context))
 
 
 _CLASSES: Final = {"int": "int", "str": "str", "bool": "Bool"}
 
 
-def equality(emitter: Emitter, left: Py, right: Py) -> str:
-    """`left = right`. Where Python finds a difference, kinds that TLC does not compare are an error."""
+def equality(emitter: Emitter, left: Py, right: Py) -> Expr:
+    """Return the condition `left = right`. If Python finds them different, check that TLC can compare them."""
     if emitter.checked:
-        return f"equal({left.text}, {right.text})"
+        return call("equal", left.code, right.code)
     if left.kind in _CLASSES and left.kind == right.kind:
-        return f"({left.text} == {right.text})"
-    left_text, left_name = emitter.inline(left)
-    right_text, right_name = emitter.inline(right)
-    for kind, other in ((left.kind, right_name), (right.kind, left_name)):
-        if kind in _CLASSES:
-            checked = f"({other}.__class__ is not {_CLASSES[kind]} and differ({left_name}, {right_name}))"
-            return f"({left_text} == {right_text} or {checked})"
-    doubtful = f"{left_name}.__class__ is not {right_name}.__class__ or {left_name}.__class__ not in ATOMIC"
-    return f"({left_text} == {right_text} or (({doubtful}) and differ({left_name}, {right_name})))"
+        return prim("({} == {})", left.code, right.code)
+    if left.kind in _CLASSES:
+        doubtful = "{3}.__class__ is not " + _CLASSES[left.kind]
+    elif right.kind in _CLASSES:
+        doubtful = "{1}.__class__ is not " + _CLASSES[right.kind]
+    else:
+        doubtful = "({1}.__class__ is not {3}.__class__ or {1}.__class__ not in ATOMIC)"
+    form = "({0} == {2} or (" + doubtful + " and differ({1}, {3})))"
+    return with_temporaries(form, *emitter.inline(left), *emitter.inline(right))
 
 
-def _equal(emitter: Emitter, args: Args, context: Context) -> str:
-    left = _value(emitter, args[0], context)
-    return equality(emitter, left, _value(emitter, args[1], context))
+def _equal(emitter: Emitter, args: Arguments, context: Context) -> Expr:
+    return equality(emitter, *_operands(emitter, args, context))
 
 
-def _unequal(emitter: Emitter, args: Args, context: Context) -> str:
-    return f"(not {_equal(emitter, args, context)})"
+def _in(emitter: Emitter, args: Arguments, context: Context) -> Expr:
+    return membership.member_test(emitter, emitter.value(args[0], context), args[1], context)
 
 
-def _in(emitter: Emitter, args: Args, context: Context) -> str:
-    item = _value(emitter, args[0], context)
-    assert not isinstance(args[1], (ir.Lambda, ir.OperatorRef))
-    return membership.member_test(emitter, item, args[1], context)
+def _subset(emitter: Emitter, args: Arguments, context: Context) -> Expr:
+    return call("is_subset", emitter.value(args[0], context).code, _for_membership(emitter, args[1], context))
 
 
-def _not_in(emitter: Emitter, args: Args, context: Context) -> str:
-    return f"(not {_in(emitter, args, context)})"
-
-
-def _subset(emitter: Emitter, args: Args, context: Context) -> str:
-    left = _value(emitter, args[0], context)
-    return f"is_subset({left.text}, {_compared_with(emitter, args[1], context)})"
-
-
-def _compared_with(emitter: Emitter, node: ir.Argument, context: Context) -> str:
-    """The right side of an operator that only tests elements of its left side for being in the right one."""
+def _for_membership(emitter: Emitter, node: ir.Argument, context: Context) -> Expr:
+    """Return a set that is used only for membership tests. A UNION need not be built for that."""
     if isinstance(node, ir.Builtin) and node.operator.name == "UNION":
-        return f"united({_value(emitter, node.args[0], context).text})"
-    return _value(emitter, node, context).text
+        return call("united", emitter.value(node.args[0], context).code)
+    return emitter.value(node, context).code
 
 
-def _ordering(symbol: str, function: str, *, swapped: bool = False) -> Callable[[Emitter, Args, Context], str]:
-    def emit(emitter: Emitter, args: Args, context: Context) -> str:
-        left, right = _value(emitter, args[0], context), _value(emitter, args[1], context)
-        if not emitter.checked and "int" in (left.kind, right.kind):
-            # One integer suffices: Python refuses to order it with anything else.
-            return f"({left.text} {symbol} {right.text})"
-        if not emitter.checked:
-            are_integers, x, y = _both_integers(emitter, left, right)
-            slow = f"{function}({y}, {x})" if swapped else f"{function}({x}, {y})"
-            return f"({x} {symbol} {y} if {are_integers} else {slow})"
-        if swapped:
-            left, right = right, left
-        return f"{function}({left.text}, {right.text})"
+def _ordering(symbol: str, function: str, *, swapped: bool = False) -> EmitTest:
+    def emit(emitter: Emitter, args: Arguments, context: Context) -> Expr:
+        left, right = _operands(emitter, args, context)
+        if emitter.checked:
+            return call(function, right.code, left.code) if swapped else call(function, left.code, right.code)
+        if "int" in (left.kind, right.kind):  # one integer suffices: Python cannot order it with anything else
+            return prim(f"({{}} {symbol} {{}})", left.code, right.code)
+        return _if_both(emitter, "int", symbol, function + ("({3}, {1})" if swapped else "({1}, {3})"), left, right)
 
     return emit
 
 
-def _both_integers(emitter: Emitter, left: Py, right: Py) -> tuple[str, str, str]:
-    """(a test that two operands are integers, the names they then have)."""
-    left_text, x = emitter.inline(left)
-    right_text, y = emitter.inline(right)
-    return f"{left_text}.__class__ is {right_text}.__class__ is int", x, y
-
-
-TESTS: Final[dict[Key, Callable[[Emitter, Args, Context], str]]] = {
+TESTS: Final[dict[Key, EmitTest]] = {
     (None, r"\lnot"): _not,
     (None, "=>"): _implies,
     (None, r"\equiv"): _equivalent,
     (None, "="): _equal,
-    (None, "#"): _unequal,
+    (None, "#"): _negated(_equal),
     (None, r"\in"): _in,
-    (None, r"\notin"): _not_in,
+    (None, r"\notin"): _negated(_in),
     (None, r"\subseteq"): _subset,
     ("Naturals", "<"): _ordering("<", "less"),
     ("Naturals", ">"): _ordering(">", "less", swapped=True),
@@ -223,89 +203,82 @@ TESTS: Final[dict[Key, Callable[[Emitter, Args, Context], str]]] = {
 # --- values ----------------------------------------------------------------------------------------------------------
 
 
-def _arithmetic(symbol: str, function: str) -> Callable[[Emitter, Args, Context], Py]:
-    def emit(emitter: Emitter, args: Args, context: Context) -> Py:
-        left, right = _value(emitter, args[0], context), _value(emitter, args[1], context)
-        if not emitter.checked and (left.kind == right.kind == "int" or (symbol != "*" and _one_int(left, right))):
-            return Py(f"({left.text} {symbol} {right.text})", "int")
-        if not emitter.checked:
-            are_integers, x, y = _both_integers(emitter, left, right)
-            return Py(f"({x} {symbol} {y} if {are_integers} else {function}({x}, {y}))", "int")
-        return Py(f"{function}({left.text}, {right.text})", "int")
+def _arithmetic(symbol: str, function: str) -> EmitValue:
+    def emit(emitter: Emitter, args: Arguments, context: Context) -> Py:
+        left, right = _operands(emitter, args, context)
+        if emitter.checked:
+            return Py(call(function, left.code, right.code), "int")
+        # One integer suffices for + and -. Python also multiplies tuples and strings by integers.
+        if left.kind == right.kind == "int" or (symbol != "*" and "int" in (left.kind, right.kind)):
+            return Py(prim(f"({{}} {symbol} {{}})", left.code, right.code), "int")
+        return Py(_if_both(emitter, "int", symbol, function + "({1}, {3})", left, right), "int")
 
     return emit
 
 
-def _one_int(left: Py, right: Py) -> bool:
-    """One integer suffices for + and -: Python refuses to add it to, or subtract it from, anything else."""
-    return "int" in (left.kind, right.kind)
-
-
-def _union(emitter: Emitter, args: Args, context: Context) -> Py:
-    left, right = _value(emitter, args[0], context), _value(emitter, args[1], context)
+def _union(emitter: Emitter, args: Arguments, context: Context) -> Py:
+    left, right = _operands(emitter, args, context)
+    kind = "set" if right.kind == "set" else None
     if emitter.checked:
-        return Py(f"union({left.text}, {right.text})", "set" if right.kind == "set" else None)
-    left_text, a = emitter.inline(left)
-    right_text, b = emitter.inline(right)
-    are_sets = f"{left_text}.__class__ is {right_text}.__class__ is frozenset"
-    return Py(f"({a} | {b} if {are_sets} else union({a}, {b}))", "set" if right.kind == "set" else None)
+        return Py(call("union", left.code, right.code), kind)
+    return Py(_if_both(emitter, "frozenset", "|", "union({1}, {3})", left, right), kind)
 
 
-def _tested(function: str) -> Callable[[Emitter, Args, Context], Py]:
-    def emit(emitter: Emitter, args: Args, context: Context) -> Py:
-        left = _value(emitter, args[0], context)
-        return Py(f"{function}({left.text}, {_compared_with(emitter, args[1], context)})", "set")
+def _filtering(function: str) -> EmitValue:
+    def emit(emitter: Emitter, args: Arguments, context: Context) -> Py:
+        left = emitter.value(args[0], context)
+        return Py(call(function, left.code, _for_membership(emitter, args[1], context)), "set")
 
     return emit
 
 
-def _constant(text: str, kind: str | None = "set") -> Callable[[Emitter, Args, Context], Py]:
-    return lambda _emitter, _args, _context: Py(text, kind, True)
+def _constant_set(identifier: str) -> EmitValue:
+    return lambda _emitter, _args, _context: Py(Name(identifier, role=Role.GLOBAL), "set", True)
 
 
-def _assert(emitter: Emitter, args: Args, context: Context) -> Py:
-    """The message is evaluated only where the assertion fails."""
-    condition = emitter.keep(_value(emitter, args[0], context))
+def _assert(emitter: Emitter, args: Arguments, context: Context) -> Py:
+    """Translate `Assert`. Its message is evaluated only if the assertion fails."""
+    condition = emitter.keep(emitter.value(args[0], context)).code
     check = emitter.program.name_of(check_assert)
 
     def failed() -> Py:
-        return Py(f"{check}({condition.text}, {_value(emitter, args[1], context).text})", "bool")
+        return Py(call(check, condition, emitter.value(args[1], context).code), "bool")
 
-    return emitter.select(f"{condition.text} is TRUE", lambda: Py("TRUE", "bool", True), failed)
+    return emitter.select(prim("{} is TRUE", condition), lambda: TRUE_VALUE, failed)
 
 
-def _length(emitter: Emitter, args: Args, context: Context) -> Py:
-    value = _value(emitter, args[0], context)
+def _length(emitter: Emitter, args: Arguments, context: Context) -> Py:
+    value = emitter.value(args[0], context)
     if emitter.checked:
-        return Py(f"length({value.text})", "int")
-    text, name = emitter.inline(value)
-    return Py(f"(len({name}) - 1 if {text}.__class__ is tuple and {name}[0].is_sequence else length({name}))", "int")
+        return Py(call("length", value.code), "int")
+    form = "(len({1}) - 1 if {0}.__class__ is tuple and {1}[0].is_sequence else length({1}))"
+    return Py(with_temporaries(form, *emitter.inline(value)), "int")
 
 
-def _assert_error(emitter: Emitter, args: Args, context: Context) -> Py:
-    """The expression is evaluated within the function that looks whether it fails."""
+def _assert_error(emitter: Emitter, args: Arguments, context: Context) -> Py:
+    """Translate `AssertError`. Its expression is passed unevaluated, so that the library can catch its failure."""
     expression = args[1]
     assert not isinstance(expression, (ir.Lambda, ir.OperatorRef))
-    return Py(f"{emitter.program.name_of(fails)}({emitter.thunk(expression, context)}.compute)", "bool")
+    return Py(prim("{}({}.compute)", emitter.program.name_of(fails), emitter.thunk(expression, context)), "bool")
 
 
-def _tlc_get(emitter: Emitter, args: Args, context: Context) -> Py:
-    return Py(f"registers.{'get_primed' if context.primed else 'get'}({_value(emitter, args[0], context).text})")
+def _tlc_get(emitter: Emitter, args: Arguments, context: Context) -> Py:
+    return Py(call("registers.get_primed" if context.primed else "registers.get", emitter.value(args[0], context).code))
 
 
-VALUES: Final[dict[Key, Callable[[Emitter, Args, Context], Py]]] = {
-    (None, "BOOLEAN"): _constant("BOOLEANS"),
-    (None, "STRING"): _constant("STRING"),
+VALUES: Final[dict[Key, EmitValue]] = {
+    (None, "BOOLEAN"): _constant_set("BOOLEANS"),
+    (None, "STRING"): _constant_set("STRING"),
     (None, r"\cup"): _union,
-    (None, r"\cap"): _tested("intersection"),
-    (None, "\\"): _tested("difference"),
-    ("Naturals", "Nat"): _constant("NAT"),
+    (None, r"\cap"): _filtering("intersection"),
+    (None, "\\"): _filtering("difference"),
+    ("Naturals", "Nat"): _constant_set("NAT"),
     ("Naturals", "+"): _arithmetic("+", "add"),
     ("Naturals", "-"): _arithmetic("-", "subtract"),
     ("Naturals", "*"): _arithmetic("*", "multiply"),
-    ("Integers", "Int"): _constant("INT"),
+    ("Integers", "Int"): _constant_set("INT"),
     ("Sequences", "Len"): _length,
-    ("TLC", "Any"): _constant("ANY"),
+    ("TLC", "Any"): _constant_set("ANY"),
     ("TLC", "Assert"): _assert,
     ("TLC", "TLCGet"): _tlc_get,
     ("TLCExt", "AssertError"): _assert_error,

@@ -1,7 +1,7 @@
-"""Which elements a loop may leave out, because a test of a field is certain to fail: `{m \\in messages : m.term = t}`.
+"""Lets a loop skip the elements that are certain to fail a test on a field, as in `{m \\in messages : m.term = t}`.
 
-Where the sets and sequences of a state have their elements by the values of their fields (`values.groups`), such a loop
-looks at few of them.
+During trace validation, the sets and sequences of a state are indexed by the values of their fields (`values.groups`),
+so such a loop visits only a few elements. A field test is generated as a tuple of the field, a value and a relation.
 """
 
 from __future__ import annotations
@@ -13,15 +13,17 @@ from ....model.semantics import ir
 from ....model.semantics.operators import LANGUAGE_OPERATORS
 from ....model.structs import replace
 from ...codegen.bindings import Context, Deferred, Evaluated, is_lazy
+from ...codegen.tree import Expr, call, prim
 from .expressions import Emitter
 from .membership import loop_domain
+from .operands import literal, tuple_of
 
 NEGATIONS = {"#": "=", r"\notin": r"\in", r"\geq": "<", r"\leq": ">", ">": r"\leq", "<": r"\geq"}
-"""Relations, each with the one that holds where it does not, if a test can have that."""
+"""Maps a relation to its negation, if a field test supports that negation."""
 
 
 class _Condition(NamedTuple):
-    """`item.field relation value`: where that is FALSE, the item does not matter."""
+    """`item.field relation value`. If this is FALSE, the loop can skip the item."""
 
     item: ir.Expr
     field: str
@@ -29,41 +31,40 @@ class _Condition(NamedTuple):
     value: ir.Argument
 
 
-def filter_tests(emitter: Emitter, node: ir.SetFilter, context: Context) -> str:
-    """Python text of the first conjuncts of a filter that compare a field of the element.
-
-    Each is the field, a value, and the relation between them: see `values.groups`.
-    """
-    return _filter_tests(emitter, node, _conditions(node.predicate, is_negated=False), context)
+def filter_tests(emitter: Emitter, node: ir.SetFilter, context: Context) -> list[Expr]:
+    """Return the field tests for the leading conjuncts of a filter's predicate."""
+    return _filter_tests(emitter, node, _conditions(emitter, node.predicate, is_negated=False), context)
 
 
-def refusal_tests(emitter: Emitter, node: ir.SetFilter, context: Context) -> str:
-    """The same of its negation, for a filter that leaves out what has a certain value: `{e \\in log : e.id # id}`."""
-    conditions = _conditions(node.predicate, is_negated=True)
+def removal_tests(emitter: Emitter, node: ir.SetFilter, context: Context) -> list[Expr]:
+    """Return equality tests that every element which a filter removes must pass, as in `{e \\in log : e.id # id}`."""
+    conditions = _conditions(emitter, node.predicate, is_negated=True)
     return _filter_tests(emitter, node, [one for one in conditions if one.relation == "="], context)
 
 
-def _filter_tests(emitter: Emitter, node: ir.SetFilter, conditions: Sequence[_Condition], context: Context) -> str:
-    return "()" if node.bound.is_tuple else _tests(emitter, conditions, node.bound.locals[0], None, context)
+def _filter_tests(
+    emitter: Emitter, node: ir.SetFilter, conditions: Sequence[_Condition], context: Context
+) -> list[Expr]:
+    return [] if node.bound.is_tuple else _tests(emitter, conditions, node.bound.locals[0], None, context)
 
 
-def quantifier_domain(emitter: Emitter, node: ir.Quantifier, context: Context) -> str:
-    """Python text of an iterable of what a quantifier with one variable has to look at, in any order.
+def quantifier_domain(emitter: Emitter, node: ir.Quantifier, context: Context) -> Expr:
+    """Return an iterable, in any order, of the values that can decide a quantifier with one variable.
 
-    The variable is an element, or the index of an entry: `\\A k \\in 1..Len(log) : log[k].term # t`.
+    The variable is either the element itself or an index, as in `\\A k \\in 1..Len(log) : log[k].term # t`.
     """
     local = node.bounds[0].locals[0]
-    conditions = _conditions(node.body, is_negated=node.is_forall)
+    conditions = _conditions(emitter, node.body, is_negated=node.is_forall)
     tests = _tests(emitter, conditions, local, None, context)
     domain = loop_domain(emitter, node.bounds[0].set, context, tests, may_stop=True)
     sequence = _sequence(emitter, conditions[0].item, local, context) if conditions else None
     if sequence is None:
         return domain
-    return f"places({sequence}, {domain}, {_tests(emitter, conditions, local, sequence, context)})"
+    return call("places", sequence, domain, tuple_of(_tests(emitter, conditions, local, sequence, context)))
 
 
-def chosen_from(emitter: Emitter, bound: ir.Bound, body: ir.Expr, context: Context) -> ir.Bound:
-    """Narrow the set of an `\\E` of an action by its leading conjuncts that compare a field: `o.id = id`.
+def filtered_bound(emitter: Emitter, bound: ir.Bound, body: ir.Expr, context: Context) -> ir.Bound:
+    """Filter the set of an `\\E` in an action by the leading conjuncts that compare a field, such as `o.id = id`.
 
     The conjuncts keep their order, because one may guard the evaluation of the next.
     """
@@ -94,7 +95,7 @@ def chosen_from(emitter: Emitter, bound: ir.Bound, body: ir.Expr, context: Conte
 
 
 def _field_test(conjunct: ir.Builtin, local: ir.Local) -> ir.Expr | None:
-    """Return a relation with the field of `local` on its left; None if it compares no such field."""
+    """Rewrite a relation so that a field of `local` is on its left. Return None if it compares no such field."""
     match conjunct.args:
         case [value, ir.FunctionApplication(function=ir.LocalRef(local=item), arg=ir.Literal()) as field] if (
             item is local and conjunct.operator.name == "="
@@ -115,8 +116,10 @@ def _guarded(elements: ir.Expr, guards: Sequence[ir.Expr]) -> ir.Expr:
     return ir.Let(span, (named,), ir.If(span, condition, value, empty))
 
 
-def _conditions(node: ir.Expr, *, is_negated: bool) -> list[_Condition]:
-    """The first conjuncts of an expression, or of its negation, as far as they compare fields."""
+def _conditions(emitter: Emitter, node: ir.Expr, *, is_negated: bool) -> list[_Condition]:
+    """Return the leading conjuncts of an expression, or of its negation, that compare a field."""
+    if not emitter.optimisations.field_prefilter:
+        return []
     found: list[_Condition] = []
     for conjunct, is_negation in _conjuncts(node, is_negated):
         if not isinstance(conjunct, ir.Builtin):
@@ -134,7 +137,7 @@ def _conditions(node: ir.Expr, *, is_negated: bool) -> list[_Condition]:
 
 
 def _conjuncts(node: ir.Argument, is_negated: bool) -> Iterator[tuple[ir.Argument, bool]]:
-    """The conjuncts of an expression, or of its negation; each with whether it is its negation that counts."""
+    """Yield the conjuncts of an expression, or of its negation. The flag is true if a conjunct is to be negated."""
     if isinstance(node, ir.Junction) and node.is_and is not is_negated:
         for item in node.items:
             yield from _conjuncts(item, is_negated)
@@ -148,52 +151,52 @@ def _conjuncts(node: ir.Argument, is_negated: bool) -> Iterator[tuple[ir.Argumen
 
 
 def _tests(
-    emitter: Emitter, conditions: Sequence[_Condition], local: ir.Local, sequence: str | None, context: Context
-) -> str:
-    """Python text of the first conditions on the elements that a variable stands for, or on entries of a sequence."""
-    found: list[str] = []
+    emitter: Emitter, conditions: Sequence[_Condition], local: ir.Local, sequence: Expr | None, context: Context
+) -> list[Expr]:
+    """Return the field tests for the leading conditions on `local`, or on `sequence[local]` if a sequence is given."""
+    tests: list[Expr] = []
     for item, field, relation, value in conditions:
         is_element = isinstance(item, ir.LocalRef) and item.local is local
         if not (is_element if sequence is None else _sequence(emitter, item, local, context) == sequence):
             break
-        wanted = _existing(emitter, value, context) or _wanted(emitter, value, local, context)
+        wanted = _existing(emitter, value, context) or _on_demand(emitter, value, local, context)
         if wanted is None:
             break
-        found.append(f"({field!r}, {wanted}, {relation!r}), ")
-    return f"({''.join(found)})"
+        tests.append(prim("({}, {}, {})", literal(field), wanted, literal(relation)))
+    return tests
 
 
-def _sequence(emitter: Emitter, item: ir.Expr, local: ir.Local, context: Context) -> str | None:
-    """Python text of the function of which an item is the entry at a variable."""
+def _sequence(emitter: Emitter, item: ir.Expr, local: ir.Local, context: Context) -> Expr | None:
+    """Return `f` if `item` is `f[local]` and the value of `f` exists already."""
     match item:
         case ir.FunctionApplication(arg=ir.LocalRef(local=index)) if index is local:
             return _existing(emitter, item.function, context)
     return None
 
 
-def _existing(emitter: Emitter, node: ir.Argument, context: Context) -> str | None:
-    """Python text of a value that needs no evaluation."""
+def _existing(emitter: Emitter, node: ir.Argument, context: Context) -> Expr | None:
+    """Return the expression of a value if it can be read without evaluating anything that may fail."""
     if isinstance(node, (ir.Lambda, ir.OperatorRef)):
         return None
     constant = emitter.program.constant_value(node)
     if constant is not None:
-        return emitter.program.embed(constant).text
+        return emitter.program.embed(constant).code
     if isinstance(node, ir.VariableRef) and not context.primed and not emitter.is_init:
-        return emitter.variable(node.variable.index, primed=False).text
+        return emitter.variable(node.variable.index, primed=False).code
     if isinstance(node, ir.FunctionApplication):
         function, argument = (_existing(emitter, part, context) for part in (node.function, node.arg))
-        return None if function is None or argument is None else f"entry({function}, {argument})"
+        return None if function is None or argument is None else call("entry", function, argument)
     binding = context.env.get(node.local) if isinstance(node, ir.LocalRef) else None
     if isinstance(binding, Evaluated):
-        return binding.value.text
+        return binding.value.code
     found = emitter.writer.find((binding, context.primed) if isinstance(binding, Deferred) else binding)
     if found is not None and not is_lazy(found):
         return found
     return _existing(emitter, binding.expr, binding.context) if isinstance(binding, Deferred) else None
 
 
-def _wanted(emitter: Emitter, node: ir.Argument, local: ir.Local, context: Context) -> str | None:
-    """Python text of a value to be evaluated if it is of use: what the loop does once, if it comes to it."""
+def _on_demand(emitter: Emitter, node: ir.Argument, local: ir.Local, context: Context) -> Expr | None:
+    """Return a thunk for a value that is the same in every iteration, or None if it may differ."""
     if isinstance(node, (ir.Lambda, ir.OperatorRef)):
         return None
     facts = emitter.analysis.facts(node)

@@ -1,111 +1,84 @@
-"""`x \\in S` as a test and `S` as the domain of a loop: neither makes a set that it can do without."""
+"""Translates `x \\in S`, and `S` as the domain of a loop. Both avoid building the set where they can."""
 
 from __future__ import annotations
 
-from collections.abc import Callable
+from collections.abc import Callable, Sequence
 from contextlib import suppress
-from typing import Any
 
 from ....model.semantics import ir
 from ....model.values import sets
 from ....model.values.core import Value, domain_of, sequence_domain
 from ....model.values.order import ordered
-from ...codegen.bindings import Binder, Context, Deferred
+from ...codegen.bindings import Context, Evaluated
+from ...codegen.tree import Expr, Name, call, prim
 from ..runtime import EVALUATION_FAILURES
 from .expressions import Emitter
-from .writer import Py
+from .operands import FALSE, Py, tuple_of, with_temporaries
 
-PREPARED_LOOP = 100_000
-"""Elements up to which a constant set is put in order once, before the search."""
+MAX_PRESORTED = 100_000
+"""A constant set with at most this many elements is sorted once, at translation time."""
+
+FieldTests = Sequence[Expr] | None
+"""The tests of `field_prefilter`, or None if the loop needs all elements in TLC's order."""
 
 
 def loop_domain(
-    emitter: Emitter, node: ir.Expr, context: Context, tests: str | None = None, *, may_stop: bool = False
-) -> str:
-    """Python text of an iterable of the elements of `node`, in TLC's order.
+    emitter: Emitter, node: ir.Expr, context: Context, tests: FieldTests = None, *, may_stop: bool = False
+) -> Expr:
+    """Return an iterable of the elements of a set, in TLC's order. It is a `Name` only if it can be iterated twice.
 
-    With `tests` (see `narrowing`) the order does not matter, and elements that fail one of them may be left out.
-    A loop that `may_stop` early never runs in hash order, which would decide whether it reaches an element that fails.
+    With `tests`, the order does not matter, and elements that fail a test may be skipped. A loop that `may_stop` early
+    never runs in hash order, which would decide whether it reaches an element that raises an error.
     """
-    text = _loop_domain(emitter, node, context, tests if emitter.program.runs_in_any_order else None, may_stop)
-    if not emitter.checked or text.isidentifier():
-        return text
-    name = emitter.fresh("s")
+    domain = _loop_domain(emitter, node, context, tests if emitter.program.runs_in_any_order else None, may_stop)
+    if not emitter.checked or isinstance(domain, Name):
+        return domain
     with emitter.at(node, context):
-        emitter.writer.write(f"{name} = {text}")
-    return f"({name})"  # what it names may be run through once only, and is no identifier for that
+        return prim("({})", emitter.writer.let(emitter.name("s"), domain))  # not a bare name: it may be an iterator
 
 
-def _loop_domain(emitter: Emitter, node: ir.Expr, context: Context, tests: str | None, may_stop: bool) -> str:
+def _loop_domain(emitter: Emitter, node: ir.Expr, context: Context, tests: FieldTests, may_stop: bool) -> Expr:
     constant = emitter.program.constant_value(node)
     if constant is not None:
-        with suppress(*EVALUATION_FAILURES):  # elements that do not compare are an error where the loop is reached
-            if sets.is_set(constant) and sets.is_finite(constant) and sets.cardinality(constant) <= PREPARED_LOOP:
+        with suppress(*EVALUATION_FAILURES):  # incomparable elements are an error only if the loop is reached
+            if sets.is_set(constant) and sets.is_finite(constant) and sets.cardinality(constant) <= MAX_PRESORTED:
                 return emitter.program.name_of(ordered(constant))
-        return f"iterate({emitter.program.embed(constant).text})"
+        return call("iterate", emitter.embed(constant).code)
     if isinstance(node, ir.Builtin) and node.operator.name == ".." and node.operator.module == "Naturals":
-        low, high = (emitter.value(arg, context) for arg in node.args)  # type: ignore[arg-type]
+        low, high = (emitter.value(arg, context) for arg in node.args)
         if low.kind == high.kind == "int" and not emitter.checked:
-            return f"range({low.text}, {high.text} + 1)"
-        return f"integer_range({low.text}, {high.text})"
-    values = emitter.value(node, context).text
+            return prim("range({}, {} + 1)", low.code, high.code)
+        return call("integer_range", low.code, high.code)
+    values = emitter.value(node, context).code
     if tests is None:
-        return f"iterate({values})"
-    return f"iterate({values}, {tests}, {not may_stop and is_part_of_state(emitter, node, context)})"
+        return call("iterate", values)
+    return call("iterate", values, tuple_of(tests), not may_stop and _is_part_of_state(emitter, node, context))
 
 
-def is_part_of_state(emitter: Emitter, node: ir.Expr, context: Context) -> bool:
-    """Whether the elements of a set are some of those of a set in the current state, and so compare with each other."""
+def _is_part_of_state(emitter: Emitter, node: ir.Expr, context: Context) -> bool:
+    """Test whether a set is a subset of a variable's current value, so that its elements are known to be comparable."""
     match node:
         case ir.VariableRef():
             return not context.primed
         case ir.SetFilter():
-            return is_part_of_state(emitter, node.bound.set, context)
+            return _is_part_of_state(emitter, node.bound.set, context)
         case ir.Call():
             entered = emitter.entered(node, context)
-            return entered is not None and is_part_of_state(emitter, *entered)
+            return entered is not None and _is_part_of_state(emitter, *entered)
         case _:
             return False
 
 
-def may_be_infinite(names: Binder[Any], node: ir.Expr, context: Context) -> bool:
-    """Whether a set may be infinite, as far as its expression tells: one that a parameter stands for may be."""
-    constant = names.constant_value(node)
-    if constant is not None:
-        return names.program.is_infinite(constant)
-    match node:
-        case ir.LocalRef():
-            binding = context.env.get(node.local)
-            return not isinstance(binding, Deferred) or may_be_infinite(names, binding.expr, binding.context)
-        case ir.Call():
-            binding = context.env.get(node.target)
-            if isinstance(binding, Deferred):
-                return may_be_infinite(names, binding.expr, binding.context)
-            entered = names.entered(node, context)
-            return entered is None or may_be_infinite(names, *entered)
-        case ir.Builtin():
-            sets_of = () if node.operator.name == ".." else node.args
-            return any(isinstance(arg, ir.Expr) and may_be_infinite(names, arg, context) for arg in sets_of)
-        case ir.SetFilter():
-            return may_be_infinite(names, node.bound.set, context)
-        case ir.FunctionApplication():
-            return may_be_infinite(names, node.function, context)
-        case ir.Prime():
-            return may_be_infinite(names, node.expr, context)
-        case _:
-            return not isinstance(node, (ir.VariableRef, ir.SetEnumeration, ir.SetMap))
-
-
-def domain_name(emitter: Emitter, elements: Value) -> str | None:
-    """The global name of the domain of these elements; None where they make none: an error where it is reached."""
+def domain_name(emitter: Emitter, elements: Value) -> Name | None:
+    """Return the global name of the `Domain` of a constant set. If building it fails, leave the error to run time."""
     try:
-        return emitter.program.name_of(domain_of(emitter.program.expanded_set(elements)))
+        return emitter.program.name_of(domain_of(sets.as_frozenset(elements)))
     except EVALUATION_FAILURES:
         return None
 
 
-def member_test(emitter: Emitter, item: Py, node: ir.Expr, context: Context) -> str:
-    """Python text of the truth of `item \\in node`."""
+def member_test(emitter: Emitter, item: Py, node: ir.Argument, context: Context) -> Expr:
+    """Return the condition `item \\in node`."""
     constant = emitter.program.constant_value(node)
     if constant is not None:
         return _in_constant(emitter, item, constant)
@@ -114,129 +87,126 @@ def member_test(emitter: Emitter, item: Py, node: ir.Expr, context: Context) -> 
         return structural
     values = emitter.value(node, context)
     if emitter.checked:
-        return f"is_member({item.text}, {values.text})"
-    item = emitter.keep(item)
-    text, name = emitter.inline(values)
-    found = f"({item.text} in {name} or not_member({item.text}, {name}))"
-    return f"({found} if {text}.__class__ is frozenset else is_member({item.text}, {name}))"
+        return call("is_member", item.code, values.code)
+    form = "(({0} in {2} or not_member({0}, {2})) if {1}.__class__ is frozenset else is_member({0}, {2}))"
+    return with_temporaries(form, emitter.keep(item).code, *emitter.inline(values))
 
 
-def _structural(emitter: Emitter, item: Py, node: ir.Expr, context: Context) -> str | None:
-    """Tests of set operators taken apart; None where the set has to be evaluated."""
+def _structural(emitter: Emitter, item: Py, node: ir.Argument, context: Context) -> Expr | None:
+    """Test membership by the operands of a set expression. Return None if the set itself must be evaluated."""
     if isinstance(node, ir.Call):
         inlined = emitter.inlined(node, context)
         if inlined is not None and not emitter.analysis.facts(inlined[0]).primed:
             return _structural(emitter, item, *inlined)
         return None
     if isinstance(node, ir.SetFilter):
-        is_lazy_set = emitter.is_lazy_set(node.bound.set, context)  # or else TLC tests all elements
-        return _in_filter(emitter, item, node, context) if is_lazy_set else None
+        is_lazy = emitter.is_lazy_set(node.bound.set, context)  # otherwise TLC tests all elements
+        return _in_filter(emitter, item, node, context) if is_lazy else None
     if not isinstance(node, ir.Builtin):
         return None
     item = emitter.keep(item)
-    left, right = (node.args[0], node.args[-1]) if node.args else (None, None)
     match node.operator.name:
         case "\\cup":
-            if not all(emitter.is_certain_set(side, context) for side in node.args):  # type: ignore[arg-type]
-                return None  # TLC evaluates both
-            if emitter.is_lazy_set(left, context) and not emitter.is_lazy_set(right, context):  # type: ignore[arg-type]
-                left, right = right, left  # TLC looks first into the one that is written out
-            return emitter.chain(
-                [lambda: member_test(emitter, item, left, context), lambda: member_test(emitter, item, right, context)],  # type: ignore[arg-type]
-                is_and=False,
-            )
+            return _in_union(emitter, item, node, context)
         case "SUBSET":
-            base = emitter.value(left, context)  # type: ignore[arg-type]
-            return f"Subset({base.text}).contains({item.text})"
+            return prim("Subset({}).contains({})", emitter.value(node.args[0], context).code, item.code)
         case ".." if node.operator.module == "Naturals":
-            low, high = emitter.value(left, context), emitter.value(right, context)  # type: ignore[arg-type]
+            low, high = emitter.codes(node.args, context)
             if emitter.checked:
-                return f"is_member({item.text}, interval({low.text}, {high.text}))"
-            return f"Interval({low.text}, {high.text}).contains({item.text})"
+                return call("is_member", item.code, call("interval", low, high))
+            return prim("Interval({}, {}).contains({})", low, high, item.code)
         case _:
             return None
 
 
-def _in_filter(emitter: Emitter, item: Py, node: ir.SetFilter, context: Context) -> str:
-    from ...codegen.bindings import Evaluated
+def _in_union(emitter: Emitter, item: Py, node: ir.Builtin, context: Context) -> Expr | None:
+    left, right = (arg for arg in node.args if not isinstance(arg, (ir.Lambda, ir.OperatorRef)))
+    if not (emitter.is_certain_set(left, context) and emitter.is_certain_set(right, context)):
+        return None  # TLC evaluates both operands, so an error in either must surface
+    if emitter.is_lazy_set(left, context) and not emitter.is_lazy_set(right, context):
+        left, right = right, left  # TLC searches the enumerated operand first
+    tests = [lambda side=side: member_test(emitter, item, side, context) for side in (left, right)]
+    return emitter.chain(tests, is_and=False)
 
+
+def _in_filter(emitter: Emitter, item: Py, node: ir.SetFilter, context: Context) -> Expr:
     item = emitter.keep(item)
     if node.bound.is_tuple or len(node.bound.locals) != 1:
-        return f"is_member({item.text}, {emitter.value(node, context).text})"
+        return call("is_member", item.code, emitter.value(node, context).code)
     inner = context.bind({node.bound.locals[0]: Evaluated(item)})
     return emitter.chain(
-        [
-            lambda: member_test(emitter, item, node.bound.set, context),
-            lambda: emitter.test(node.predicate, inner),
-        ],
+        [lambda: member_test(emitter, item, node.bound.set, context), lambda: emitter.test(node.predicate, inner)],
         is_and=True,
     )
 
 
-def _in_constant(emitter: Emitter, item: Py, values: Value) -> str:
-    """Membership in a set known now: the shape of the test follows the shape of the set."""
-    name = emitter.program.embed(values).text
+def _in_constant(emitter: Emitter, item: Py, values: Value) -> Expr:
+    """Test membership in a constant set, with a fast path that follows the structure of the set."""
+    name = emitter.embed(values).code
     if emitter.checked or not sets.is_set(values):
-        return f"is_member({item.text}, {name})"
-    item = emitter.keep(item)
-    x = item.text
+        return call("is_member", item.code, name)
+    x = emitter.keep(item).code
     if type(values) is frozenset:
-        return f"({x} in {name} or not_member({x}, {name}))"
-    quick = _quick(emitter, x, values)
-    return f"{name}.contains({x})" if quick is None else f"({quick} or {name}.contains({x}))"
+        return prim("({0} in {1} or not_member({0}, {1}))", x, name)
+    fast = _fast_test(emitter, x, values)
+    return prim("{}.contains({})", name, x) if fast is None else prim("({} or {}.contains({}))", fast, name, x)
 
 
-def _quick(emitter: Emitter, x: str, values: Value) -> str | None:
-    """A test that, where true, proves membership; where false, the set itself is asked."""
+def _fast_test(emitter: Emitter, x: Expr, values: Value) -> Expr | None:
+    """Return a cheap condition that implies membership, if there is one. If it is false, the set must be asked."""
     if type(values) is frozenset:
-        return f"{x} in {emitter.program.embed(values).text}"
+        return prim("{} in {}", x, emitter.embed(values).code)
     if values is sets.NAT:
-        return f"({x}.__class__ is int and {x} >= 0)"
+        return prim("({0}.__class__ is int and {0} >= 0)", x)
     if values is sets.INT:
-        return f"{x}.__class__ is int"
+        return prim("{}.__class__ is int", x)
     if values is sets.STRING:
-        return f"{x}.__class__ is str"
+        return prim("{}.__class__ is str", x)
     match values:
         case sets.Interval():
-            low, high = (emitter.program.embed(bound).text for bound in (values.low, values.high))
-            return f"({x}.__class__ is int and {low} <= {x} <= {high})"
+            low, high = (emitter.embed(bound).code for bound in (values.low, values.high))
+            return prim("({0}.__class__ is int and {1} <= {0} <= {2})", x, low, high)
         case sets.Subset() if type(values.base) is frozenset:
-            return f"({x}.__class__ is frozenset and {x} <= {emitter.program.embed(values.base).text})"
+            return prim("({0}.__class__ is frozenset and {0} <= {1})", x, emitter.embed(values.base).code)
         case sets.RecordSet():
-            return _quick_tuple(emitter, x, emitter.program.name_of(values.domain), values.sets)
+            return _each_field(emitter, x, emitter.program.name_of(values.domain), values.sets)
         case sets.Product():
-            domain = emitter.program.name_of(sequence_domain(len(values.sets)))
-            return _quick_tuple(emitter, x, domain, values.sets)
+            return _each_field(emitter, x, emitter.program.name_of(sequence_domain(len(values.sets))), values.sets)
         case sets.FunctionSet() if type(values.domain) is frozenset:
             domain = domain_name(emitter, values.domain)
-            if domain is None:
-                return None
-            return _quick_all(emitter, x, f"{x}.__class__ is tuple and {x}[0] is {domain}", values.range)
+            return None if domain is None else _each_item(emitter, x, _has_domain(x, domain), values.range)
         case sets.Sequences():
-            return _quick_all(emitter, x, f"{x}.__class__ is tuple and {x}[0].is_sequence", values.base)
+            return _each_item(emitter, x, prim("{0}.__class__ is tuple and {0}[0].is_sequence", x), values.base)
         case _:
             return None
 
 
-def _quick_tuple(emitter: Emitter, x: str, domain: str, parts: tuple[Value, ...]) -> str | None:
-    def part(position: int, values: Value) -> Callable[[], str]:
-        return lambda: (
-            _quick(emitter, f"{x}[{position}]", values)
-            or f"{emitter.program.embed(values).text}.contains({x}[{position}])"
-        )
-
-    head: list[Callable[[], str]] = [lambda: f"{x}.__class__ is tuple and {x}[0] is {domain}"]
-    return emitter.chain([*head, *(part(i, values) for i, values in enumerate(parts, 1))], is_and=True)
+def _has_domain(x: Expr, domain: Name) -> Expr:
+    return prim("{0}.__class__ is tuple and {0}[0] is {1}", x, domain)
 
 
-def _quick_all(emitter: Emitter, x: str, shape: str, values: Value) -> str | None:
-    """Every item of the function `x` is in `values`."""
-    result, item = emitter.fresh("q"), emitter.fresh("e")
+def _part_test(emitter: Emitter, x: Expr, values: Value) -> Expr:
+    """Return the fast test for a part of a value, or the full test if the set has no fast one."""
+    return _fast_test(emitter, x, values) or prim("{}.contains({})", emitter.embed(values).code, x)
+
+
+def _each_field(emitter: Emitter, x: Expr, domain: Name, parts: tuple[Value, ...]) -> Expr:
+    """Test that `x` is a record or tuple with this domain, and that each field is in its set."""
+
+    def field(position: int, values: Value) -> Callable[[], Expr]:
+        return lambda: _part_test(emitter, prim("{}[{}]", x, position), values)
+
+    fields = [field(position, values) for position, values in enumerate(parts, 1)]
+    return emitter.chain([lambda: _has_domain(x, domain), *fields], is_and=True)
+
+
+def _each_item(emitter: Emitter, x: Expr, shape: Expr, values: Value) -> Expr:
+    """Test that the condition `shape` holds, and that each item of the function `x` is in `values`."""
     writer = emitter.writer
-    writer.write(f"{result} = {shape}")
-    with writer.block(f"if {result}:"), writer.block(f"for {item} in {x}[1:]:"):
-        test = _quick(emitter, item, values)
-        with writer.block(f"if not ({test or f'{emitter.program.embed(values).text}.contains({item})'}):"):
-            writer.write(f"{result} = False")
-            writer.write("break")
+    result, item = writer.let(emitter.name("q"), shape), emitter.name("e")
+    with writer.if_(result), writer.loop(item, prim("{}[1:]", x)):
+        is_outside = prim("not ({})", _part_test(emitter, item, values))
+        with writer.if_(is_outside):
+            writer.set(result, FALSE)
+            writer.break_()
     return result

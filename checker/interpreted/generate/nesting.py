@@ -1,8 +1,6 @@
-"""Generated code that nests deeper than Python's parser reads, though its compiler takes it.
+"""Compiles generated code that is indented too deeply for Python's parser, although its compiler accepts it.
 
-The parser allows 200 open brackets, 100 levels of indentation and 20 loops within each other. Long expressions are
-therefore written as several statements (`has_many_brackets`), and blocks beyond the levels are parsed on their own and
-put in their places in the tree (`compiled`).
+The parser allows 100 levels of indentation. Deeper blocks are parsed separately and spliced into the syntax tree.
 """
 
 from __future__ import annotations
@@ -11,22 +9,16 @@ import ast
 from collections.abc import Sequence
 from types import CodeType
 
-from .writer import INDENT, Line
+from .printer import INDENT, Line
 
-MAX_BRACKETS = 60
-"""Opening brackets after which an expression becomes a statement of its own: wherever it is used, more are added."""
 MAX_LEVELS = 90
-"""Levels of indentation that are parsed at once."""
+"""The number of levels of indentation that are parsed together."""
 PLACE = "BLOCK"
-"""The name that stands where a block belongs that is parsed on its own."""
-
-
-def has_many_brackets(text: str) -> bool:
-    """Whether an expression may be close to what the parser reads."""
-    return len(text) > 2 * MAX_BRACKETS and text.count("(") + text.count("[") > MAX_BRACKETS
+"""The placeholder for a block that is parsed separately."""
 
 
 def compiled(lines: Sequence[Line], text: str, file: str) -> CodeType:
+    """Compile `lines`, whose source is `text`. Raise the same errors as `compile`."""
     """The code of what has been written, whose `text` is known. Raises what `compile` raises."""
     if max(line.indent for line in lines) <= MAX_LEVELS:
         return compile(text, file, "exec")
@@ -41,9 +33,9 @@ def compiled(lines: Sequence[Line], text: str, file: str) -> CodeType:
 
 
 def _parsed(lines: Sequence[Line], start: int, end: int, file: str) -> tuple[ast.Module, dict[int, int]]:
-    """The tree of some lines without the blocks that lie too deep in them: first line → the line behind it."""
+    """Parse a range of lines without the blocks that are too deep. Also return the end of each such block by start."""
     first = lines[start].indent
-    texts: list[str] = [""] * start  # so that the tree has the numbers of the lines
+    texts: list[str] = [""] * start  # keeps the line numbers right
     deeper: dict[int, int] = {}
     opened = None
     for number in range(start, end):
@@ -62,7 +54,7 @@ def _parsed(lines: Sequence[Line], start: int, end: int, file: str) -> tuple[ast
 
 
 def _places(tree: ast.Module, deeper: dict[int, int]) -> list[tuple[list[ast.stmt], int, int]]:
-    """The bodies that hold a name in place of their block, with the lines of that."""
+    """Return the bodies that hold a placeholder, each with the range of lines that replaces it."""
     found: list[tuple[list[ast.stmt], int, int]] = []
     for node in ast.walk(tree) if deeper else ():
         for field in ("body", "orelse"):

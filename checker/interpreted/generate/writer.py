@@ -1,117 +1,52 @@
-"""Python text with a place in the spec for each of its lines: what the emitters write into."""
+"""Builds the statements of a Python function, and records where in the specification each one comes from."""
 
 from __future__ import annotations
 
-from collections.abc import Iterator, Sequence
-from contextlib import contextmanager
-from typing import NamedTuple
+from collections.abc import Sequence
+from contextlib import AbstractContextManager
 
 from ....model.semantics import ir
 from ....model.source import Span
-from ....model.structs import Struct, field
-from ...codegen.tree import Role, has_role
+from ...codegen.tree import Block, Do, Expr, Func, Loop, Name, Statement, call, prim
+from ...codegen.writer import BaseWriter
+from .printer import Place, When
 
-INDENT = " "
-FUNCTION = "function"
-"""Marks the scope of a function's body."""
-
-
-class Py(NamedTuple):
-    """The Python text of a value, its kind if that is known, and whether the text is cheap to repeat."""
-
-    text: str
-    kind: str | None = None
-    simple: bool = False
-
-    @property
-    def boxed(self) -> str:
-        return self.text
+BREAK = prim("break")
+CONTINUE = prim("continue")
 
 
-class Place(NamedTuple):
-    """The place in the spec that a line comes from, and the calls in whose bodies it stands there."""
+class Writer(BaseWriter):
+    """Gives each new statement the place that `span` and `calls` describe at that time."""
 
-    span: Span | None
-    calls: Sequence[ir.Call] = ()
+    def __init__(self) -> None:
+        super().__init__()
+        self.span: Span | None = None
+        self.calls: Sequence[ir.Call] = ()
 
+    def add(self, statement: Statement) -> None:
+        statement.place = Place(self.span, self.calls)
+        self.statements.append(statement)
 
-class Line(Struct, frozen=False):
-    indent: int
-    text: str
-    place: Place
+    def when(self, condition: Expr, statement: Statement) -> None:
+        """Write `if condition: statement` on one line."""
+        self.add(When(condition, statement))
 
+    def break_(self) -> None:
+        self.add(Do(BREAK))
 
-class Writer(Struct, frozen=False):
-    """Lines at their indentation. `span` and `calls` are the place in the spec that lines written now come from."""
+    def continue_(self) -> None:
+        self.add(Do(CONTINUE))
 
-    lines: list[Line] = field(default_factory=list)
-    indent: int = 0
-    span: Span | None = None
-    calls: Sequence[ir.Call] = ()
-    loops: int = 0
-    """How many `for` blocks enclose this point within the innermost function: CPython allows twenty."""
-    scopes: list[dict[object, str]] = field(default_factory=lambda: [{}])
-    """For each open block, what has been evaluated in it: deferred binding → the Python name that holds its value."""
+    def append(self, items: Name, item: Expr) -> None:
+        """Write a statement that appends to a list."""
+        self.do(prim("{}.append({})", items, item))
 
-    def write(self, text: str) -> None:
-        self.lines.append(Line(self.indent, text, Place(self.span, self.calls)))
+    def elif_(self, condition: Expr) -> AbstractContextManager[None]:
+        return self._open(Block(prim("elif {}", condition)), self.loops)
 
-    @contextmanager
-    def block(self, header: str) -> Iterator[None]:
-        """A block under `header`. What is evaluated in it is not known to be evaluated after it."""
-        self.write(header)
-        is_loop = header.startswith("for ")
-        self.indent += 1
-        self.loops += is_loop
-        self.scopes.append({})
-        start = len(self.lines)
-        yield
-        if len(self.lines) == start:
-            self.write("pass")
-        self.scopes.pop()
-        self.loops -= is_loop
-        self.indent -= 1
+    def loop(self, name: Name, iterable: Expr) -> AbstractContextManager[None]:
+        return self._open(Loop(prim("{} in {}", name, iterable), (name,)), self.loops + 1)
 
-    @contextmanager
-    def function(self, name: str, parameters: str) -> Iterator[None]:
-        """A function; the names evaluated around it stay readable in it."""
-        loops, self.loops = self.loops, 0
-        with self.block(f"def {name}({parameters}):"):
-            self.scopes[-1][FUNCTION] = name
-            yield
-        self.loops = loops
-
-    @contextmanager
-    def capture(self) -> Iterator[list[Line]]:
-        """Lines written meanwhile, at their indentation, to be replayed or thrown away."""
-        kept, self.lines = self.lines, []
-        captured = self.lines
-        yield captured
-        self.lines = kept
-
-    def replay(self, lines: list[Line], deeper: int = 0) -> None:
-        """Write captured lines again, `deeper` levels further in than they were captured."""
-        for line in lines:
-            self.lines.append(Line(line.indent + deeper, line.text, line.place))
-
-    def find(self, binding: object) -> str | None:
-        """The name that holds the value of a deferred binding here, if it has been evaluated on the way here.
-
-        A slot cannot be filled from within an inner function.
-        """
-        inner = False
-        for scope in reversed(self.scopes):
-            name = scope.get(binding)
-            if name is not None and not (inner and has_role(name, Role.SLOT)):
-                return name
-            inner = inner or FUNCTION in scope
-        return None
-
-    def remember(self, binding: object, name: str) -> None:
-        self.scopes[-1][binding] = name
-
-    def text(self) -> str:
-        return "\n".join(INDENT * line.indent + line.text for line in self.lines) + "\n"
-
-    def places(self) -> list[Place]:
-        return [line.place for line in self.lines]
+    def function(self, name: Name, *parameters: Name) -> AbstractContextManager[None]:
+        """Open a function. It can read the names around it, but not assign to them."""
+        return self._open(Func(name, call(name, *parameters), parameters), 0, name)

@@ -10,6 +10,7 @@ from collections.abc import Callable, Iterator
 from itertools import cycle
 
 import pytest
+from comitia.checker.codegen.tree import printed
 from comitia.checker.interpreted.library import function_of
 from comitia.checker.interpreted.program import Program
 from comitia.checker.interpreted.runtime import EVALUATION_FAILURES
@@ -103,7 +104,7 @@ def operations(tmp_path_factory: pytest.TempPathFactory) -> Operations:
     program = Program(problem, checked=True)
     found: dict[str, Callable[..., object]] = {}
     for i, formula in enumerate(formulas):
-        found[formula] = program.globals[program.function(problem.module.definitions[f"Row{i}"], checked=True).name]
+        found[formula] = program.globals[printed(program.function(problem.module.definitions[f"Row{i}"]).name)]
     for (module, name), row in ROWS.items():
         is_library = row.home not in (INLINE, "runtime", "registers")
         if row.effect is Effect.NONE and is_library and module not in ("TLC", "TLCExt", "IOUtils"):

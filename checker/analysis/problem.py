@@ -1,0 +1,68 @@
+"""A problem together with the analyses of its IR, which the generators of both engines share."""
+
+from __future__ import annotations
+
+from abc import ABC, abstractmethod
+from collections.abc import Collection, Iterable
+
+from ...model.diagnostics import EvaluationError
+from ...model.problem import Problem
+from ...model.semantics import ir
+from ...model.values import sets
+from ...model.values.core import Value
+from ...model.verifier import Verifier, is_verifying
+from .branching import Branching
+from .facts import Analysis
+from .strings import StringAnalysis
+
+
+class AnalysedProblem(ABC):
+    """Resolves the overrides of the configuration and holds the analyses. A subclass evaluates constants."""
+
+    def __init__(self, problem: Problem) -> None:
+        self.problem = problem
+        self.analysis = Analysis(self.resolve)
+        # The verifier has its own analysis, so that verifying cannot change the generated code.
+        self._verifier = (Verifier(problem), Analysis(self.resolve)) if is_verifying() else None
+        self.strings = StringAnalysis(self.resolve)
+        self.branching = Branching(self.resolve)
+        self.variable_count = len(problem.module.variables)
+        self.own_variables: dict[ir.Variable, ir.Variable] = {}
+        """The variables of instanced modules that an ENABLED assigns. Their indices follow those of the problem."""
+
+    @abstractmethod
+    def constant_value(self, node: ir.Node) -> Value | None:
+        """Return the value of a closed expression, or None if it is not closed or cannot be evaluated now."""
+
+    def resolve(self, target: object) -> object:
+        """Return the definition or value that a definition or constant stands for under the configuration."""
+        found = self.problem.resolve(target)
+        if isinstance(found, ir.Constant):
+            raise EvaluationError(f"the constant {found.name} has no value")
+        return found
+
+    def variable_name(self, index: int) -> str:
+        return [*self.problem.module.variables, *self.own_variables.values()][index].name
+
+    def own_variable(self, variable: ir.Variable) -> ir.Variable:
+        """Return the extra variable that represents a variable of an instanced module."""
+        index = self.variable_count + len(self.own_variables)
+        return self.own_variables.setdefault(variable, ir.Variable(variable.name, index, variable.span))
+
+    def verify(self, node: ir.Expr, names: Iterable[object] = (), own: Collection[ir.Variable] = ()) -> None:
+        """Verify an expression in which `names` are bound, if COMITIA_VERIFY_IR is set (see `model.verifier`).
+
+        If the expression is the action of an ENABLED, `own` are the variables of that ENABLED.
+        """
+        if self._verifier is not None:
+            verifier, analysis = self._verifier
+            verifier.verify(node, names, analysis.facts(node).reads)
+            if own:
+                verifier.verify_next_values(node, own)
+
+    def is_infinite(self, value: Value) -> bool:
+        """Test whether a value is an infinite set. A malformed set is not: its error is reported when it is used."""
+        try:
+            return isinstance(value, sets.LazySet) and not sets.is_finite(value)
+        except EvaluationError:
+            return False

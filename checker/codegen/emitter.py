@@ -1,0 +1,214 @@
+"""The part of expression generation that is the same for Python and C++: connectives, guards and calls.
+
+`value` returns an expression for a TLA+ value, `test` returns a condition, and `guard` writes a check that leaves the
+enclosing block if a formula is FALSE. Loops and shared values do not fit in an expression, so they are written as
+statements before it. An operand that is evaluated conditionally is therefore generated with `captured`. If it needed
+statements, they are placed under that condition.
+"""
+
+from __future__ import annotations
+
+from abc import abstractmethod
+from collections.abc import Callable, Sequence
+from contextlib import AbstractContextManager, ExitStack
+from typing import Any, ClassVar
+
+from ...model.semantics import ir
+from ...model.semantics.operators import Operator
+from ...model.source import Span
+from ...model.values.core import Value
+from .bindings import (
+    Binder,
+    Binding,
+    Context,
+    Deferred,
+    Evaluated,
+    LocalFunction,
+    Named,
+    OperatorParameter,
+    State,
+    T,
+    ThunkParameter,
+)
+from .tree import Expr, Name, join, prim
+
+Arguments = Sequence[ir.Argument]
+
+
+class BaseEmitter(Binder[T]):
+    """Emits the expressions of one generated function into `writer`."""
+
+    # The Boolean type and operators of the target language
+    TRUTH_TYPE = ""
+    TRUE: ClassVar[Expr]
+    FALSE: ClassVar[Expr]
+    AND: ClassVar[str]
+    OR: ClassVar[str]
+    NOT: ClassVar[str]
+
+    @abstractmethod
+    def at(self, node: ir.Node, context: Context) -> AbstractContextManager[None]:
+        """Attribute the code that is emitted meanwhile, and any error, to `node`."""
+
+    @abstractmethod
+    def keep(self, value: T, hint: str = "w", /) -> T:
+        """Assign a value to a new name, unless it is cheap to repeat already."""
+
+    @abstractmethod
+    def embed(self, value: Value) -> T:
+        """Return the operand of a value that is known at translation time."""
+
+    def state(self, *, primed: bool) -> State:
+        """Return the state that a variable is read from. In Init, that is always the state being built."""
+        return self.next_state if primed or self.is_init else self.current_state
+
+    def is_safe(self, arg: ir.Expr, context: Context) -> bool:
+        if isinstance(arg, ir.VariableRef):
+            return isinstance(self.current_state, Name)
+        if isinstance(arg, ir.Literal) or self.constant(arg) is not None:
+            return True
+        return isinstance(arg, ir.LocalRef) and isinstance(context.env.get(arg.local), Evaluated)
+
+    # --- conditions ---------------------------------------------------------------------------------------------------
+
+    def chain(self, emitters: Sequence[Callable[[], Expr]], *, is_and: bool) -> Expr:
+        """Connect conditions with a short-circuit operator. A condition that needs statements is nested in an `if`."""
+        operator, writer = self.AND if is_and else self.OR, self.writer
+        parts = [emitters[0]()]
+        result: Name | None = None
+        blocks = ExitStack()
+        for emit in emitters[1:]:
+            condition, statements, scope = self.captured(emit)
+            if not statements:
+                parts.append(condition)
+                continue
+            if result is None:
+                result = self.name("q", self.TRUTH_TYPE, is_mutable=True)
+                writer.let(result, self.FALSE if is_and else self.TRUE)
+            so_far = join(operator, parts)
+            blocks.enter_context(writer.if_(so_far if is_and else prim(self.NOT, so_far)))
+            writer.scopes[-1].update(scope)
+            writer.replay(statements)
+            parts = [condition]
+        joined = parts[0] if len(parts) == 1 else prim("({})", join(operator, parts))
+        if result is None:
+            return joined
+        writer.set(result, joined)
+        blocks.close()
+        return result
+
+    def guard(self, node: ir.Expr, context: Context, fail: Any, action: str | None = None) -> None:
+        """Write a check of each conjunct of `node`. If one is FALSE, the code `fail` runs and leaves the block.
+
+        If `node` is a conjunct of an action of Next, `action` is the name of that action.
+        """
+        if isinstance(node, ir.Junction) and node.is_and:
+            for item in node.items:
+                self.guard(item, context, fail, action)
+        elif isinstance(node, ir.Let):
+            self.guard(node.body, self.bind_let(node, context), fail, action)
+        elif isinstance(node, ir.Call) and (inlined := self.inlined(node, context)) is not None:
+            self.guard(*inlined, fail, action)
+        else:
+            with self.at(node, context):
+                self.guard_conjunct(node, context, fail, action)
+
+    @abstractmethod
+    def guard_conjunct(self, node: ir.Expr, context: Context, fail: Any, action: str | None) -> None:
+        """Write the check of a single conjunct for `guard`, with its coverage point."""
+
+    # --- calls --------------------------------------------------------------------------------------------------------
+
+    def call(self, node: ir.Call, context: Context) -> T:
+        """Return the value of a call of any kind of operator."""
+        if not isinstance(node.target, ir.Local):
+            resolved = node.target if node.target in context.env else self.program.resolve(node.target)
+            if not isinstance(resolved, ir.Definition):
+                return self.embed(resolved)
+            if not node.args and resolved not in context.env:
+                return self.call_parameterless(resolved, node, context)
+        binding = context.env.get(node.target)
+        if isinstance(binding, Deferred):
+            return self.deferred(binding, primed=context.primed)
+        inlined = self.inlined(node, context)
+        if inlined is not None:
+            return self.value(*inlined)
+        if isinstance(binding, OperatorParameter):
+            return self.call_parameter(binding.name, node.args, context)
+        if isinstance(binding, LocalFunction):
+            return self.call_local_function(binding, node.args, context)
+        target = binding.target if isinstance(binding, Named) else node.target
+        if isinstance(target, Operator):
+            return self.call_builtin(target, node.args, context)
+        resolved = self.program.resolve(target)
+        if not isinstance(resolved, ir.Definition):
+            return self.embed(resolved)  # the configuration gives it one value for all arguments
+        return self.call_function(resolved, node.args, context)
+
+    @abstractmethod
+    def call_parameterless(self, definition: ir.Definition, node: ir.Call, context: Context) -> T:
+        """Return the value of a top-level definition that has no parameters."""
+
+    @abstractmethod
+    def call_parameter(self, name: Name, args: Arguments, context: Context) -> T:
+        """Call the operator that a parameter of the generated function holds."""
+
+    @abstractmethod
+    def call_local_function(self, binding: LocalFunction, args: Arguments, context: Context) -> T:
+        """Call a recursive LET operator."""
+
+    @abstractmethod
+    def call_builtin(self, operator: Operator, args: Arguments, context: Context) -> T:
+        """Apply a built-in operator."""
+
+    @abstractmethod
+    def call_function(self, definition: ir.Definition, args: Arguments, context: Context) -> T:
+        """Call the generated or native function of a top-level definition."""
+
+    def parameters(self, definition: ir.Definition) -> tuple[list[Name], dict[object, Binding]]:
+        """Return new names for the parameters of a definition's function, and the bindings for its body."""
+        names: list[Name] = []
+        env: dict[object, Binding] = {}
+        for index, param in enumerate(definition.params):
+            names.append(self.name(param.name, self.parameter_type(definition, index)))
+            env[param] = self.parameter(definition, index, names[-1])
+        return names, env
+
+    def parameter_type(self, definition: ir.Definition, index: int) -> str:
+        """Return the type of a parameter of a definition's function in the target language."""
+        return self.VALUE_TYPE
+
+    def parameter(self, definition: ir.Definition, index: int, name: Name) -> Binding:
+        """Return the binding of a parameter in the body of a definition's function."""
+        if definition.params[index].arity:
+            return OperatorParameter(name)
+        if self.analysis.is_strict_in_parameter(definition, index):
+            return Evaluated(self.operand(name))
+        return ThunkParameter(name)
+
+    def passed_arguments(self, definition: ir.Definition, args: Arguments, context: Context) -> list[Expr]:
+        return [self.passed_argument(definition, index, arg, context) for index, arg in enumerate(args)]
+
+    def passed_argument(self, definition: ir.Definition, index: int, arg: ir.Argument, context: Context) -> Expr:
+        """Return an argument of a definition's function: a value if the body always needs it, and otherwise lazy."""
+        self.require_value(definition, index, arg, context)
+        if definition.params[index].arity:
+            return self.passed_operator(definition.params[index], arg, context)
+        assert not isinstance(arg, (ir.Lambda, ir.OperatorRef))
+        if self.analysis.is_strict_in_parameter(definition, index):
+            return self.value(arg, context).boxed
+        return self.lazy_argument(arg, context)
+
+    @abstractmethod
+    def lazy_argument(self, arg: ir.Expr, context: Context) -> Expr:
+        """Return the argument for a `ThunkParameter`."""
+
+    def application(
+        self, binding: Binding, arguments: Sequence[Expr], span: Span, *, primed: bool
+    ) -> tuple[ir.Call, Context]:
+        """Build the body of a `callable`: an IR call of an operator on boxed arguments."""
+        params = [ir.Local(f"a{index}") for index in range(len(arguments))]
+        operator = ir.Local("operator", len(params))
+        env: dict[object, Binding] = {operator: binding}
+        env.update((param, Evaluated(self.operand(value))) for param, value in zip(params, arguments, strict=True))
+        return ir.Call(span, operator, tuple(ir.LocalRef(span, param) for param in params)), Context(env, primed)

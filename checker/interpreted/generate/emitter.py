@@ -1,0 +1,167 @@
+"""The complete Python emitter, which dispatches on the class of each IR node and writes loops."""
+
+from __future__ import annotations
+
+from collections.abc import Callable, Iterator, Sequence
+from contextlib import contextmanager
+
+from ....model.semantics import ir
+from ....model.semantics.operators import Operator
+from ...codegen.bindings import Context, Evaluated
+from ...codegen.emitter import Arguments
+from ...codegen.tree import Const, Expr, Name, call, prim
+from ...operators import Row
+from . import builtins
+from .expressions import MAX_LOOPS, Emitter, Exit
+from .field_prefilter import quantifier_domain
+from .membership import loop_domain
+from .nodes import TESTS, VALUES
+from .operands import FALSE, FALSE_VALUE, TRUE, TRUE_VALUE, Py
+from .printer import has_many_brackets
+
+MAX_NESTED_LOOPS = 18
+"""If the loops of some bounds would nest deeper than this, one loop runs over their Cartesian product."""
+LOOPING = (ir.Choose, ir.FunctionConstructor, ir.Quantifier, ir.SetFilter, ir.SetMap)
+"""The IR nodes that become loops."""
+
+Plan = list[tuple[ir.Bound, ir.Local | None, Expr]]
+"""For each loop: its bound, its variable (None for a tuple of variables), and its iterable."""
+
+
+class PythonEmitter(Emitter):
+    """Emits the expressions of one Python function."""
+
+    def value(self, node: ir.Argument, context: Context) -> Py:
+        assert not isinstance(node, (ir.Lambda, ir.OperatorRef))
+        constant = self.program.constant(node)
+        if constant is not None:
+            return constant
+        writer = self.writer
+        outside = writer.span, writer.calls
+        writer.span, writer.calls = node.span, context.calls
+        if writer.loops >= MAX_LOOPS and isinstance(node, LOOPING):
+            py = Py(self._in_function(node, context, lambda: VALUES[type(node)](self, node, context).code))
+        else:
+            py = VALUES[type(node)](self, node, context)
+        if not py.simple and (self.checked or has_many_brackets(py.code)):
+            py = self.keep(py)
+        writer.span, writer.calls = outside
+        return py
+
+    def test(self, node: ir.Argument, context: Context) -> Expr:
+        assert not isinstance(node, (ir.Lambda, ir.OperatorRef))
+        constant = self.program.constant(node)
+        if constant is TRUE_VALUE or constant is FALSE_VALUE:
+            return TRUE if constant is TRUE_VALUE else FALSE
+        emit = TESTS.get(type(node))
+        writer = self.writer
+        outside = writer.span, writer.calls
+        writer.span, writer.calls = node.span, context.calls
+        if emit is None:
+            condition = self.truth(self.value(node, context))
+        elif writer.loops >= MAX_LOOPS and isinstance(node, LOOPING):
+            condition = self._in_function(node, context, lambda: emit(self, node, context))
+        else:
+            condition = emit(self, node, context)
+        if not isinstance(condition, (Name, Const)) and (self.checked or has_many_brackets(condition)):
+            condition = writer.let(self.name("q"), condition)
+        writer.span, writer.calls = outside
+        return condition
+
+    def _in_function(self, node: ir.Expr, context: Context, emit: Callable[[], Expr]) -> Expr:
+        """Emit `node` in a nested function, where it is outside all open loops, and return the call."""
+        name = self.name("f")
+        self.prepare_closure([node], context)
+        with self.writer.function(name):
+            self.writer.return_(emit())
+        return call(name)
+
+    def guard_conjunct(self, node: ir.Expr, context: Context, fail: Exit, action: str | None) -> None:
+        operands = self._probed_operands(node, context)
+        condition = self.test(node, context)
+        coverage = self.program.coverage
+        point = None if coverage is None else coverage.conjunct(node, action)
+        if condition is not TRUE:
+            with self.writer.if_(prim("not {}", condition)):
+                self.record(point, holds=False)
+                self.failing(node, context, fail, operands)
+        if condition is not TRUE or (point is not None and point.is_counted):
+            self.record(point, holds=True)
+
+    def _probed_operands(self, node: ir.Expr, context: Context) -> list[Expr]:
+        """Evaluate the two operands of a relation for the probe. Return nothing without a probe or a relation."""
+        if self.program.probe is None or not isinstance(node, ir.Builtin) or len(node.args) != 2:
+            return []
+        if node.operator.name in ("=>", r"\equiv") or (node.operator.module, node.operator.name) not in builtins.TESTS:
+            return []
+        return [self.keep(self.value(arg, context)).code for arg in node.args]
+
+    def call_builtin(self, operator: Operator, args: Arguments, context: Context) -> Py:
+        return builtins.builtin_value(self, operator, args, context)
+
+    def call_native(self, definition: ir.Definition, native: Row, args: Arguments, context: Context) -> Py:
+        return builtins.replaced_call(self, definition, native, args, context)
+
+    @contextmanager
+    def loops(
+        self,
+        bounds: Sequence[ir.Bound],
+        context: Context,
+        needed: Sequence[ir.Node],
+        *,
+        after: Exit | None = None,
+        filling: Name | None = None,
+        in_order: bool = True,
+        quantifier: ir.Quantifier | None = None,
+    ) -> Iterator[Context]:
+        self.prepare_loop(needed, context)
+        if not self.may_reorder(needed):
+            in_order, quantifier = True, None
+        plan = self._plan(bounds, context, in_order, quantifier)
+        writer, env = self.writer, dict(context.env)
+        blocks = []
+        row = None
+        if writer.loops + len(plan) > MAX_NESTED_LOOPS:
+            row = self.name("row")
+            rows = call("combinations", *(domain for _, _, domain in plan))
+            blocks.append(writer.loop(row, rows if filling is None else call("bounded", rows, filling)))
+            blocks[0].__enter__()
+        for place, (bound, local, domain) in enumerate(plan):
+            name = self.name(local.name if local else "e")
+            if row is not None:
+                writer.let(name, prim("{}[{}]", row, place))
+            else:
+                if filling is not None and (len(plan) > 1 or not isinstance(domain, Name)):
+                    domain = call("bounded", domain, filling)
+                blocks.append(writer.loop(name, domain))
+                blocks[-1].__enter__()
+            if local is not None:
+                env[local] = Evaluated(self.operand(name))
+            else:
+                self.unpack(bound.locals, name, env)
+        yield context.with_env(env)
+        while blocks:
+            blocks.pop().__exit__(None, None, None)
+            if blocks and after is not None:
+                after()
+
+    def _plan(
+        self, bounds: Sequence[ir.Bound], context: Context, in_order: bool, quantifier: ir.Quantifier | None
+    ) -> Plan:
+        """Evaluate the sets of the bounds, and return their loops, outermost first."""
+        is_single = len(bounds) == len(bounds[0].locals) == 1
+        plan: Plan = []
+        for bound in bounds:
+            if quantifier is not None and is_single and not bound.is_tuple:
+                domain = quantifier_domain(self, quantifier, context)
+            else:
+                tests = None if in_order and quantifier is None else ()
+                domain = loop_domain(self, bound.set, context, tests, may_stop=quantifier is not None)
+            if bound.is_tuple:
+                plan.append((bound, None, domain))
+                continue
+            if len(bound.locals) > 1 and not isinstance(domain, Name):
+                domain = self.writer.let(self.name("s"), call("repeatable", domain))
+            plan.extend((bound, local, domain) for local in bound.locals)
+        plan.reverse()  # TLC varies the first variable fastest (ContextEnumerator in tlc2/tool).
+        return plan

@@ -1,0 +1,176 @@
+"""The global namespace in which all generated Python of one problem runs."""
+
+from __future__ import annotations
+
+from abc import abstractmethod
+from collections.abc import Callable, Iterator
+from typing import Any
+
+from ....model.diagnostics import EvaluationError, UnsupportedError
+from ....model.problem import Problem
+from ....model.semantics import ir
+from ....model.source import Span
+from ....model.structs import Struct
+from ....model.values import core, set_operators, sets
+from ....model.values.core import Value
+from ...analysis.problem import AnalysedProblem
+from ...codegen.coverage import Coverage
+from ...codegen.optimisations import Optimisations, configured
+from ...codegen.tree import Const, Name, Role, call
+from .. import library, runtime
+from ..closures import detached
+from ..interning import InternTable
+from .operands import FALSE_VALUE, TRUE_VALUE, Py, literal
+
+MAX_DECIMAL = 1 << 64
+"""Larger integers are written in hexadecimal, because Python refuses to parse very long decimal literals."""
+
+Probe = Callable[[ir.Expr, dict[str, Value], tuple[Value, ...]], None]
+"""Receives each guard that fails, the values bound around it by name, and the operands if it is a relation."""
+
+
+class Function(Struct, eq=True):
+    """The generated function of a definition: its global name, and the kind of its result if that is known."""
+
+    name: Name
+    kind: str | None
+
+
+class Label(Struct, eq=True):
+    """An action of Next, under the name that TLC reports for it."""
+
+    name: str
+    span: Span | None
+    parameters: tuple[str, ...] = ()
+    """The names of the parameters that are not operators."""
+
+    @staticmethod
+    def of(action: ir.Definition | None) -> Label:
+        """Return the label of a definition, or the unnamed label for None."""
+        if action is None:
+            return Label("", None)
+        return Label(action.name, action.span, tuple(one.name for one in action.params if not one.arity))
+
+
+class Namespace(AnalysedProblem):
+    """Holds the globals of generated code, and hands out names. `Program` adds the compilation of functions.
+
+    `checked` selects checked code (see `expressions`). `registers` hold the values of TLCSet and TLCGet, which all
+    programs of one run share. With `coverage`, the code records which conjuncts held and which failed.
+    """
+
+    runs_in_any_order = False
+    """True if the global `iterate` accepts field tests and may reorder elements: see `field_prefilter`."""
+
+    def __init__(
+        self,
+        problem: Problem,
+        *,
+        checked: bool = False,
+        registers: library.Registers | None = None,
+        probe: Probe | None = None,
+        coverage: Coverage | None = None,
+        optimisations: Optimisations | None = None,
+    ) -> None:
+        super().__init__(problem)
+        self.optimisations = configured() if optimisations is None else optimisations
+        self.checked = checked
+        self.probe = probe
+        self.coverage = coverage
+        self.registers = registers or library.Registers()
+        self.registers.describe(problem, self._actions)
+        self.labels: list[Label] = []
+        self.action_labels: dict[int, None] = {}
+        """The indices in `labels` of the actions of Next, in order of appearance."""
+        self.interned = InternTable()
+        self._counter = 0
+        self._names: dict[int, Name] = {}
+        self.globals: dict[str, Any] = {
+            **{name: getattr(runtime, name) for name in dir(runtime) if not name.startswith("_")},
+            **{name: getattr(sets, name) for name in dir(sets) if not name.startswith("_")},
+            **{name: getattr(set_operators, name) for name in dir(set_operators) if not name.startswith("_")},
+            "TRUE": core.TRUE,
+            "FALSE": core.FALSE,
+            "BOOLEANS": core.BOOLEANS,
+            "EMPTY_SEQUENCE": core.EMPTY_SEQUENCE,
+            "Bool": core.Bool,
+            "ONCE": (0,),
+            "ATOMIC": core.ATOMIC,
+            "detached": detached,
+            "registers": self.registers,
+            "incomplete": self._incomplete,
+            "refuse": self._refuse,
+            "missed": probe,
+            "HITS": coverage.hits if coverage is not None else None,
+            "INTERNED": self.interned,
+        }
+
+    @abstractmethod
+    def constant(self, node: ir.Expr) -> Py | None:
+        """Return the operand of a closed expression, or None if it is not closed or cannot be evaluated now."""
+
+    @abstractmethod
+    def function(self, definition: ir.Definition) -> Function:
+        """Return the function of a definition, and compile it if this is its first use."""
+
+    def serial(self) -> int:
+        """Return a number that no generated name uses yet."""
+        self._counter += 1
+        return self._counter
+
+    def function_name(self, prefix: str) -> Name:
+        """Return a new name for a top-level function."""
+        return Name(f"{prefix}{self.serial()}", role=Role.GLOBAL)
+
+    def name_of(self, thing: object) -> Name:
+        """Return a global name for a Python object. The globals keep it alive, so its id stays valid."""
+        name = self._names.get(id(thing))
+        if name is None:
+            identifier = f"G{len(self._names)}"
+            name = self._names[id(thing)] = Name(identifier, role=Role.GLOBAL)
+            self.globals[identifier] = thing
+        return name
+
+    def embed(self, value: Value) -> Py:
+        """Return the operand of a value that is known at translation time."""
+        if value is core.TRUE or value is core.FALSE:
+            return TRUE_VALUE if value is core.TRUE else FALSE_VALUE
+        if type(value) is int:
+            return Py(Const(value, f"({value if abs(value) < MAX_DECIMAL else hex(value)})"), "int", True)
+        if type(value) is str:
+            return Py(literal(value), "str", True)
+        return Py(self.name_of(value), "set" if sets.is_set(value) else None, True)
+
+    def label_index(self, action: ir.Definition | None, *, is_step: bool) -> int:
+        """Return the index of an action in `labels`, and add it if it is new. `is_step`: it is an action of Next."""
+        label = Label.of(action)
+        if label not in self.labels:
+            self.labels.append(label)
+        index = self.labels.index(label)
+        if is_step:
+            self.action_labels[index] = None
+        return index
+
+    def _actions(self) -> Iterator[tuple[str, Span | None]]:
+        return ((self.labels[index].name, self.labels[index].span) for index in self.action_labels)
+
+    def refusal(self, span: Span | None, message: str, hint: str | None) -> Py:
+        """Return an expression that raises UnsupportedError if it is ever evaluated."""
+        return Py(call("refuse", self.name_of(UnsupportedError(message, span, hint=hint))))
+
+    def _refuse(self, error: UnsupportedError) -> None:
+        raise UnsupportedError(error.message, error.span, hint=error.hint)
+
+    def _incomplete(self, missing: str, label: int, span: Span | None, is_init: bool) -> None:
+        name = self.labels[label].name
+        if is_init:
+            forms, hint = "`x = e` or `x \\in S`", None
+        else:
+            forms = "`x' = e`, `x' \\in S` or UNCHANGED"
+            hint = f"where values stay as they are, add UNCHANGED <<{missing}>>"
+        raise EvaluationError(
+            f"{f'`{name}`' if name else 'the formula'} does not give a value to {missing}",
+            span,
+            expected=f"a value for every variable, by {forms}",
+            hint=hint,
+        )
