@@ -1,6 +1,6 @@
-"""The catalog of models that come with the package, and the targets a user may name.
+"""The catalog of bundled models, and the lookup of the target that a user names.
 
-`specs/PROTOCOL/models.toml` has the models of one protocol; CONTRIBUTING.md explains the fields.
+`specs/PROTOCOL/models.toml` lists the models of one protocol; CONTRIBUTING.md explains the fields.
 """
 
 from __future__ import annotations
@@ -21,20 +21,20 @@ CONSTANT = re.compile(r"\s*([A-Za-z0-9_]+)\s*(?:=|<-)\s*(?=\S)")
 """Matches the `NAME =` or `NAME <-` that starts the assignment of a constant."""
 MODELS = "models.toml"
 SUFFIX = ".tla"
-"""Of the file of a module; no name of the catalog ends so."""
+"""The suffix of a module's file. No name in the catalog ends with it."""
 
 
 class Settings(Struct, eq=True):
-    """What is said beside a configuration: assignments of constants, and what is to be checked; see `settings`."""
+    """Changes to a configuration: assignments of constants, and more properties. `checker.settings` applies them."""
 
     constants: tuple[str, ...] = ()
     invariants: tuple[str, ...] = ()
     properties: tuple[str, ...] = ()
     is_alone: bool = False
-    """Whether they are checked in place of what the configuration names, and not besides."""
+    """True if these invariants and properties replace those of the configuration instead of adding to them."""
 
-    def with_more(self, other: Settings) -> Settings:
-        """Both together; of two values of a constant that of `other` counts."""
+    def combined_with(self, other: Settings) -> Settings:
+        """Combine two settings. If both assign a constant, the value of `other` wins."""
         return Settings(
             self.constants + other.constants,
             self.invariants + other.invariants,
@@ -47,14 +47,15 @@ NO_SETTINGS = Settings()
 
 
 def assignment(name: str, value: str) -> str:
-    """The line of a configuration that gives a constant a value, or, as `<- Definition`, replaces it."""
+    """Return the configuration line that assigns a constant, or replaces it if `value` is `<- Definition`."""
     return f"{name} {value}" if value.startswith("<-") else f"{name} = {value}"
 
 
 class CatalogModel(Struct, eq=True):
-    """One model of the catalog, with what checking it must find (None where the catalog states nothing).
+    """A model of the catalog, with the expected result of checking it. Fields that the catalog omits are None.
 
-    `module` and `config` are paths below specs/; `name` is `protocol/model`; `source` says where the figures come from.
+    `module` and `config` are paths below specs/, `name` is `protocol/model`, and `source` says where the counts come
+    from.
     """
 
     name: str
@@ -71,17 +72,17 @@ class CatalogModel(Struct, eq=True):
     constants: dict[str, str] = field(default_factory=dict)
     """Values that differ from those of the configuration; `<- Definition` replaces a constant or a definition."""
     invariant: str | None = None
-    """What is checked besides."""
+    """An invariant to check in addition to those of the configuration."""
     bug: str | None = None
-    """What is wrong in a model that leaves out a rule."""
+    """A description of the seeded bug, for a model that leaves out a rule of the protocol."""
     simulate: dict[str, int] | None = None
-    """What `--num`, `--depth` and `--seed` are for a model that is checked by random behaviours."""
+    """The values of `--num`, `--depth` and `--seed`, for a model that is checked by simulation."""
     file: str | None = None
-    """The file that held the model, where its name does not follow from that of the model; see `held_by`."""
+    """The model's former configuration file, if its name cannot be derived from the model's; see `had_file`."""
 
     @property
     def settings(self) -> Settings:
-        """What the model changes in its configuration. One that violates something is checked for that alone."""
+        """The model's changes to its configuration. A model that should violate a property checks only that one."""
         constants = tuple(assignment(name, value) for name, value in self.constants.items())
         if self.violated is None:
             return Settings(constants, () if self.invariant is None else (self.invariant,))
@@ -93,10 +94,10 @@ class CatalogModel(Struct, eq=True):
     def protocol(self) -> str:
         return self.name.partition("/")[0]
 
-    def held_by(self, path: Path) -> bool:
-        """Whether the path is that of a configuration which held this model alone: `raft/MCRaftSmall.cfg`.
+    def had_file(self, path: Path) -> bool:
+        """Return whether `path` is this model's former configuration file, such as `raft/MCRaftSmall.cfg`.
 
-        Such files have become rows of a table, but their paths remain valid.
+        Those files have become entries of `models.toml`, but their paths are still accepted.
         """
         if path.resolve().parent != (specs_folder() / self.protocol).resolve():
             return False
@@ -105,10 +106,10 @@ class CatalogModel(Struct, eq=True):
 
 
 class Target(Struct, eq=True):
-    """What is to be checked: `name` is how reports call it; `model` is its catalog entry, if it has one.
+    """A model to check. `name` is used in reports, and `model` is its catalog entry, if it has one.
 
-    `library` holds the folders in which modules are looked for, after that of the module itself. With `settings` the
-    configuration need not exist.
+    `library` lists the folders in which modules are looked for, after the module's own. If there are `settings`, the
+    configuration file need not exist.
     """
 
     name: str
@@ -122,12 +123,12 @@ class Target(Struct, eq=True):
 
 @cache
 def catalog() -> tuple[CatalogModel, ...]:
-    """Every model of the catalog: the protocols by name, the models of each in the order of its table."""
+    """Return all models of the catalog, ordered by protocol name and then as in their `models.toml`."""
     return tuple(model for path in sorted(specs_folder().glob(f"*/{MODELS}")) for model in _models(path))
 
 
 def _models(path: Path) -> Iterator[CatalogModel]:
-    """The models of one protocol, whose folder gives it its name."""
+    """Yield the models of one `models.toml`. Its folder names the protocol."""
     import tomllib
 
     table = tomllib.loads(path.read_text(encoding="utf-8"))
@@ -140,23 +141,22 @@ def _models(path: Path) -> Iterator[CatalogModel]:
 
 
 def specs_folder() -> Path:
-    """The folder of the specs. They are read as files, so a package inside a zip archive is not served."""
+    """Return the folder of the bundled specs. They are read as files, so a zipped package is not supported."""
     return Path(specs.__path__[0])
 
 
 def find_target(
     text: str, config: Path | None = None, library: tuple[Path, ...] = (), settings: Settings = NO_SETTINGS
 ) -> Target:
-    """The target that a user names: a model or protocol of the catalog, or a .tla file.
+    """Find the target that a user names: a model or protocol of the catalog, or a .tla file. Raise InputError.
 
-    The configuration of a file is, without `config`, the file of the same name ending in .cfg, or else the one within
-    the module's own file. Raises InputError.
+    Without `config`, a file's configuration is the .cfg file of the same name, or else the one embedded in the file.
     """
     path = Path(text)
     if config is not None and not is_file(config):
         for model in catalog():
-            if model.held_by(config):
-                config, settings = specs_folder() / model.config, model.settings.with_more(settings)
+            if model.had_file(config):
+                config, settings = specs_folder() / model.config, model.settings.combined_with(settings)
     model = None if path.suffix == SUFFIX else _catalog_model(text)
     if model is not None:
         folder = specs_folder()
@@ -167,7 +167,7 @@ def find_target(
             model.deadlock,
             model,
             library,
-            settings if config is not None else model.settings.with_more(settings),
+            settings if config is not None else model.settings.combined_with(settings),
         )
     if path.suffix != SUFFIX and path.name and is_file(path.with_name(path.name + SUFFIX)):
         path = path.with_name(path.name + SUFFIX)
@@ -190,7 +190,7 @@ def find_target(
 
 
 def _catalog_model(name: str) -> CatalogModel | None:
-    """The model of that name, or the default model of the protocol of that name."""
+    """Return the catalog model with this name, or the default model of the protocol with this name."""
     for model in catalog():
         if model.name == name or (model.default and model.protocol == name):
             return model
@@ -198,7 +198,7 @@ def _catalog_model(name: str) -> CatalogModel | None:
 
 
 def _near(text: str, pattern: str) -> str | None:
-    """A hint that names the file with nearly this path."""
+    """Return a hint that suggests a file with a similar path, if there is one."""
     folder = Path(text).parent
     return did_you_mean(text, map(str, folder.glob(pattern))) if folder.is_dir() else None
 

@@ -1,4 +1,4 @@
-"""What differs between two values: the entries of a function, the elements of a set, down to what really changed."""
+"""Computes the differences between two values, down to single function entries and set elements."""
 
 from __future__ import annotations
 
@@ -14,10 +14,10 @@ MAX_ELEMENTS = 8
 
 
 class Change(Struct, eq=True):
-    """One difference at `path` (`log[n1].term`): a value replaced, or, where one side is None, gained or lost.
+    """One difference at `path`, such as `log[n1].term`. `before` is None for an addition, `after` for a removal.
 
-    For a set what is gained or lost is an element (`is_element`), for a function an entry, and `path` leads to it.
-    Where an entry was put into a sequence or taken out of it, those behind it have moved (`moves_rest`).
+    With `is_element`, the added or removed value is an element of the set at `path`; otherwise it is the function entry
+    at `path`. `moves_rest` marks an insertion into or removal from a sequence that shifts the later entries.
     """
 
     path: str
@@ -28,7 +28,7 @@ class Change(Struct, eq=True):
 
 
 def state_changes(before: Mapping[str, Value], after: Mapping[str, Value]) -> tuple[list[Change], list[str]]:
-    """What changed from one state to the next, and the names of the variables that did not; in order of the state."""
+    """Return the changes between two states, and the names of the unchanged variables, in the order of variables."""
     changed: list[Change] = []
     unchanged: list[str] = []
     for name, value in after.items():
@@ -44,9 +44,9 @@ def state_changes(before: Mapping[str, Value], after: Mapping[str, Value]) -> tu
 
 
 def changes(path: str, before: Value, after: Value, *, finds_moves: bool = False) -> Iterator[Change]:
-    """The differences between two values, each at its path; nothing where they are equal.
+    """Yield the differences between two values, each with its path.
 
-    `finds_moves`: an entry put into a sequence, or taken out of it, is one change, whatever moves behind it.
+    With `finds_moves`, an insertion into or removal from a sequence is one change, although later entries shift.
     """
     if before == after:
         return
@@ -61,7 +61,7 @@ def changes(path: str, before: Value, after: Value, *, finds_moves: bool = False
 
 
 def _function_changes(path: str, before: Value, after: Value, finds_moves: bool) -> Iterator[Change]:
-    """Entry by entry; a function that shares no argument with its successor is replaced as a whole."""
+    """Compare two functions entry by entry. If their domains are disjoint, yield one replacement of the whole."""
     old, new = before[0], after[0]
     if finds_moves and old.is_sequence and new.is_sequence and len(old) != len(new):
         moved = _moving_changes(path, before[1:], after[1:])
@@ -83,7 +83,7 @@ def _function_changes(path: str, before: Value, after: Value, finds_moves: bool)
 
 
 def _moving_changes(path: str, before: Sequence[Value], after: Sequence[Value]) -> list[Change]:
-    """A few entries that were put in or taken out before others; empty where that is not what happened."""
+    """Describe the difference as a few insertions or removals before the end. Return [] if it is not of that kind."""
     short = min(len(before), len(after))
     first = next((i for i in range(short) if before[i] != after[i]), short)
     behind = next((i for i in range(short - first) if before[-1 - i] != after[-1 - i]), short - first)
@@ -97,5 +97,5 @@ def _moving_changes(path: str, before: Sequence[Value], after: Sequence[Value]) 
 
 
 def step(key: Value) -> str:
-    """How the entry at `key` is written after the name of its function: `.field` or `[key]`."""
+    """Return the path suffix that selects the entry at `key`: `.field` or `[key]`."""
     return f".{key}" if type(key) is str and key.isidentifier() else f"[{values.show(key)}]"

@@ -1,4 +1,4 @@
-"""The Engine protocol: a Problem in, a CheckResult out, progress to an observer on the way."""
+"""The interface of the engines, and the parameters of a check."""
 
 from __future__ import annotations
 
@@ -13,16 +13,17 @@ from .result import CheckResult, Stats
 
 
 class Limits(Struct, eq=True):
-    """Bounds on a search; None is no bound. Reaching one with nothing violated is the verdict `incomplete`."""
+    """Bounds on a search; None means unbounded. Reaching one with nothing violated gives the verdict `incomplete`."""
 
     max_states: int | None = None
     max_depth: int | None = None
 
 
 class Interruption(Struct, frozen=False):
-    """A request to stop, set by a signal handler.
+    """A request to stop a search, set by a signal handler.
 
-    Where `is_polled`, the search looks at it and stops after the state at hand. Elsewhere the handler has to raise.
+    While `is_polled` is set, the search reads the request and stops after the current state. At other times the handler
+    must raise an exception.
     """
 
     is_requested: bool = False
@@ -30,7 +31,7 @@ class Interruption(Struct, frozen=False):
 
     @contextmanager
     def polled(self, *, is_polled: bool = True) -> Iterator[None]:
-        """Meanwhile the search looks at `is_requested`, or does not."""
+        """Set `is_polled` for the duration of a `with` block."""
         before, self.is_polled = self.is_polled, is_polled
         try:
             yield
@@ -39,7 +40,7 @@ class Interruption(Struct, frozen=False):
 
 
 class Interrupted(KeyboardInterrupt):
-    """A check was interrupted; `result` is what it had found so far."""
+    """Raised when a check is interrupted. `result` holds what it had found so far."""
 
     def __init__(self, result: CheckResult) -> None:
         super().__init__()
@@ -47,7 +48,7 @@ class Interrupted(KeyboardInterrupt):
 
 
 class Checkpointing(Struct, eq=True):
-    """Where a search writes what it has found so far, and how often; `resume`: where it goes on from."""
+    """The folder to which a search writes checkpoints, their interval, and the folder to resume from, if any."""
 
     folder: Path
     minutes: float = 10.0
@@ -56,20 +57,20 @@ class Checkpointing(Struct, eq=True):
 
 
 FINGERPRINTS = ("64", "128", "exact")
-"""By so many bits, or by all that they are."""
+"""The choices for storing a seen state: a fingerprint of that many bits, or `exact` for the whole state."""
 
 
 class Options(Struct, eq=True):
-    """What a search does beside looking for a first violation.
+    """The options of an exhaustive search.
 
-    keep_going: go on after a violated invariant or action property, and report each once.
-    vacuity: warn, where nothing is violated, of what was never enabled, true or evaluated.
-    coverage: count how often each conjunct and branch was evaluated, and was true.
-    why: the name of an action whose guards are evaluated, each on its own, in all states that were found.
+    keep_going: continue after a violated invariant or action property, and report each one once.
+    vacuity: if nothing is violated, warn about what was never enabled, true or evaluated.
+    coverage: count how often each conjunct and branch was evaluated, and how often it was true.
+    why: the name of an action whose guards are evaluated separately in every state found.
     record_graph: keep the steps between states.
-    fingerprint: how the compiled engine tells states apart, one of FINGERPRINTS.
-    queue_megabytes: how much memory the states waiting on the queue of the compiled engine may take, before they go to
-        files; None is a quarter of the machine's.
+    fingerprint: how the compiled engine stores seen states; one of FINGERPRINTS.
+    queue_megabytes: the memory for the compiled engine's queue, beyond which it spills to files. None means a quarter
+    of the machine's memory.
     """
 
     keep_going: bool = False
@@ -83,7 +84,7 @@ class Options(Struct, eq=True):
 
 
 class Simulation(Struct, eq=True):
-    """Random behaviours: how many, of how many steps at most, and the seed of all choices."""
+    """The parameters of a simulation: the number of behaviours, the most steps in each, and the random seed."""
 
     behaviours: int
     depth: int
@@ -91,12 +92,17 @@ class Simulation(Struct, eq=True):
 
 
 class Observer(Protocol):
-    """Told of the figures now and then while a search runs (at most a few times a second)."""
+    """Receives the statistics of a running search, at most a few times a second."""
 
     def progress(self, stats: Stats) -> None: ...
 
 
 class Engine(Protocol):
+    """Checks the assumptions of a model, and then all its behaviours (`check`) or random ones (`simulate`).
+
+    Errors in the specification are returned in the result, not raised. A keyboard interrupt raises Interrupted.
+    """
+
     name: str
 
     def check(

@@ -1,4 +1,4 @@
-"""From files to a Problem: the module, its configuration, and what the two together ask of a checker."""
+"""Loads the module and the configuration of a target, and combines them into a Problem."""
 
 from __future__ import annotations
 
@@ -14,7 +14,7 @@ from .catalog import NO_SETTINGS, Target
 
 
 def load_problem(target: Target) -> Problem:
-    """Read the module and the configuration of a target. Raises SpecError where either is wrong."""
+    """Read the module and the configuration of a target. Raise SpecError if either is invalid."""
     with gc_paused():
         module = load_module(target.module, target.library)
         text = configuration(target, module)
@@ -31,7 +31,7 @@ def load_problem(target: Target) -> Problem:
 
 
 def configuration(target: Target, module: ResolvedModule) -> Source:
-    """The text of the configuration, with what the settings of the target change in it."""
+    """Return the text of the target's configuration, with the target's settings applied."""
     if target.settings == NO_SETTINGS:
         return read_source(target.config)
     from .settings import configured, default_configuration

@@ -1,4 +1,4 @@
-"""What a check found: verdict, figures, counterexample. Every engine returns it, every report reads it."""
+"""The result of a check: verdict, statistics and counterexample. Engines return it and reports read it."""
 
 from __future__ import annotations
 
@@ -32,38 +32,38 @@ EXIT_CODES: dict[Verdict, int] = {
     Verdict.PROPERTY: 13,
     Verdict.ASSERT: 14,
 }
-"""TLC's exit codes (tlc2/output/EC.java); 3 is ours. A result with an error has the code of that."""
+"""TLC's exit codes (tlc2/output/EC.java), and 3, which is ours. A result with an error has the error's code."""
 
 
 class Step(Struct, eq=True):
-    """One state of a behaviour, reached by `action` (None for an initial state). Values are TLA+ values by variable."""
+    """One state of a behaviour, as TLA+ values by variable, and the action that led to it (None if initial)."""
 
     state: dict[str, object]
     action: str | None = None
     span: Span | None = None
     arguments: dict[str, object] = field(default_factory=dict)
-    """Those of the action, by parameter."""
+    """The arguments of the action, by parameter name."""
 
 
 class Counterexample(Struct, eq=True):
-    """A behaviour from an initial state: finite, or (with `loop`) one whose last states recur for ever."""
+    """A behaviour from an initial state. It is finite, or with `loop` repeats its last states for ever."""
 
     steps: tuple[Step, ...]
     loop: int | None = None
-    """The index of the step that follows the last one; that of the last itself where it stutters for ever."""
+    """The index of the step that follows the last one. It is the last index if the behaviour stutters for ever."""
     closing_action: str | None = None
-    """The action that leads from the last state back to that of `loop`; None where it stutters."""
+    """The action that leads from the last state back to the step `loop`; None if the behaviour stutters."""
     closing_span: Span | None = None
     closing_arguments: dict[str, object] = field(default_factory=dict)
 
     @property
     def is_stuttering(self) -> bool:
-        """Whether the behaviour stays in its last state for ever."""
+        """True if the behaviour stays in its last state for ever."""
         return self.loop is not None and self.closing_action is None
 
 
 class Stats(Struct, eq=True, frozen=False):
-    """TLC's figures: see tlc-semantics in the documentation of `checker.interpreted.search`."""
+    """The statistics of a search. The counts follow TLC; `checker.interpreted.search` defines them."""
 
     generated: int = 0
     distinct: int = 0
@@ -71,19 +71,19 @@ class Stats(Struct, eq=True, frozen=False):
     queue: int = 0
     seconds: float = 0.0
     actions: dict[str, tuple[int, int]] = field(default_factory=dict)
-    """Action of Next → (states generated, distinct states found), in order of appearance; known when a search ends."""
+    """For each action of Next in order, the states generated and the distinct ones. Filled in when a search ends."""
     behaviours: int | None = None
-    """How many behaviours a simulation has begun; None for a search."""
+    """The number of behaviours that a simulation has started; None for an exhaustive search."""
     fingerprints: Fingerprints | None = None
-    """None where states are compared with each other, as the interpreter does."""
+    """None if the engine compares whole states instead of fingerprints, as the interpreter does."""
 
 
 class Fingerprints(Struct, eq=True):
-    """How states were told apart, and how likely it is that one was taken for another, and so not explored.
+    """The fingerprint table of a search, and the chance that a collision made the search miss a state.
 
-    `bits`: of a fingerprint; None where all that a state is was compared. `table_bytes`: what those of all states take.
-    `calculated` takes fingerprints for random; `observed` is judged by the two that lie nearest, None with 128 bits,
-    of which half are looked at. Both as TLC reports them (tlc2/tool/fp/FPSet, `checkFPs`).
+    `bits` is the width of a fingerprint, or None if whole states were compared. `table_bytes` is the size of the table.
+    `calculated` assumes that fingerprints are random. `observed` is estimated from the two closest fingerprints; it is
+    None with 128 bits, of which only half are examined. TLC reports the same two (tlc2/tool/fp/FPSet, `checkFPs`).
     """
 
     bits: int | None
@@ -93,17 +93,17 @@ class Fingerprints(Struct, eq=True):
 
 
 class Violation(Struct, eq=True):
-    """One thing that does not hold, with a behaviour that shows it."""
+    """A violated property or a deadlock, with a behaviour that shows it."""
 
     verdict: Verdict
     violated: str | None
     counterexample: Counterexample
     is_of_prefix: bool = False
-    """Whether a temporal property is violated however the behaviour goes on."""
+    """True if this finite behaviour violates a temporal property, however it continues."""
 
 
 class Count(Struct, eq=True):
-    """How often an expression was evaluated to TRUE and to FALSE. One that is no boolean counts as TRUE."""
+    """The number of times an expression evaluated to TRUE and to FALSE. A non-Boolean value counts as TRUE."""
 
     span: Span
     true: int
@@ -115,9 +115,9 @@ class Count(Struct, eq=True):
 
 
 class Guard(Struct, eq=True):
-    """How often a guard of an action was TRUE and FALSE, and in how many states it alone was FALSE.
+    """The number of times a guard of an action was TRUE and FALSE, and in how many states it alone was FALSE.
 
-    That is, for some choice of the variables bound around it no other guard on the way was FALSE.
+    A guard is FALSE alone if, for some values of the bound variables around it, no other guard on its path was FALSE.
     """
 
     span: Span
@@ -131,7 +131,7 @@ class Guard(Struct, eq=True):
 
 
 class ActionReport(Struct, eq=True):
-    """What became of one action: its states generated and distinct states found, and each of its guards."""
+    """The `--why` report on an action: the states it generated, the distinct ones, and the counts of its guards."""
 
     name: str
     span: Span | None
@@ -141,9 +141,9 @@ class ActionReport(Struct, eq=True):
 
     @property
     def blocking(self) -> Guard | None:
-        """What held the action up: of the guards that were never TRUE, or else of all, the one most often alone FALSE.
+        """The guard that most likely disabled the action; None if the action was enabled or no guard was FALSE.
 
-        None where the action was enabled, or no guard was FALSE.
+        It is the guard that was most often FALSE alone. Guards that were never TRUE take precedence.
         """
         if self.generated:
             return None
@@ -153,25 +153,25 @@ class ActionReport(Struct, eq=True):
 
 
 class StateGraph(Struct, eq=True):
-    """The states of a search by order of discovery, and the steps between them that are in the model."""
+    """The states of a search in order of discovery, and the steps between them that satisfy the constraints."""
 
     variables: tuple[str, ...]
     states: Sequence[tuple[object, ...]]
     initial: Sequence[int]
-    """Which states are initial."""
+    """The indices of the initial states."""
     actions: Sequence[str]
     origins: Sequence[int]
     targets: Sequence[int]
     labels: Sequence[int]
-    """For each step the states it joins and its place in `actions`; a step found twice is there twice."""
+    """For each step, an index into `actions`; `origins` and `targets` hold its states. A step may occur twice."""
 
     def steps(self) -> Iterator[tuple[int, int, str]]:
-        """(from, to, action) of each step, once, in order of discovery."""
+        """Yield (origin, target, action) for each distinct step, in order of discovery."""
         seen: set[tuple[int, str]] = set()
         expanded = -1
         for origin, target, label in zip(self.origins, self.targets, self.labels, strict=True):
             if origin != expanded:
-                # States are expanded one after another, so that equal steps are found close together.
+                # Steps are grouped by origin, so duplicates need to be looked for only within one group.
                 expanded = origin
                 seen.clear()
             action = self.actions[label]
@@ -181,9 +181,10 @@ class StateGraph(Struct, eq=True):
 
 
 class CheckResult(Struct, eq=True):
-    """`violations` holds everything that was violated, the first of them `violated` with its `counterexample`.
+    """The outcome of a check.
 
-    `coverage`, `why` and `graph` are there where they were asked for.
+    `violations` holds every violation; `violated` and `counterexample` describe the first. `coverage`, `why` and
+    `graph` are None unless they were requested.
     """
 
     verdict: Verdict
@@ -195,21 +196,21 @@ class CheckResult(Struct, eq=True):
     warnings: tuple[str, ...] = ()
     violations: tuple[Violation, ...] = ()
     violated_at: Span | None = None
-    """Where what is violated stands, for an assumption."""
+    """The source location of a violated assumption."""
     is_postcondition: bool = False
-    """Whether a verdict `assumption` speaks of the postcondition."""
+    """True if the verdict `assumption` refers to a postcondition."""
     possible: tuple[tuple[str, bool], ...] = ()
-    """Each _POSSIBLE predicate, and whether it was TRUE of a state or step; `violated` may be one that was not."""
+    """Each _POSSIBLE predicate, and whether it was ever TRUE. `violated` may name one that never was."""
     coverage: tuple[Count, ...] | None = None
     why: ActionReport | None = None
     graph: StateGraph | None = None
     seed: int | None = None
-    """What the choices of a simulation were drawn with."""
+    """The random seed of a simulation."""
 
     @property
     def exit_code(self) -> int:
         if self.error is not None:
             return self.error.exit_code
         if self.violations and self.violations[0].is_of_prefix:
-            return EXIT_CODES[Verdict.INVARIANT]  # as in TLC, which finds it as it does an invariant's
+            return EXIT_CODES[Verdict.INVARIANT]  # TLC reports such a violation like that of an invariant
         return EXIT_CODES[self.verdict]

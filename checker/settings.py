@@ -1,4 +1,4 @@
-"""What a command line says beside a configuration: values of constants, and more that is to be checked."""
+"""Applies `--constant`, `--invariant` and `--property` to a configuration."""
 
 from __future__ import annotations
 
@@ -21,9 +21,9 @@ NAME = re.compile(r"[A-Za-z0-9_!]*[A-Za-z][A-Za-z0-9_!]*")
 
 
 def configured(source: Source, settings: Settings, module: ir.ResolvedModule) -> Source:
-    """The configuration with the constants of the settings in place of its own, and with the definitions to be checked.
+    """Return the configuration text with the settings' constants and named properties applied.
 
-    Raises ConfigError where the module has no such constant.
+    Raise ConfigError if the module has no such constant.
     """
     config = read_config(source)
     texts = _assignments(settings.constants, module)
@@ -39,11 +39,11 @@ def configured(source: Source, settings: Settings, module: ir.ResolvedModule) ->
 
 
 def _assignments(constants: Sequence[str], module: ir.ResolvedModule) -> dict[str, str]:
-    """Name → its assignment; of several for one constant the last."""
+    """Map each constant to the text of its assignment. If it has several, the last one wins."""
     texts: dict[str, str] = {}
     for text in constants:
         match = CONSTANT.match(text)
-        assert match is not None  # the option has looked
+        assert match is not None  # the caller has validated it
         name = match[1]
         if name not in module.constants and name not in module.definitions and name not in module.operators:
             hint = did_you_mean(name, module.constants)
@@ -55,12 +55,12 @@ def _assignments(constants: Sequence[str], module: ir.ResolvedModule) -> dict[st
 
 
 def expressions(texts: Sequence[str]) -> list[str]:
-    """Those that are no names, and so cannot stand in a configuration."""
+    """Return the texts that are expressions instead of names. A configuration file cannot hold those."""
     return [text for text in texts if not NAME.fullmatch(text)]
 
 
 def _given(config: ModelConfig) -> Iterator[tuple[str, Span]]:
-    """Each constant that a configuration gives a value, and where."""
+    """Yield each constant that the configuration assigns or replaces, with the span of that statement."""
     for assignment in config.assignments:
         if assignment.module is None:
             yield assignment.name, assignment.span
@@ -70,12 +70,12 @@ def _given(config: ModelConfig) -> Iterator[tuple[str, Span]]:
 
 
 def default_configuration(name: str, module: ir.ResolvedModule) -> Source:
-    """The configuration of a module that has none: Spec, or else Init and Next."""
+    """Return the configuration for a module without one: `Spec` if it is defined, or else `Init` and `Next`."""
     return Source(name, "SPECIFICATION Spec\n" if "Spec" in module.definitions else "INIT Init\nNEXT Next\n")
 
 
 def add_checks(problem: Problem, settings: Settings, config: ModelConfig) -> None:
-    """Add the expressions that are to be checked. Raises SpecError where one has no meaning."""
+    """Add the invariants and properties that are expressions to a problem. Raise SpecError if one is invalid."""
     for text in expressions(settings.invariants):
         definition, name = _defined(problem, "--invariant", text, Level.STATE, config)
         problem.invariants.append(NamedExpr(text, ir.Call(name.span, definition), name.span))
@@ -105,7 +105,7 @@ def _defined(
 
 
 def _strings(node: ir.Node) -> Iterator[str]:
-    """The strings of an expression that is given here, in their order."""
+    """Yield the string literals and field names of an expression, in source order."""
     if isinstance(node, ir.Literal) and isinstance(node.value, str):
         yield node.value
     if isinstance(node, ir.Record | ir.RecordSet):

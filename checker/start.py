@@ -1,7 +1,7 @@
-"""Where the command `comitia` starts: a request to stop before it has anything to report ends it without a word.
+"""The entry point of the command `comitia`.
 
-Importing `cli` takes longer than a user may wait before pressing Ctrl-C. What is imported stays, so that it need not be
-gone through for what can be collected, then or later.
+It installs the signal handlers before it imports `cli`, so that an early Ctrl-C exits without a traceback. It also
+freezes the imported objects, so that the garbage collector never scans them.
 """
 
 import gc
@@ -13,12 +13,12 @@ from .commands.interrupts import STOP_REQUESTS, exit_code_of
 from .commands.streams import finish_streams, prepare_streams
 
 CHECK_ALLOCATIONS = 500_000
-"""New objects between two garbage collections. Most checks end sooner, and nearly all their objects stay in use."""
+"""The number of allocations between two garbage collections during a check, where nearly all objects stay in use."""
 STACK_WORDS = 1 << 17
 
 
 def _with_large_stack(command: Callable[[], object]) -> None:
-    """Run a command below a frame that is so large that CPython allocates room for thousands more with it.
+    """Run a command below a frame so large that CPython allocates room for thousands of further frames with it.
 
     CPython keeps frames in chunks of 16 KiB. Each call across the end of a chunk maps and unmaps memory, which slows
     deep recursion down.
@@ -30,7 +30,7 @@ _with_large_stack.__code__ = _with_large_stack.__code__.replace(co_stacksize=STA
 
 
 def main() -> None:
-    """Run the command line of `sys.argv`, and leave with its exit code."""
+    """Run the command in `sys.argv`, and exit with its exit code."""
     try:
         STOP_REQUESTS.listen()
         prepare_streams()
@@ -48,4 +48,4 @@ def main() -> None:
             sys.exit(finish_streams(end.code))
         raise
     finally:
-        gc.freeze()  # the system takes back what is left, faster than it could be looked through
+        gc.freeze()  # skip the final collection: the system frees the memory faster

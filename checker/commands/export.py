@@ -1,11 +1,12 @@
-"""`comitia export`: a model as TLC reads it, a configuration and an MC module, where ours says more than TLC's grammar.
+"""`comitia export`: rewrites a model whose configuration uses our extensions into a form that TLC reads.
 
-Each value that TLC does not read becomes a definition of the MC module, which extends the root module, and the
-configuration names it: `N = 2 * M` becomes `N <- const_N`. A name with `!` becomes a definition too. All else keeps its
-text, comments included, and its order, which is that of model values. The modules that TLC does not bring along are
-copied; where they cite the proof system, which has no meaning for TLC, stand-ins of its libraries are written and the
-copies lack the proofs. Names that are LOCAL to the root module would be out of reach of the MC module: where one is
-needed, the copy of the root module lacks the word LOCAL.
+Each value that TLC cannot parse becomes a definition in an MC module, which extends the root module: `N = 2 * M`
+becomes `N <- const_N`. A name with `!` becomes a definition too. The rest of the configuration keeps its text, its
+comments and its order, which determines the order of model values.
+
+Modules that TLC does not bundle are copied. If they use the libraries of the proof system, which TLC lacks, stubs of
+those are written and the proofs are removed. If the MC module needs a name that is LOCAL to the root module, LOCAL is
+removed from the copy of the root module.
 """
 
 from __future__ import annotations
@@ -35,7 +36,7 @@ from ..interpreted.program import Program
 from ..loading import configuration
 from ..settings import expressions
 from .module_copies import module_copies
-from .output import told, write_output
+from .output import naming_errors, write_output
 from .proof_libraries import PROOF_LIBRARIES, stand_in
 from .target_options import target_options
 
@@ -43,19 +44,19 @@ BLANK_LINES = re.compile(r"\A(?:[ \t]*\n)+")
 IDENTIFIER = re.compile(IDENTIFIER_PATTERN)
 WORD = re.compile(r'"(?:[^"\\\n]|\\.)*"|[0-9_]*[A-Za-z][A-Za-z0-9_]*')
 INTEGER_SYMBOLS = {"-": "-.", "..": ".."}
-"""Symbol in a value of integers → the operator of module Integers that it is."""
+"""For each symbol that a configuration value may contain, the operator of module Integers that it needs."""
 
 
 @dataclass(frozen=True, slots=True)
 class Export:
-    """The texts to be written, by the name of their file; the first two are the MC module and its configuration."""
+    """The contents of the exported files, by name. The first two are the MC module and its configuration."""
 
     texts: dict[str, str]
     warnings: tuple[str, ...] = ()
 
 
 def exported(target: Target) -> Export:
-    """What `comitia export` writes for a target. Raises SpecError where the model itself cannot be read."""
+    """Return the files that `comitia export` writes for a target. Raise SpecError if the model cannot be loaded."""
     module = load_module(target.module, target.library)
     config = read_config(configuration(target, module))
     problem = build_problem(module, config)
@@ -80,7 +81,7 @@ def exported(target: Target) -> Export:
 
 
 class _Writer:
-    """Rewrites one configuration and collects what its MC module has to define."""
+    """Rewrites one configuration, and collects the definitions that its MC module needs."""
 
     def __init__(self, problem: Problem, config: ModelConfig) -> None:
         self.problem = problem
@@ -92,17 +93,17 @@ class _Writer:
             self.name = f"MC{self.name}"
         named = [*module.constants, *module.definitions, *module.operators, *(v.name for v in module.variables)]
         self.scope = {name.partition("!")[0] for name in named}
-        """What has a meaning in the root module."""
+        """The names that are declared or defined in the root module."""
         self.taken = {*self.scope, *config.model_values, *KEYWORDS}
         self.assigned = {name: problem.constants[constant] for name, constant in module.constants.items()}
         self.definitions: list[str] = []
         self.constants: dict[str, str] = {}
-        """Model value → the constant by which the MC module knows it."""
+        """For each model value, the constant that stands for it in the MC module."""
         self.extends = [module.name]
         self._edits: list[tuple[Span, str]] = []
 
     def define(self, wanted: str, expression: str) -> str:
-        """Define an expression in the MC module; the name that it gets."""
+        """Define an expression in the MC module, and return the name of the definition."""
         name = self._fresh(wanted)
         self.definitions.append(f"{name} == {expression}")
         return name
@@ -110,11 +111,11 @@ class _Writer:
     # --- texts -------------------------------------------------------------------------------------------------------
 
     def configuration(self) -> str:
-        """The configuration that TLC reads."""
-        beyond = {(line.name, line.module) for line in self.config.assignments if not line.is_plain}
+        """Return the rewritten configuration."""
+        unparsable = {(line.name, line.module) for line in self.config.assignments if not line.is_plain}
         tables: dict[tuple[str, str | None], list[Assignment]] = {}
         for assignment in self.config.assignments:
-            if assignment.arguments and (assignment.name, assignment.module) in beyond:
+            if assignment.arguments and (assignment.name, assignment.module) in unparsable:
                 tables.setdefault((assignment.name, assignment.module), []).append(assignment)
             elif not assignment.is_plain:
                 self._assignment(assignment)
@@ -131,7 +132,7 @@ class _Writer:
         return BLANK_LINES.sub("", self.source.edited(self._edits))
 
     def module_text(self) -> str:
-        """The MC module, once the configuration has been written."""
+        """Return the text of the MC module. Call `configuration` first."""
         lines = [
             f"---- MODULE {self.name} ----",
             f"\\* {Path(self.source.name).name} as TLC reads it: what it cannot hold is defined here.",
@@ -144,7 +145,7 @@ class _Writer:
         return "\n".join([*lines, "====", ""])
 
     def needs_local_names(self) -> bool:
-        """Whether something that is LOCAL to the root module is named by the configuration or the MC module."""
+        """Return whether the configuration or the MC module uses a name that is LOCAL to the root module."""
         used = {name.partition("!")[0] for name in _names(self.config)}
         for value in [*self.problem.constants.values(), *self.problem.overrides.values()]:
             if isinstance(value, ir.Definition) and value.span is not None and value.span.source is self.source:
@@ -154,7 +155,7 @@ class _Writer:
     # --- parts -------------------------------------------------------------------------------------------------------
 
     def _unused_symmetry(self) -> Span | None:
-        """The SYMMETRY statement if it holds a single permutation, on which TLC 2.15 fails."""
+        """Return the span of the SYMMETRY statement if its set has only one permutation, on which TLC 2.15 fails."""
         name, symmetry = self.config.symmetry, self.problem.symmetry
         if name is None or symmetry is None or name.span.source is not self.source:
             return None
@@ -166,7 +167,7 @@ class _Writer:
         return self.source.place(self.source.text.rindex("SYMMETRY", 0, before)).to(name.span)
 
     def _fresh(self, wanted: str) -> str:
-        """A name for the MC module that is not taken."""
+        """Reserve and return an unused name for the MC module."""
         name = wanted = re.sub(r"\W", "_", wanted)
         number = 1
         while name in self.taken:
@@ -176,9 +177,9 @@ class _Writer:
         return name
 
     def _assignment(self, assignment: Assignment) -> None:
-        """A value that TLC does not read becomes a definition, the model values in it constants."""
+        """Turn a value that TLC cannot parse into a definition, and the model values in it into constants."""
         if assignment.module is None and assignment.name not in self._assignable:
-            self._edits.append((assignment.span, ""))  # TLC ignores a value for what is not there, but no `<-`
+            self._edits.append((assignment.span, ""))  # TLC ignores `=` for an unknown name, but rejects `<-`
             return
         span = assignment.value_span
         assert span is not None
@@ -191,13 +192,13 @@ class _Writer:
         self._replace_by(assignment, name, known)
 
     def _replace_by(self, assignment: Assignment, name: str, known: set[str]) -> None:
-        """Name the definition instead of the value, and the constants that are not `known` yet."""
+        """Rewrite an assignment as `<- name`, and assign the model values that are not in `known` yet."""
         home = f"[{assignment.module}] " if assignment.module else ""
         added = "".join(f"  {self.constants[v]} = {v}" for v in self.constants if v not in known)
         self._edits.append((assignment.span, f"{assignment.name} <- {home}{name}{added}"))
 
     def _table(self, lines: list[Assignment]) -> None:
-        """An operator that is given line by line becomes one definition, as soon as TLC does not read one of them."""
+        """Turn an operator that is given line by line into one CASE definition, because TLC cannot parse some line."""
         known = set(self.constants)
         params = [f"a{i + 1}" for i in range(len(lines[0].arguments))]
         arms: list[str] = []
@@ -215,7 +216,7 @@ class _Writer:
         self._edits.extend((line.span, "") for line in lines[1:])
 
     def _expression(self, assignment: Assignment) -> str:
-        """The value as a text of the MC module."""
+        """Return the value of an assignment as TLA+ text for the MC module."""
         span = assignment.value_span
         assert span is not None
         if isinstance(assignment.value, Expression):
@@ -226,7 +227,7 @@ class _Writer:
         return self._with_model_values(text, is_expression=False)
 
     def _with_model_values(self, text: str, *, is_expression: bool) -> str:
-        """`text` with constants in place of model values; in an expression a name of the module comes first."""
+        """Replace the model values in `text` by constants. In an expression, a name of the module takes precedence."""
         words = set(WORD.findall(text))
         for value in self.config.model_values:
             if value in words and not (is_expression and value in self.scope):
@@ -234,7 +235,7 @@ class _Writer:
         return text
 
     def _arity(self, name: str) -> int:
-        """The number of arguments of what gets a value: it is the same for all of them."""
+        """Return the arity of the constant, operator or definition with this name."""
         if name in self.module.constants:
             return self.module.constants[name].arity
         row = self.module.operators.get(name)
@@ -248,7 +249,7 @@ class _Writer:
         return {*self.module.constants, *self.module.definitions, *self.module.operators}
 
     def _with_model_value(self, text: str, value: str) -> str:
-        """`text` with the constant that stands for a model value in place of its name."""
+        """Replace one model value in `text` by the constant that stands for it."""
         if value in self.module.constants and self.assigned.get(value) is model_value(value):
             return text
         if value not in self.constants:
@@ -258,7 +259,7 @@ class _Writer:
         return WORD.sub(lambda match: name if match[0] == value else match[0], text)
 
     def _need_integers(self, assignment: Assignment, span: Span) -> None:
-        """Makes sure that `-` and `..` have their meaning in the MC module."""
+        """Make the MC module extend Integers if the value uses `-` or `..`. Raise if the root module redefines them."""
         bare = WORD.sub("", span.text)
         for symbol, operator in INTEGER_SYMBOLS.items():
             if symbol not in bare:
@@ -279,7 +280,7 @@ class _Writer:
             self._edits.append((span, self._alias(replacement.definition, span)))
 
     def _alias(self, name: str, span: Span) -> str:
-        """A definition of the MC module that stands for `I!Op`, which TLC cannot name in a configuration."""
+        """Define an alias for `I!Op`, which TLC cannot name in a configuration, and return the alias."""
         definition = self.module.definitions.get(name)
         assert definition is not None, f"{name} at {span} has been looked up before"
         alias = self._fresh(name)
@@ -295,13 +296,13 @@ class _Writer:
 
 
 def _indent(span: Span) -> str:
-    """What stands before a value over several lines, so that each of them keeps its column."""
+    """Return the indentation that keeps every line of a multi-line value in its column."""
     head = span.source.line(span.line)[: span.column - 1]
     return "".join("\t" if c == "\t" else " " for c in head)
 
 
 def _named_in(node: ir.Node) -> Iterator[str]:
-    """The names by which an expression knows what is defined or declared outside of it."""
+    """Yield the names of the operators and definitions that an expression refers to."""
     match node:
         case ir.Builtin():
             yield node.operator.name
@@ -326,21 +327,21 @@ def _names(config: ModelConfig) -> Iterator[str]:
 
 
 def write(export: Export, folder: Path, module: Path) -> None:
-    """Write the files into `folder`. Raises InputError where that holds the original, or cannot be written."""
+    """Write the files into `folder`. Raise InputError if it holds the original module, or cannot be written."""
     if folder.resolve() == module.resolve().parent:
         raise InputError(
             f"{folder} holds the module itself",
             expected="another folder: copies of the modules are written into it",
             hint="name one that need not exist yet",
         )
-    with told(folder):
+    with naming_errors(folder):
         folder.mkdir(parents=True, exist_ok=True)
     for name, text in export.texts.items():
         write_output(folder / name, [text])
 
 
 def files_for_tlc(target: Target, folder: Path) -> tuple[Path, Path]:
-    """The module and the configuration of a target as files; in `folder`, where its settings are in none."""
+    """Return the module and configuration files to give TLC. A target with settings is exported to `folder` first."""
     if target.settings == NO_SETTINGS:
         return target.module, target.config
     export = exported(target)

@@ -1,8 +1,8 @@
-"""Requests to stop: Ctrl-C, SIGTERM, SIGHUP, and the end of the time that a check may take.
+"""Handles requests to stop: Ctrl-C, SIGTERM, SIGHUP, and the time limit of `--stop-after`.
 
-All of them do the same. A search that looks at its `Interruption` between two states ends there and writes its
-checkpoint; anything else is ended by an exception. A signal that was ignored when the command started stays ignored,
-as `nohup` has it.
+All have the same effect. A search that polls its `Interruption` stops between two states and writes its checkpoint.
+Anything else is ended by an exception. A signal that was ignored when the command started, as under `nohup`, stays
+ignored.
 """
 
 from __future__ import annotations
@@ -19,14 +19,14 @@ if TYPE_CHECKING:
 
 SIGNALS = (signal.SIGINT, signal.SIGTERM, signal.SIGHUP)
 TIME_IS_UP = 3
-"""The exit code where a limit ended a search, which the time allowed is too."""
+"""The exit code when the time limit ends a search, the same as for any other limit."""
 REPEAT_SECONDS = 1.0
-"""SIGTERM or SIGHUP that comes again so soon is the same request: `timeout` signals its command, then its group."""
-NOTICE = b"stopping once the state at hand is done; press Ctrl-C to stop at once\n"
+"""A SIGTERM or SIGHUP repeated within this time is one request: `timeout` signals its command, then its group."""
+NOTICE = b"stopping after the current state; press Ctrl-C to stop at once\n"
 
 
 class Stopped(KeyboardInterrupt):
-    """Raised where a request to stop arrives; `exit_code` is that of the command."""
+    """Raised by the signal handler to stop the command, which then exits with `exit_code`."""
 
     def __init__(self, exit_code: int) -> None:
         super().__init__()
@@ -34,29 +34,32 @@ class Stopped(KeyboardInterrupt):
 
 
 def exit_code_of(interrupt: KeyboardInterrupt) -> int:
-    """128 and the number of the signal, as shells have it; 3 where the time was up."""
+    """Return 128 plus the number of the signal, as shells do, or 3 if the time limit was reached."""
     return interrupt.exit_code if isinstance(interrupt, Stopped) else 128 + signal.SIGINT
 
 
 class StopRequests:
-    """What signals have asked of this process."""
+    """The signal handler of this process, with the requests that it has received."""
 
     def __init__(self) -> None:
         self.exit_code: int | None = None
-        """That of the first request."""
+        """The exit code for the first request; None before there is one."""
         self._interruption: Interruption | None = None
         self._is_reporting = False
         self._last = float("-inf")
 
     def listen(self) -> None:
-        """Handle signals from now on."""
+        """Install the signal handlers."""
         for number in SIGNALS:
             if signal.getsignal(number) is not signal.SIG_IGN:
                 signal.signal(number, self._request)
 
     @contextmanager
     def stopping(self, interruption: Interruption, seconds: float | None = None) -> Iterator[None]:
-        """Meanwhile requests are for the search with this `interruption`, which ends after `seconds` by itself."""
+        """Direct requests to the search that polls `interruption`, within a `with` block.
+
+        Request a stop after `seconds`.
+        """
         before = {number: signal.getsignal(number) for number in (*SIGNALS, signal.SIGALRM)}
         self.exit_code, self._interruption, self._is_reporting = None, interruption, False
         self.listen()
@@ -72,7 +75,7 @@ class StopRequests:
                 signal.signal(number, handler)
 
     def report(self) -> None:
-        """The search is over: what is asked for now does not keep its result from the user, unless asked again."""
+        """Note that the search is over. A first request from now on is ignored, so that the result is still printed."""
         signal.setitimer(signal.ITIMER_REAL, 0)
         self._is_reporting = True
 
@@ -92,10 +95,10 @@ class StopRequests:
             if is_first and self._interruption.is_polled:
                 if number == signal.SIGINT:
                     with suppress(OSError):
-                        os.write(2, NOTICE)  # a stream may be in the midst of writing
+                        os.write(2, NOTICE)  # sys.stderr may be in the middle of a write
                 return
         raise Stopped(self.exit_code)
 
 
 STOP_REQUESTS = StopRequests()
-"""There is one, as a process has one handler for each signal."""
+"""The only instance, because a process has one handler for each signal."""

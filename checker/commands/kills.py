@@ -1,14 +1,10 @@
-"""`comitia kills`: the table of seeded bugs, and what kills each, written by running all of them.
+"""`comitia kills`: checks seeded bugs, and prints a table of the property that finds ("kills") each.
 
-A seeded bug of the catalog is a model that leaves out one rule: `PROTOCOL/…without-RULE`. Of any other module, values
-of a constant are the bugs: `--constant 'Dropped={"Lock"},{"Quorum"}'`. A table stands in a text between two lines,
+In the catalog, a seeded bug is a model that leaves out one rule: `PROTOCOL/…without-RULE`. For any other module, the
+bugs are values of a constant: `--constant 'Dropped={"Lock"},{"Quorum"}'`. `--write FILE` replaces the table between the
+lines `<!-- kills: specification -->` and `<!-- end of kills -->`.
 
-    <!-- kills: specification -->
-    <!-- end of kills -->
-
-and `--write FILE` puts it there anew. TABLES has one entry for each kind of table of the catalog.
-
-Exit codes: 0 each model turned out as the catalog has it, or violated something; 1 one did not.
+The exit code is 0 if each model gave the catalog's result or, with `--constant`, violated something. Otherwise it is 1.
 """
 
 from __future__ import annotations
@@ -40,7 +36,7 @@ RESULT_COLUMNS = ("verdict", "killed by", "depth", "seconds")
 
 @dataclass(frozen=True, slots=True)
 class Row:
-    """One seeded bug: the cells of its line, and whether it turned out as expected."""
+    """The table row of one seeded bug, and whether its result was the expected one."""
 
     cells: tuple[str, ...]
     as_expected: bool
@@ -48,32 +44,32 @@ class Row:
 
 @dataclass(frozen=True, slots=True)
 class Table:
-    """A kind of table: its columns, and what makes the rows for a protocol."""
+    """A kind of table: its columns, and the function that produces the rows for a protocol."""
 
     columns: tuple[str, ...]
     rows: Callable[[str, Request], Iterator[Row]]
 
 
 def specification_rows(protocol: str, request: Request) -> Iterator[Row]:
-    """Each seeded bug of the specifications of the protocol, checked now."""
+    """Check each seeded bug in the specifications of a protocol, and yield its row."""
     for model in catalog():
         if model.protocol == protocol and SEEDED.search(model.name):
             yield specification_row(model, check(model, request))
 
 
 def check(model: CatalogModel, request: Request = DEFAULT_REQUEST) -> CheckResult:
-    """The result of request a model of the catalog as `comitia check` does."""
+    """Check a model of the catalog, and return its result."""
     return check_variant(find_target(model.name), request)
 
 
 def specification_row(model: CatalogModel, result: CheckResult) -> Row:
-    """What became of the model. A bug that nothing violates is said to survive, also where that is expected."""
+    """Return the row for a model. A bug that violates nothing is shown as surviving, even if that is expected."""
     cells = (f"`{model.name.partition('/')[2]}`", model.bug or "", *result_cells(result))
     return Row(cells, (result.verdict, result.violated) == (model.verdict, model.violated))
 
 
 def result_cells(result: CheckResult) -> tuple[str, ...]:
-    """The cells of RESULT_COLUMNS."""
+    """Return the cells for RESULT_COLUMNS."""
     stats, steps = result.stats, result.counterexample.steps if result.counterexample is not None else ()
     killer = f"`{result.violated}`" if result.violated else str(result.verdict)
     if result.verdict in SURVIVED:
@@ -83,7 +79,7 @@ def result_cells(result: CheckResult) -> tuple[str, ...]:
 
 
 def variant_rows(targets: Iterable[tuple[dict[str, str], Target]], request: Request) -> Iterator[Row]:
-    """Each combination of values of constants, checked now; a bug is expected to violate something."""
+    """Check each combination of constants, and yield its row. Each is expected to violate something."""
     for values, target in targets:
         result = check_variant(target, request)
         cells = (*(f"`{value}`" for value in values.values()), *result_cells(result))
@@ -93,17 +89,17 @@ def variant_rows(targets: Iterable[tuple[dict[str, str], Target]], request: Requ
 TABLES = {
     "specification": Table(("model", "the bug", *RESULT_COLUMNS), specification_rows),
 }
-"""Kind, as it stands in the mark → table."""
+"""The kinds of table, by the name in their opening marker."""
 
 
 def table_lines(columns: tuple[str, ...], rows: list[Row]) -> list[str]:
-    """The table in Markdown."""
+    """Return the lines of the table in Markdown."""
     lines = [columns, tuple("---" for _ in columns), *(row.cells for row in rows)]
     return [f"| {' | '.join(cells)} |" for cells in lines]
 
 
 def with_table(text: str, kind: str, lines: list[str], file: Path) -> str:
-    """The text with these lines between the marks of that kind. Raises InputError where it has no such marks."""
+    """Replace the table between the markers of `kind` in `text`. Raise InputError if there are no such markers."""
     start = f"<!-- kills: {kind} -->"
     before, found, rest = text.partition(start + "\n")
     old, ended, after = rest.partition(END)
@@ -160,7 +156,7 @@ def kills(
     require_output(file)
     text = _text_of(file)
     if file is not None:
-        with_table(text, kind, [], file)  # that it has a place for the table is seen before anything is checked
+        with_table(text, kind, [], file)  # fail on missing markers before the long checks
     rows = list(found)
     lines = table_lines(columns, rows)
     if file is not None:
@@ -170,7 +166,7 @@ def kills(
 
 
 def _require_protocol(name: str) -> None:
-    """Raises InputError where the catalog has no such protocol."""
+    """Raise InputError if the catalog has no such protocol."""
     protocols = sorted({model.protocol for model in catalog()})
     if name not in protocols:
         hint = (
@@ -181,7 +177,7 @@ def _require_protocol(name: str) -> None:
 
 
 def _text_of(file: Path | None) -> str:
-    """The text that the table goes into, read before anything is checked. Raises InputError."""
+    """Read the file that the table goes into, or return "" if there is none. Raise InputError."""
     if file is None:
         return ""
     try:

@@ -1,4 +1,4 @@
-"""The modules of a specification as TLC reads them, apart from those that it brings along."""
+"""Copies the modules of a specification that TLC does not bundle, rewritten so that TLC can read them."""
 
 from __future__ import annotations
 
@@ -21,7 +21,10 @@ BULLET = re.compile(r"/\\|\\/|∧|∨")
 
 
 def module_copies(module: ir.ResolvedModule, *, exports_local_names: bool) -> dict[str, str]:
-    """Name → text of each module that was read from a file; with `exports_local_names` nothing in the root is LOCAL."""
+    """Return the text of each non-standard module, by name.
+
+    `exports_local_names` removes LOCAL from the root module.
+    """
     copies: dict[str, str] = {}
     signs = _signs(module.sources)
     for source in module.sources:
@@ -37,7 +40,7 @@ def module_copies(module: ir.ResolvedModule, *, exports_local_names: bool) -> di
 
 
 def _without_local(source: Source) -> str:
-    """The text of a module whose units are no longer LOCAL; all else keeps its place."""
+    """Return the text of a module with each LOCAL blanked out, so that all columns stay the same."""
     lines = list(source.lines)
     for unit in parse_module(source).units:
         if isinstance(unit, tree.OperatorDefinition | tree.FunctionDefinition | tree.Instance) and unit.is_local:
@@ -47,16 +50,16 @@ def _without_local(source: Source) -> str:
 
 
 def _signs(sources: Iterable[Source]) -> dict[str, str]:
-    """What stands for signs that TLC does not know; a module may define the sets of numbers itself."""
+    """Map the Unicode symbols that TLC does not know to ASCII, except number sets that a module defines itself."""
     defined = {match[1] for source in sources for match in DEFINED_SIGN.finditer(source.text)}
     return {PRIME: "'", **{sign: name for sign, name in NUMBER_SETS.items() if sign not in defined}}
 
 
 def _with_known_signs(source: Source, signs: Mapping[str, str]) -> str:
-    """The text of a module with Nat for ℕ, and so on: to TLC these signs are names that nobody has defined.
+    """Replace the Unicode symbols that TLC does not know, such as ℕ by Nat.
 
-    Where a list of conjuncts or disjuncts may begin after it, the rest of the line goes to a line of its own, where it
-    keeps its column: others of the list are below.
+    A longer replacement would shift a bulleted list that starts later on the same line. The rest of such a line moves
+    to a new line, where it keeps its column.
     """
     if not any(sign in source.text for sign in signs):
         return source.text

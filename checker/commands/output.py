@@ -1,6 +1,6 @@
-"""Files that the options of commands name: checked before the work begins, written after it.
+"""Output files of commands. They are checked before the work starts, and written after it.
 
-Each function raises InputError where a file cannot be written.
+Each function raises InputError if a file cannot be written.
 """
 
 from __future__ import annotations
@@ -20,23 +20,23 @@ STANDARD_OUTPUT = "-"
 def require_output(destination: str | Path | None) -> None:
     """Check that a file can be written; None and `-` always can."""
     if destination is not None and destination != STANDARD_OUTPUT:
-        with told(destination):
+        with naming_errors(destination):
             require_writable(Path(destination))
 
 
 def require_output_folder(folder: Path) -> None:
     """Check that files can be written to a folder, which need not exist."""
-    with told(folder):
+    with naming_errors(folder):
         require_writable_folder(folder)
 
 
 def write_output(destination: str | Path, texts: Iterable[str]) -> None:
-    """Write the texts, one after another, to a file or, where `destination` is `-`, to standard output."""
+    """Write the texts in order to a file, or to standard output if `destination` is `-`."""
     if destination == STANDARD_OUTPUT:
         sys.stdout.writelines(texts)
         sys.stdout.flush()
         return
-    with told(destination):
+    with naming_errors(destination):
         write_text(Path(destination), texts)
 
 
@@ -46,8 +46,8 @@ def write_json(destination: str, report: dict[str, object]) -> None:
 
 
 @contextmanager
-def told(destination: str | Path) -> Iterator[None]:
-    """Turns the errors of the system into ones that name the file."""
+def naming_errors(destination: str | Path) -> Iterator[None]:
+    """Turn an OSError within a `with` block into an InputError that names the file."""
     try:
         yield
     except BrokenPipeError:

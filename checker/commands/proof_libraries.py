@@ -1,6 +1,6 @@
-"""The modules of the proof system, of which TLC has none: stand-ins for them, and texts without proofs.
+"""Stubs for the libraries of the TLA+ proof system, which TLC lacks, and the removal of proofs from a module.
 
-TLC evaluates neither the names of provers nor theorems, but reads them, and where a name is unknown it stops.
+TLC evaluates neither provers nor theorems, but it parses them, and stops at an unknown name.
 """
 
 from __future__ import annotations
@@ -15,13 +15,13 @@ from ...model.syntax.parser import parse_module
 
 PROOF_LIBRARIES = ("TLAPS", "FiniteSetTheorems", "SequenceTheorems", "NaturalsInduction", "WellFoundedInduction")
 BOUNDARIES = ("BEGIN_MODULE", "END_MODULE", "SEPARATOR")
-"""Tokens that belong to no proof."""
+"""The tokens that end a proof."""
 STATEMENTS = ("USE", "HIDE")
-"""What tells all proofs that follow which facts to use."""
+"""The top-level statements that select facts for later proofs. They are removed like proofs."""
 
 
 def stand_in(library: str) -> str:
-    """The text of a module that defines what a library does apart from its theorems: each prover is TRUE."""
+    """Return the text of a stub for a proof library. It has no theorems, and defines each prover as TRUE."""
     extended = [name for name in EXPORTS[library] if name != library]
     lines = [f"---- MODULE {library} ----", "\\* A stand-in: what proofs are made of has no meaning for TLC."]
     if extended:
@@ -39,7 +39,7 @@ def _declared(row: Operator) -> str:
 
 
 def without_proofs(source: Source) -> str:
-    """The text of a module with spaces in place of its proofs; comments, and the place of all else, stay."""
+    """Return the text of a module with its proofs blanked out. Comments and all other text keep their positions."""
     lexer = Lexer(source)
     lexer.module()
     lines = list(source.lines)
@@ -61,7 +61,7 @@ def without_proofs(source: Source) -> str:
 
 
 def _units(module: tree.Module) -> Iterator[tree.Unit]:
-    """The units of a module and of those within it."""
+    """Yield the units of a module and of its nested modules."""
     for unit in module.units:
         yield unit
         if isinstance(unit, tree.Module):

@@ -1,4 +1,4 @@
-"""`comitia scenarios`: tests for an implementation, made of paths through the state graph of its specification."""
+"""`comitia scenarios`: generates tests for an implementation from paths through its specification's state graph."""
 
 from __future__ import annotations
 
@@ -16,10 +16,10 @@ from .target_options import target_options
 
 MAX_STATES = 100_000
 LIMIT_REACHED = 3
-"""The exit code where there may be more to cover."""
+"""The exit code when `--max-states` ended the search, so that some scenarios may be missing."""
 
 
-@click.command(short_help="Make tests for an implementation from a specification.")
+@click.command(short_help="Generate tests for an implementation from a specification.")
 @target_options
 @click.option(
     "--mapping",

@@ -1,9 +1,8 @@
-"""Standard streams that hold whatever a terminal, a pipe or a job runner makes of them.
+"""Standard streams that tolerate closed descriptors, closed pipes, full disks and limited encodings.
 
-A stream that was closed is opened to nowhere, so that no file of ours gets its number. What a closed pipe does not take
-is dropped: `comitia check … | head` still writes its files and ends with the exit code of its verdict. What a full disk
-does not take is dropped too, and the end of the command says so. Characters that the encoding lacks are written as
-escapes.
+A closed stream is reopened on /dev/null, so that no other file gets its descriptor. Output to a closed pipe is dropped:
+`comitia check … | head` still writes its files and exits with the code of its verdict. Output to a full disk is dropped
+too, and reported when the command ends. Characters that the encoding lacks are written as escapes.
 """
 
 from __future__ import annotations
@@ -15,11 +14,11 @@ import sys
 
 STANDARD_OUTPUT, STANDARD_ERROR = 1, 2
 INCOMPLETE_OUTPUT = 255
-"""The exit code of a command that succeeded but for its output."""
+"""The exit code of a command that succeeded but could not write its output."""
 
 
 class _Output(io.FileIO):
-    """Goes on where nobody reads any more, or nothing more can be written."""
+    """A raw output that drops what it cannot write. It remembers the first error other than a closed pipe."""
 
     failure: OSError | None = None
 
@@ -37,19 +36,19 @@ _outputs: list[_Output] = []
 
 
 def prepare_streams() -> None:
-    """To be called once, before anything is opened or written."""
+    """Replace the standard streams. Call this once, before anything is opened or written."""
     codecs.register_error("json", _escaped)
     for number in range(STANDARD_ERROR + 1):
         try:
             os.fstat(number)
         except OSError:
-            os.open(os.devnull, os.O_RDWR)  # which takes the lowest number that is free
+            os.open(os.devnull, os.O_RDWR)  # gets the lowest free descriptor
     sys.stdout = _stream(STANDARD_OUTPUT, sys.stdout)
     sys.stderr = _stream(STANDARD_ERROR, sys.stderr)
 
 
 def finish_streams(exit_code: int) -> int:
-    """To be called at the end: the exit code of the command, which is no success if its output could not be written."""
+    """Flush standard output, and return the final exit code. Output that could not be written turns 0 into 255."""
     sys.stdout.flush()
     failure = next((output.failure for output in _outputs if output.failure is not None), None)
     if failure is None:
@@ -68,7 +67,7 @@ def _stream(number: int, before: object) -> io.TextIOWrapper:
 
 
 def _escaped(error: UnicodeError) -> tuple[str, int]:
-    r"""Characters that the encoding of the output lacks are written `\u6f22`, which JSON reads too."""
+    r"""Escape the characters that the output's encoding lacks as `\u6f22`, which is valid in JSON too."""
     from json import dumps
 
     assert isinstance(error, UnicodeEncodeError)

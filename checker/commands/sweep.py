@@ -1,4 +1,4 @@
-"""`comitia sweep`: one model under several values of its constants, one line of results for each."""
+"""`comitia sweep`: checks one model with several values of its constants, and prints a row for each."""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""The options of commands with a TARGET: which configuration, where modules are looked for, and what is changed."""
+"""The options of commands that take a TARGET: its configuration, its module path, and changes to it."""
 
 from __future__ import annotations
 
@@ -13,7 +13,7 @@ from ..catalog import CONSTANT
 
 
 def _folders(_context: click.Context, _option: click.Parameter, given: Sequence[str]) -> tuple[Path, ...]:
-    """The folders of all values, each of which may name several. Raises click.BadParameter where one is none."""
+    """Split the values of `--library` into folders. Raise click.BadParameter if one does not exist."""
     folders = [Path(name) for value in given for name in value.split(os.pathsep) if name]
     for folder in folders:
         if folder.suffix == ".jar":
@@ -24,7 +24,7 @@ def _folders(_context: click.Context, _option: click.Parameter, given: Sequence[
 
 
 def library_option(command: click.decorators.FC) -> click.decorators.FC:
-    """Adds `--library`, whose value is a tuple of folders; `-DTLA-Library=` is its name in TLC."""
+    """Add `--library`, and TLC's name `-DTLA-Library` for it, to a command. Its value is a tuple of folders."""
     return click.option(
         "--library",
         "-DTLA-Library",
@@ -36,7 +36,7 @@ def library_option(command: click.decorators.FC) -> click.decorators.FC:
 
 
 def config_option(command: click.decorators.FC) -> click.decorators.FC:
-    """Adds `--config`."""
+    """Add `--config` to a command."""
     return click.option(
         "--config",
         type=click.Path(path_type=Path, dir_okay=False),
@@ -46,7 +46,7 @@ def config_option(command: click.decorators.FC) -> click.decorators.FC:
 
 
 def target_options(command: click.decorators.FC) -> click.decorators.FC:
-    """Adds the argument TARGET and both options; the command passes their values to `find_target`."""
+    """Add TARGET, `--config` and `--library` to a command, which passes their values to `find_target`."""
     return click.argument("target")(config_option(library_option(command)))
 
 
@@ -58,7 +58,7 @@ def _assignments(_context: click.Context, _option: click.Parameter, given: Seque
 
 
 def settings_options(command: click.decorators.FC) -> click.decorators.FC:
-    """Adds `--constant`, `--invariant` and `--property`."""
+    """Add `--constant`, `--invariant` and `--property` to a command."""
     options: tuple[Callable[[click.decorators.FC], click.decorators.FC], ...] = (
         click.option(
             "--constant",

@@ -1,4 +1,4 @@
-"""The options of TLC, which begin with one dash: those who type them are told ours."""
+"""Recognises TLC's single-dash options, and tells the user the equivalent option of Comitia."""
 
 from __future__ import annotations
 

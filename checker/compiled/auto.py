@@ -116,12 +116,12 @@ class AutoSearch:
     def _or_interpret(self, compiled: Callable[[], CheckResult], restart: Callable[[], CheckResult]) -> CheckResult:
         """Call `compiled`. If it cannot start or reaches an engine limit, `restart` the run in the interpreter."""
         from .driver.process import NotStarted
-        from .driver.replay import BeyondEngine
+        from .driver.replay import EngineLimit
 
         run = self._run
         try:
             return compiled()
-        except (BeyondEngine, NotStarted) as error:
+        except (EngineLimit, NotStarted) as error:
             run.warnings[:] = [f"interpreted, since {error.message}"]
         if run.program.coverage is not None:
             run.program.coverage.hits[:] = [0] * len(run.program.coverage.hits)

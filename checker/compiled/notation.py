@@ -1,4 +1,4 @@
-"""TLA+ values as the text that generated code reads and writes (`runtime/text.hpp`)."""
+"""Encodes and decodes TLA+ values in the text format of the C++ runtime (`runtime/values/text.hpp`)."""
 
 from __future__ import annotations
 
@@ -9,23 +9,23 @@ from ...model.values.core import Value, boolean, model_value, sequence
 from ...model.values.order import display_order, has_rank, rank_of, ranked
 
 INTEGER_LIMIT = 1 << 60
-"""Integers below this, and from its negative on, fit into a word with its tag."""
+"""An integer n fits into a tagged word if -INTEGER_LIMIT <= n < INTEGER_LIMIT."""
 INFINITE_SETS = (sets.NAT, sets.INT, sets.STRING, sets.ANY)
 INFINITE = {"Nat": 0, "Int": 1, "STRING": 2, "Any": 3}
 
 
 class NotEncodable(Exception):
-    """A value that is known only by a rule, or an integer that is too large."""
+    """Raised for a lazy value that the runtime cannot represent, or for an integer that is too large."""
 
 
 Texts = dict[int, str]
-"""The texts of functions within others, by the identity of the function: many elements of a set may share one."""
+"""A cache of the encodings of nested functions, by `id`. Many elements of a set may share one function."""
 
 
 def encode(value: Value, known: int | None = None) -> str:
-    """The text of a value. Raises NotEncodable.
+    """Encode a value. Raise NotEncodable.
 
-    `known`: how many names the reader knows, where it does not know all; strings beyond them are spelled.
+    Strings are encoded by their rank. If the reader knows only the first `known` names, later strings are spelled out.
     """
     return _encode(value, known, {})
 
@@ -45,7 +45,7 @@ def _encode(value: Value, known: int | None, texts: Texts) -> str:
             raise NotEncodable(f"the model value {value.name}, which it does not know")
         return f"m{rank_of(value.name)};"
     if kind is frozenset and all(isinstance(element, sets.LazySet) for element in value):
-        # To put these in order would write them out, and the reader sorts them anyway.
+        # Sorting lazy sets would enumerate them, and the reader sorts the elements anyway.
         return f"{{{len(value)};" + "".join(sorted(_encode(element, known, texts) for element in value))
     if kind is frozenset:
         return f"{{{len(value)};" + _all(display_order(value), known, texts)
@@ -119,7 +119,7 @@ def _library_set(value: sets.LazySet, text: Callable[..., str]) -> str:
 
 
 class Reader:
-    """Reads values from a text, `names` being the strings and model values by place."""
+    """Decodes values from a text. `names` lists the strings and model values by rank."""
 
     def __init__(self, text: str, names: list[str]) -> None:
         self.text = text
@@ -127,7 +127,7 @@ class Reader:
         self.at = 0
 
     def values(self) -> list[Value]:
-        """Read to the end of the text."""
+        """Decode all remaining values."""
         values: list[Value] = []
         while self.at < len(self.text):
             values.append(self.value())
@@ -157,9 +157,9 @@ class Reader:
             case "(":
                 return core.function({self.value(): self.value() for _ in range(self._number())})
             case _:
-                return self._set_by_rule(letter)
+                return self._lazy_set(letter)
 
-    def _set_by_rule(self, letter: str) -> Value:
+    def _lazy_set(self, letter: str) -> Value:
         match letter:
             case "I":
                 return sets.Interval(self.value(), self.value())
@@ -193,7 +193,7 @@ class Reader:
         return [self.value() for _ in range(count)]
 
     def _opened(self) -> int:
-        """The size of a set that begins here."""
+        """Consume the opening of a set, and return its size."""
         assert self.text[self.at] == "{"
         self.at += 1
         return self._number()

@@ -1,8 +1,8 @@
-"""The engine's part in checking temporal properties: the behaviour graph of a search, and predicates on it.
+"""Builds the behaviour graph of a search, and evaluates the predicates of temporal properties on it.
 
-A predicate is taken apart into the conjuncts and disjuncts it consists of. Components of states are interned, so each
-of those is evaluated once for each combination of the components it reads, and only where it decides something: what
-is left of a graph of a million steps is usually some thousand evaluations.
+A predicate is split into its conjuncts and disjuncts. Values are interned, so each part is evaluated once for each
+combination of the variables that it reads, and only where the earlier parts have not decided the result. A graph of a
+million steps usually needs a few thousand evaluations.
 """
 
 from __future__ import annotations
@@ -31,29 +31,29 @@ from .search import Search, behaviour
 UNLABELLED = -1
 """The label of a stuttering step."""
 MAX_CODE = 1 << 62
-PER_LOOK = 256
-"""How many evaluations there are between two looks at whether another engine is ready."""
+POLL_INTERVAL = 256
+"""The number of evaluations between two polls of the hand-over."""
 
 
 def recorded_behaviours(
     program: Program, search: Search, recording: Recording, poll: Callable[[], None] = lambda: None
 ) -> Behaviours:
-    """Those of a search that this engine has made."""
+    """Build the behaviour graph from the states of a search and its recorded steps."""
     steps = (np.array(column, np.int64) for column in (recording.origins, recording.targets, recording.labels))
-    followings = recording.followings
+    successor_states = recording.successor_states
     parents = np.array(search.parents, np.int64)
-    reached = search.states if followings is None else [*search.states, *followings]
-    graph = behaviour_graph(parents, *steps, has_images=followings is not None)
+    reached = search.states if successor_states is None else [*search.states, *successor_states]
+    graph = behaviour_graph(parents, *steps, has_images=successor_states is not None)
     return Behaviours(program, reached, *graph, poll=poll)
 
 
 def behaviour_graph(
     parents: Numbers, origins: Numbers, targets: Numbers, labels: Numbers, *, has_images: bool
 ) -> tuple[BehaviourGraph, Numbers, Numbers]:
-    """The graph of the steps of a search, each state stuttering too; for each edge its label and its end.
+    """Build the graph of the steps, with a stuttering step for each state. Return it with each edge's label and end.
 
-    An end is the number of a state; with `has_images`, where the state that a step leads to need not be the one that
-    stands for it, that of a step is its own number and the count of states.
+    An end is normally the number of the target state. With `has_images` (SYMMETRY or VIEW) the actual successor may
+    differ from that state, and the end of a step is the number of states plus the step's own number.
     """
     count = len(parents)
     everywhere = np.arange(count)
@@ -73,15 +73,15 @@ def behaviour_graph(
 
 @dataclass(slots=True)
 class Behaviours:
-    """The states of a complete search and the steps between them, each state stuttering too."""
+    """The behaviour graph of a search, including stuttering steps, with an evaluator of predicates on it."""
 
     program: Program
     reached: Sequence[State]
-    """The states by number; behind them, where these need not be the states of the graph, what steps lead to."""
+    """The states by number. Under SYMMETRY or VIEW they are followed by the actual successor of each step."""
     graph: BehaviourGraph
     labels: Numbers
     ends: Numbers
-    """For each edge which of `reached` it leads to."""
+    """For each edge, the index in `reached` of the state that it leads to."""
     failed_at: int | None = None
     """The state, or the first state of the step, on which an evaluation failed."""
     poll: Callable[[], None] = lambda: None
@@ -93,15 +93,15 @@ class Behaviours:
         self._valuation = Valuation(self.graph, self)
 
     def lasso(self, branch: Branch) -> Lasso | None:
-        """A behaviour that satisfies a branch, if there is one."""
+        """Return a behaviour that satisfies the branch, if there is one."""
         return find_lasso(product(branch, self.graph, self._valuation), self.graph, is_anywhere=branch.is_anywhere)
 
     def placed(self, search: Search, number: int) -> int:
-        """The number that a state has among those of the search."""
+        """Return the number that a state of this graph has in `search`."""
         return number
 
     def counterexample(self, search: Search, found: LivenessViolation) -> Counterexample:
-        """The behaviour that a lasso stands for."""
+        """Convert the lasso of a violation into a counterexample."""
         lasso = found.lasso
         edges = [*lasso.stem, *lasso.cycle[:-1]]
         before = search.path(self.placed(search, lasso.start), None, None).steps
@@ -116,7 +116,7 @@ class Behaviours:
         return Counterexample(steps, loop, closing.action, closing.span)
 
     def _after(self, edge: int) -> State:
-        """The state that an edge leads to."""
+        """Return the state that an edge leads to."""
         return self.reached[int(self.ends[edge])]
 
     # --- the evaluator of checker.liveness ----------------------------------------------------------------------------
@@ -138,7 +138,7 @@ class Behaviours:
     # --- predicates ---------------------------------------------------------------------------------------------------
 
     def _truths(self, expr: ir.Expr, values: Values, items: Numbers, *, on_steps: bool) -> BoolArray:
-        """The value of a predicate on states, or on edges (`on_steps`), of the given numbers."""
+        """Evaluate a predicate on the states with the given numbers, or with `on_steps` on those edges."""
         if isinstance(expr, ir.Junction):
             return self._junction(expr, values, items, on_steps)
         body = entered(self.program, expr)
@@ -176,14 +176,14 @@ class Behaviours:
             codes = codes * width + column
             size *= width
         _, first, which = np.unique(codes, return_index=True, return_inverse=True)
-        # In the order of the items, whatever the components are numbered by: the first to fail is reported.
+        # Evaluate in the order of the items, so that the reported failure does not depend on how values are numbered.
         order = np.argsort(first)
         truths = np.empty(len(first), np.bool_)
         truths[order] = self._each(expr, values, items[first[order]], on_steps)
         return truths[which]
 
     def _each(self, expr: ir.Expr, values: Values, items: Numbers, on_steps: bool) -> BoolArray:
-        """The value on each item, none taken for another."""
+        """Evaluate a predicate on every item separately, without sharing results."""
         try:
             test = self._test(self.program, expr, values, on_steps)
             return np.fromiter(self._tested(test, items.tolist()), np.bool_, len(items))
@@ -192,9 +192,9 @@ class Behaviours:
             raise self._explained(failure, checked, expr, values, items, on_steps) from failure
 
     def _tested(self, test: Callable[[int], bool], items: list[int]) -> Iterator[bool]:
-        for start in range(0, len(items), PER_LOOK):
+        for start in range(0, len(items), POLL_INTERVAL):
             self.poll()
-            yield from map(test, items[start : start + PER_LOOK])
+            yield from map(test, items[start : start + POLL_INTERVAL])
 
     def _test(self, program: Program, expr: ir.Expr, values: Values, on_steps: bool) -> Callable[[int], bool]:
         test = program.compile_test(expr, action=on_steps, values=values)
@@ -217,7 +217,7 @@ class Behaviours:
         return test_then
 
     def _return_to(self, state: int) -> None:
-        """What TLCGet says of the search is from now on what it was when a state had been expanded."""
+        """Make TLCGet report the counts that the search had just after it expanded `state`."""
         found = int(np.searchsorted(self.graph.parents, state, side="right"))
         self.program.registers.found_then = found, found - state - 1
 
@@ -242,7 +242,7 @@ class Behaviours:
         return result
 
     def _column(self, index: int) -> Numbers:
-        """For each state reached a number for its component of that index, equal where the components are."""
+        """Return a number for the value of one variable in each reached state. Equal values have equal numbers."""
         if index not in self._columns:
             self._columns[index] = self._numbered(index)
         return self._columns[index]

@@ -1,10 +1,10 @@
-"""What a search has found so far, in a file: written now and then, and read to go on from there.
+"""Writes and reads the checkpoints of an interpreted search.
 
-Behind the line that says what it is of (`checker/checkpoint.py`) it is a pickle of our own plain data; only TLA+ values
-and arrays are read from it, whatever it says. States are rows of numbers into a table of their components.
+After the header (`runs/checkpoint_header.py`) comes a pickle of plain data. The reader builds only TLA+ values and
+arrays, whatever the file contains. Each state is a row of indices into a table of the variables' values.
 
-A search resumed goes through the same states in the same order as one that was never interrupted: what is not in the
-file (identities, memoised predicates, compiled code) is made again from what is.
+A resumed search visits the same states in the same order as an uninterrupted one. The table of seen states, memoised
+predicates and generated code are not stored; they are rebuilt.
 """
 
 from __future__ import annotations
@@ -69,11 +69,11 @@ READABLE = {
     "array": {"array", "_array_reconstructor"},
     "builtins": {"frozenset", "tuple"},
 }
-"""What a checkpoint may refer to by name: nothing that acts when it is called."""
+"""The only names that a pickle may refer to, by module. None of them has a side effect when called."""
 
 
 class Checkpoints:
-    """The checkpoint of one search: where it is written and read (see `search.Checkpoints`)."""
+    """Saves and restores one interpreted search. It implements `search.Checkpoints`."""
 
     def __init__(
         self, checkpointing: Checkpointing, problem: Problem, options: Options, new_identity: Callable[[], Identity]
@@ -98,11 +98,12 @@ class Checkpoints:
     # --- writing ------------------------------------------------------------------------------------------------------
 
     def save(self, search: Search, *, is_last: bool = False) -> None:
-        """Write the file, whole or not at all.
+        """Write the checkpoint atomically.
 
-        Raises InputError where that fails and the search ends here; one that goes on is not stopped by a full disk.
+        If that fails and `is_last` is set, raise InputError. Otherwise add a warning, so that a full disk does not stop
+        a search.
         """
-        if not search.has_begun:
+        if not search.has_all_initial:
             self.warnings.append(NOT_BEGUN)
             return
         try:
@@ -117,7 +118,7 @@ class Checkpoints:
         folder = self.checkpointing.folder
         try:
             data = pickled(_contents(search))
-        except NotKept as reason:
+        except NotStorable as reason:
             raise not_written(folder, str(reason)) from reason
         header = make_header(INTERPRETED, self.problem, options_of(self.problem, self.options), strings=string_order())
         try:
@@ -130,7 +131,7 @@ class Checkpoints:
     # --- reading ------------------------------------------------------------------------------------------------------
 
     def restore(self, search: Search) -> bool:
-        """Bring `search`, whose code is compiled, to where the checkpoint was written. Raises InputError."""
+        """Load the checkpoint into a search whose code is generated. Return whether it resumes. Raise InputError."""
         folder = self.checkpointing.resume
         if folder is None:
             return False
@@ -156,26 +157,26 @@ def literal_strings(program: Program) -> set[str]:
     return names
 
 
-class NotKept(Exception):
-    """Why there is no checkpoint."""
+class NotStorable(Exception):
+    """Raised with the reason why a value cannot be written to a checkpoint."""
 
 
 def pickled(contents: dict[str, Any]) -> bytes:
-    """Plain data and TLA+ values, as a file keeps them. Raises NotKept."""
+    """Pickle plain data and TLA+ values. Raise NotStorable if a value cannot be written."""
     try:
         return pickle.dumps(contents, protocol=5)
     except EVALUATION_FAILURES as problem:
         why = problem.message if isinstance(problem, EvaluationError) else "it has no value"
-        raise NotKept(f"TLCSet has kept what cannot be written: {why}") from problem
+        raise NotStorable(f"TLCSet has stored a value that cannot be written: {why}") from problem
 
 
 def unpickled(data: bytes) -> dict[str, Any]:
-    """What `pickled` made. Raises InputError where it refers to anything else."""
+    """Read the output of `pickled`. Raise InputError if it refers to a name outside READABLE."""
     return _Reader(io.BytesIO(data)).load()
 
 
 class _Reader(pickle.Unpickler):
-    """Reads TLA+ values and plain data, and nothing else."""
+    """An unpickler that builds only TLA+ values and plain data."""
 
     def find_class(self, module_name: str, global_name: str, /) -> Any:
         if global_name in READABLE.get(module_name, ()):
@@ -184,17 +185,17 @@ class _Reader(pickle.Unpickler):
 
 
 class _Skimmer(pickle.Unpickler):
-    """Reads the plain data alone. Building TLA+ values would fix the order of their strings."""
+    """An unpickler that reads only the plain data. Building TLA+ values would fix the order of their strings."""
 
     def find_class(self, module_name: str, global_name: str, /) -> Any:
         return lambda *_: None
 
 
-# --- what is in it ---------------------------------------------------------------------------------------------------
+# --- contents ---------------------------------------------------------------------------------------------------------
 
 
 class _Table:
-    """The components of states, which are interned, each once; a state is a row of their numbers."""
+    """Numbers the distinct values of variables, which are interned, so that a state is a row of numbers."""
 
     def __init__(self) -> None:
         self.components: list[Value] = []
@@ -213,7 +214,7 @@ class _Table:
 
 
 def _states(rows: array[int], components: Sequence[Value], width: int, count: int) -> list[State]:
-    """The states of the first `count` rows."""
+    """Rebuild the states from the first `count` rows."""
     return [tuple([components[number] for number in rows[row * width : (row + 1) * width]]) for row in range(count)]
 
 
@@ -222,7 +223,7 @@ def _contents(search: Search) -> dict[str, Any]:
     assert graph is None or isinstance(graph, Recording)
     table = _Table()
     states = table.rows(search.states)
-    followings = None if graph is None or graph.followings is None else table.rows(graph.followings)
+    successor_states = None if graph is None or graph.successor_states is None else table.rows(graph.successor_states)
     stats = search.stats
     return {
         "components": table.components,
@@ -235,13 +236,13 @@ def _contents(search: Search) -> dict[str, Any]:
         "actions": _actions(search),
         "findings": [(str(f.verdict), f.violated, f.state, f.parent, f.label) for f in search.findings],
         "hits": None if coverage is None else coverage.recorded(),
-        "graph": None if graph is None else (graph.origins, graph.targets, graph.labels, followings),
-        **registers_kept(program.registers),
+        "graph": None if graph is None else (graph.origins, graph.targets, graph.labels, successor_states),
+        **stored_registers(program.registers),
     }
 
 
 def _actions(search: Search) -> list[str | None]:
-    """The names of the labels, which states and counts refer to by number."""
+    """Return the names of the labels, which stored states and counts refer to by number."""
     return [label.name for label in search.program.labels]
 
 
@@ -291,8 +292,8 @@ def _relabel(contents: dict[str, Any], labels: Sequence[int]) -> None:
     contents["generated_by"] = [count for _, count in sorted(zip(labels, contents["generated_by"], strict=True))]
     contents["findings"] = [(*finding[:-1], numbers[finding[-1]]) for finding in contents["findings"]]
     if contents["graph"] is not None:
-        origins, targets, stored, followings = contents["graph"]
-        contents["graph"] = origins, targets, array(COLUMN, map(labels.__getitem__, stored)), followings
+        origins, targets, stored, successor_states = contents["graph"]
+        contents["graph"] = origins, targets, array(COLUMN, map(labels.__getitem__, stored)), successor_states
 
 
 def _passes_audit(
@@ -333,8 +334,8 @@ def _derives(
     return count == len(states) or expanded < contents["position"][0]
 
 
-def registers_kept(registers: Registers) -> dict[str, Any]:
-    """What evaluations depend on beside the state."""
+def stored_registers(registers: Registers) -> dict[str, Any]:
+    """Return the evaluator's state for a checkpoint: TLCSet registers, properties and the random generator."""
     return {
         "registers": registers.values,
         "properties": registers.properties,
@@ -343,7 +344,7 @@ def registers_kept(registers: Registers) -> dict[str, Any]:
 
 
 def restore_registers(registers: Registers, contents: dict[str, Any]) -> None:
-    """The inverse of `registers_kept`."""
+    """Restore the evaluator's state that `stored_registers` returned."""
     registers.values = dict(contents["registers"])
     registers.properties = dict(contents["properties"])
     registers.random.setstate(contents["random"])
@@ -354,7 +355,7 @@ def _restore(search: Search, contents: dict[str, Any], components: Sequence[Valu
     search.states.extend(states)
     for number, state in enumerate(search.states):
         known = search.identity.number(state, number)
-        assert known == number, "two states of the checkpoint are one"
+        assert known == number, "the checkpoint holds a state twice"
     search.parents.extend(contents["parents"])
     search.labels.extend(contents["labels"])
     search.position, search.level_end = contents["position"]
@@ -368,9 +369,9 @@ def _restore(search: Search, contents: dict[str, Any], components: Sequence[Valu
     if coverage is not None:
         coverage.restore(contents["hits"])
     if isinstance(graph, Recording):
-        graph.origins, graph.targets, graph.labels, followings = contents["graph"]
-        if followings is not None:
-            graph.followings = _states(followings, components, program.variable_count, len(graph.origins))
+        graph.origins, graph.targets, graph.labels, successor_states = contents["graph"]
+        if successor_states is not None:
+            graph.successor_states = _states(successor_states, components, program.variable_count, len(graph.origins))
     restore_registers(program.registers, contents)
 
 

@@ -19,7 +19,7 @@ class DeadlineExceeded(BaseException):
 
 @contextmanager
 def deadline(seconds: float) -> Iterator[None]:
-    """Raise DeadlineExceeded after so much processor time.
+    """Raise DeadlineExceeded in a `with` block that has used this much processor time.
 
     There is no limit outside the main thread, or if the system's timer is missing or in use.
     """
@@ -38,6 +38,6 @@ def deadline(seconds: float) -> Iterator[None]:
 
 
 def _expire(_number: int, frame: FrameType | None) -> None:
-    """Raise only in generated code: its callers expect errors, so they leave shared tables consistent."""
+    """Handle the timer. Raise only in generated code, whose callers expect errors and keep shared tables consistent."""
     if frame is not None and frame.f_code.co_filename.startswith(GENERATED_FILE):
         raise DeadlineExceeded

@@ -1,4 +1,4 @@
-"""The steps of a search between states of the model, kept as arrays: twelve bytes a step."""
+"""Records the steps of a search in arrays, at twelve bytes a step."""
 
 from __future__ import annotations
 
@@ -9,32 +9,32 @@ from .program import State
 from .search import UNNAMED_ACTION, Search
 
 COLUMN = "I"
-"""The type of the arrays: what Python calls an unsigned int, 32 bits everywhere it runs on."""
+"""The array type code for an unsigned int, which has 32 bits on all supported platforms."""
 
 
 class Recording:
-    """A Graph (`search`) that keeps what it is told, in the order of the search.
+    """Stores the steps of a search in the order in which they are found. It implements `search.Graph`.
 
-    With `keeps_states` it also keeps the states that steps lead to, for where states that are not equal are one
-    (SYMMETRY, VIEW).
+    With `keeps_states` it also stores the actual successor of each step, which under SYMMETRY or VIEW may differ from
+    the stored target.
     """
 
     def __init__(self, *, keeps_states: bool = False) -> None:
         self.origins: array[int] = array(COLUMN)
         self.targets: array[int] = array(COLUMN)
         self.labels: array[int] = array(COLUMN)
-        self.followings: list[State] | None = [] if keeps_states else None
+        self.successor_states: list[State] | None = [] if keeps_states else None
 
-    def edge(self, origin: int, target: int, label: int, following: State) -> None:
+    def edge(self, origin: int, target: int, label: int, successor: State) -> None:
         self.origins.append(origin)
         self.targets.append(target)
         self.labels.append(label)
-        if self.followings is not None:
-            self.followings.append(following)
+        if self.successor_states is not None:
+            self.successor_states.append(successor)
 
 
 def state_graph(search: Search, recording: Recording) -> StateGraph:
-    """What a search has recorded, for reports."""
+    """Return the recorded states and steps in the form that reports use."""
     return StateGraph(
         tuple(variable.name for variable in search.problem.module.variables),
         search.states,

@@ -1,4 +1,4 @@
-"""When two states are one: identity, VIEW, SYMMETRY."""
+"""The tables of seen states. Two states count as the same if they are equal, or by VIEW or SYMMETRY."""
 
 from __future__ import annotations
 
@@ -21,43 +21,43 @@ Mapping = dict[Value, Value]
 
 
 class Identity(Protocol):
-    """The states met so far, each with the number of the state that stands for it."""
+    """A table of seen states, which maps each state to the number of its representative."""
 
-    def number(self, state: State, following: int) -> int:
-        """The number of the state that stands for `state`; `following`, which it then gets, if there is none yet."""
+    def number(self, state: State, unused: int) -> int:
+        """Return the number of the representative of `state`. If the state is new, give it the number `unused`."""
         ...
 
 
 Key = tuple[int, ...]
-"""The identities of a state's components, which are interned: equal keys, equal states."""
+"""The `id` of each variable's value. Values are interned, so two states are equal exactly if their keys are."""
 
 
 class Exact:
-    """States are one where they are equal."""
+    """Treats two states as the same only if they are equal."""
 
     def __init__(self) -> None:
         self.numbers: dict[Key, int] = {}
 
-    def number(self, state: State, following: int) -> int:
-        return self.numbers.setdefault(tuple(map(id, state)), following)
+    def number(self, state: State, unused: int) -> int:
+        return self.numbers.setdefault(tuple(map(id, state)), unused)
 
 
 class View:
-    """States are one where their views are equal."""
+    """Treats two states as the same if their VIEWs are equal."""
 
     def __init__(self, view: Callable[[State], Value]) -> None:
         self.view = view
         self.numbers: dict[Value, int] = {}
 
-    def number(self, state: State, following: int) -> int:
-        return self.numbers.setdefault(self.view(state), following)
+    def number(self, state: State, unused: int) -> int:
+        return self.numbers.setdefault(self.view(state), unused)
 
 
 class Symmetric:
-    """States are one where a permutation of model values takes one to the other.
+    """Treats two states as the same if a permutation of model values maps one to the other.
 
-    No representative is computed: a state is new where neither it nor any of its images is known. States met before,
-    representatives or not, are remembered as they came, since most states are met again as they were.
+    No canonical form is computed: a state is new if neither it nor any of its images is known. Every state looked up is
+    cached in the form it came in, because most states recur in that form.
     """
 
     def __init__(self, group: list[Mapping], interned: InternTable) -> None:
@@ -65,7 +65,7 @@ class Symmetric:
         self.numbers: dict[Key, int] = {}
         self.representatives: dict[Key, int] = {}
 
-    def number(self, state: State, following: int) -> int:
+    def number(self, state: State, unused: int) -> int:
         key = tuple(map(id, state))
         known = self.numbers.get(key)
         if known is not None:
@@ -76,12 +76,12 @@ class Symmetric:
             if known is not None:
                 self.numbers[key] = known
                 return known
-        self.numbers[key] = representatives[key] = following
-        return following
+        self.numbers[key] = representatives[key] = unused
+        return unused
 
 
 class SymmetricView:
-    """The view of the least state, in TLC's order, among a state and its images.
+    """Combines SYMMETRY and VIEW: the key of a state is the view of its least image, in TLC's order.
 
     `order` lists the indices of the variables in the order in which they are compared.
     """
@@ -94,9 +94,9 @@ class SymmetricView:
         self.view = view
         self.numbers: dict[Value, int] = {}
 
-    def number(self, state: State, following: int) -> int:
+    def number(self, state: State, unused: int) -> int:
         least = min([state, *(tuple(map(image.of, state)) for image in self.images)], key=cmp_to_key(self._compare))
-        return self.numbers.setdefault(self.view(least), following)
+        return self.numbers.setdefault(self.view(least), unused)
 
     def _compare(self, a: State, b: State) -> int:
         for index in self.order:
@@ -106,13 +106,13 @@ class SymmetricView:
 
 
 def viewed_states(identity: Identity, state: State) -> list[State]:
-    """The states of which the view may be taken to tell whether `state` is new."""
+    """Return the states whose VIEW may be evaluated when `state` is looked up."""
     images = identity.images if isinstance(identity, SymmetricView) else []
     return [state, *(tuple(map(image.of, state)) for image in images)]
 
 
 class Image:
-    """The images of interned values under a permutation, each computed once."""
+    """Applies one permutation to interned values, and caches the results."""
 
     def __init__(self, mapping: Mapping, interned: InternTable) -> None:
         self.mapping = mapping
@@ -127,10 +127,10 @@ class Image:
 
 
 def lists_permutations(symmetry: ir.Expr, permutations: Value) -> bool:
-    """Whether TLC leaves a SYMMETRY alone: where its definition has an operand for each permutation.
+    """Return whether TLC ignores a SYMMETRY, which it does if the definition has an operand for each permutation.
 
-    TLC takes the operands for calls of Permutations, and those for permutations of one element (Tool.java,
-    getSymmetryPerms).
+    TLC assumes that the operands are calls of Permutations, and so concludes that each permutes a single element
+    (Tool.java, getSymmetryPerms).
     """
     definition = symmetry.target if isinstance(symmetry, ir.Call) else None
     match definition.body if isinstance(definition, ir.Definition) else symmetry:
@@ -146,7 +146,7 @@ MAX_GROUP = 50_000
 
 
 def symmetry_group(value: Value, span: Span | None) -> list[Mapping]:
-    """The permutations that the value of SYMMETRY generates, without the identity (tlc2/util/… MVPerms)."""
+    """Return the group that the value of SYMMETRY generates, without the identity (as TLC's MVPerms does)."""
     if not is_set(value):
         raise EvaluationError(
             f"SYMMETRY is {brief(value)}", span, expected="a set of permutations (TLC's Permutations)"
@@ -168,9 +168,9 @@ def symmetry_group(value: Value, span: Span | None) -> list[Mapping]:
 
 
 def _closure(permutations: list[tuple[tuple[Value, Value], ...]], span: Span | None) -> list[Mapping]:
-    """The group without its identity. Only a permutation that the earlier ones do not generate becomes a generator."""
+    """Return the generated group without its identity. Permutations that the earlier ones generate are skipped."""
     points = tuple(dict.fromkeys(item for pairs in permutations for pair in pairs for item in pair))
-    group = {points: None}  # each permutation as the images of the points
+    group = {points: None}  # a permutation is the tuple of its images of `points`
     generators: list[Mapping] = []
     for pairs in permutations:
         mapping = {point: point for point in points} | dict(pairs)

@@ -1,10 +1,12 @@
-"""Level-synchronous breadth-first search with TLC's figures.
+"""The interpreter's breadth-first search, with the same counts as TLC.
 
-generated: every initial state and every successor found, duplicates and states outside the model included.
-distinct: states stored; a state that violates a CONSTRAINT, or is reached by a step that violates an ACTION_CONSTRAINT,
-is neither stored nor explored. depth: the greatest level, initial states at level 1. Invariants are checked on states
-outside the model too, action properties on every step; deadlock is the absence of any successor, in the model or not.
-Source: tlc2/tool/Worker.java, ModelChecker.java.
+generated: every initial state and every successor found, including duplicates and states outside the model.
+distinct: the states stored. A state is outside the model, and neither stored nor explored, if it violates a CONSTRAINT
+or its step violates an ACTION_CONSTRAINT.
+depth: the greatest level; initial states are at level 1.
+
+Invariants are checked on states outside the model too, and action properties on every step. A deadlock is a state
+without any successor, inside the model or not. Source: tlc2/tool/Worker.java, ModelChecker.java.
 """
 
 from __future__ import annotations
@@ -26,13 +28,13 @@ from .reduction import Exact, Identity
 
 REPORT_SECONDS = 0.25
 INITIAL_TOGETHER = 16
-"""How many initial states are enumerated before they are examined."""
+"""The number of initial states that are enumerated before they are checked."""
 UNNAMED_ACTION = "Next"
-"""What reports call the disjuncts of Next that stand in no definition."""
+"""The name that reports give to the disjuncts of Next that are not inside a named definition."""
 
 
 class Finding(Struct, eq=True):
-    """A violation, with the states that show it: `state`, reached from the stored `parent` by the action `label`."""
+    """A violation at `state`, which the action `label` reached from the stored state number `parent`."""
 
     verdict: Verdict
     violated: str | None
@@ -42,7 +44,7 @@ class Finding(Struct, eq=True):
 
 
 class Stop(Exception):
-    """The search has its verdict."""
+    """Raised to end the search at a violation."""
 
     def __init__(self, finding: Finding) -> None:
         super().__init__(finding.verdict)
@@ -50,20 +52,20 @@ class Stop(Exception):
 
 
 class Cut(Exception):
-    """The search ends before all initial states are found."""
+    """Raised when a limit or an interrupt ends the search before all initial states are found."""
 
 
 class Graph(Protocol):
-    """Told of the behaviour graph as it is found: states by order of discovery, steps within the model only.
+    """Receives the steps inside the model as they are found. States are numbered in order of discovery.
 
-    `following` is the state found, which is not that of the number `target` where SYMMETRY or VIEW make the two one.
+    `successor` is the actual successor. Under SYMMETRY or VIEW it may differ from the stored state `target`.
     """
 
-    def edge(self, origin: int, target: int, label: int, following: State) -> None: ...
+    def edge(self, origin: int, target: int, label: int, successor: State) -> None: ...
 
 
 class Checkpoints(Protocol):
-    """Keeps what a search has found so far, between the expansions of two states, and gives it back."""
+    """Saves a search between the expansions of two states, and restores it."""
 
     warnings: list[str]
 
@@ -71,7 +73,7 @@ class Checkpoints(Protocol):
     def is_interrupted(self) -> bool: ...
 
     def polled(self) -> AbstractContextManager[None]:
-        """While `is_interrupted` is looked at between two states."""
+        """Return a context in which the search promises to poll `is_interrupted` between states."""
         ...
 
     def is_due(self, now: float) -> bool: ...
@@ -79,7 +81,7 @@ class Checkpoints(Protocol):
     def save(self, search: Search, *, is_last: bool = False) -> None: ...
 
     def restore(self, search: Search) -> bool:
-        """Bring a search that has not begun to where another had come; whether there is anything to go on from."""
+        """Load the checkpoint into a search that has not started. Return False if there is nothing to resume."""
         ...
 
 
@@ -110,44 +112,44 @@ class Search(Struct, frozen=False):
     predicates: Predicates
     graph: Graph | None = None
     keep_going: bool = False
-    """Whether to go on after a violated invariant or action property."""
+    """True to continue after a violated invariant or action property."""
     checkpoints: Checkpoints | None = None
     handover: Handover | None = None
     goes_on: Callable[[int], bool] = lambda _: True
-    """Asked whenever a level has been expanded, with the number of states found."""
+    """Called after each level with the number of states found. The search stops if it returns False."""
     findings: list[Finding] = field(default_factory=list)
-    """What is violated, each property once, by the shortest behaviour."""
+    """The violations found: at most one for each property, with a shortest behaviour."""
     stats: Stats = field(default_factory=Stats)
     states: list[State] = field(default_factory=list)
     parents: list[int] = field(default_factory=list)
     labels: list[int] = field(default_factory=list)
     generated_by: list[int] = field(default_factory=list)
-    """Label → states generated."""
+    """The number of states that each label has generated."""
     position: int = 0
-    """The state to be expanded next."""
+    """The number of the next state to expand."""
     level: int = 0
-    """That of the state being expanded; 0 while there is none."""
+    """The level of the state being expanded; 0 if there is none."""
     level_end: int = 0
-    """How many states there were when the expansion of the current level began."""
+    """The number of states when the expansion of the current level started."""
     started: float = field(default_factory=time.monotonic)
     current: int | None = None
-    """The state being expanded, for the report of an evaluation that fails."""
+    """The number of the state being expanded. It is used to report a failed evaluation."""
     pending: tuple[State, int] | None = None
-    """The state examined last and the label of what led to it, likewise."""
+    """The successor checked last, and the label of its step. It is used to report a failed evaluation."""
     examining: bool = False
-    """Whether predicates of `pending` are being evaluated, rather than Init or Next."""
+    """True while the predicates of `pending` are evaluated, and False during Init or Next."""
     is_held: bool = False
-    """Whether the state stored last is not on the queue yet: a successor is put there once its predicates hold."""
-    has_begun: bool = False
-    """Whether all initial states have been found."""
+    """True while the state stored last does not count as queued. TLC queues a state after its predicates hold."""
+    has_all_initial: bool = False
+    """True once all initial states have been found."""
     is_complete: bool = False
-    """Whether every state has been expanded."""
+    """True once every state has been expanded."""
     _reported: float = 0.0
     dropped: list[NamedExpr] = field(default_factory=list)
-    """Predicates found violated, where the search goes on."""
+    """The predicates that were violated and are no longer checked, with `keep_going`."""
 
     def run(self) -> Verdict:
-        """Search to the end, to a violation, or to a limit; what is violated is in `findings`."""
+        """Search until the end, a violation or a limit. Return the verdict; the violations are in `findings`."""
         try:
             with self.program.registers.searching(self):
                 self.is_complete = self._explore()
@@ -156,8 +158,8 @@ class Search(Struct, frozen=False):
         finally:
             self.stats.seconds = time.monotonic() - self.started
             self.stats.generated += self.program.registers.take_composed()
-            # The level being filled counts once it holds a state.
-            # TLC speaks of a first level even where no initial state is within the model.
+            # The next level counts once it holds a state. TLC reports depth 1 even if the constraints exclude every
+            # initial state.
             self.stats.depth = max(int(self.stats.generated > 0), self.stats.depth + self.is_filling)
             self.stats.queue = self.waiting
             self.stats.actions = self._actions()
@@ -170,7 +172,7 @@ class Search(Struct, frozen=False):
         return self.program.problem
 
     def _explore(self) -> bool:
-        """Whether the search came to its end."""
+        """Find or restore the initial states, and explore from them. Return whether the search was complete."""
         problem = self.problem
         assert problem.init is not None and problem.next is not None
         enumerate_init = self.program.compile_init(problem.init)
@@ -185,13 +187,13 @@ class Search(Struct, frozen=False):
                 if self.checkpoints is not None:
                     self.checkpoints.save(self, is_last=True)
                 return False
-        self.has_begun = True
+        self.has_all_initial = True
         self.level = self.stats.depth
         with self.checkpoints.polled() if self.checkpoints is not None else nullcontext():
             return self._levels(successors)
 
     def _levels(self, successors: Callable[..., None]) -> bool:
-        """Expand the states that are waiting, and those found on the way; whether that came to its end."""
+        """Expand states until the queue is empty. Return False if the search was stopped before that."""
         while self.position < len(self.states) and not self.program.registers.is_exiting:
             if self._is_stopped():
                 if self.checkpoints is not None:
@@ -205,11 +207,11 @@ class Search(Struct, frozen=False):
             self._expand(self.position, successors)
             self.position += 1
             if self.position & 63 == 0:
-                self._look_up()
+                self._tick()
         return True
 
     def _is_stopped(self) -> bool:
-        """Whether a limit, or the user, ends the search before the next state is expanded."""
+        """Return whether a limit or the user stops the search before the next state. Also poll the hand-over."""
         limits = self.limits
         if limits.max_states is not None and len(self.states) >= limits.max_states:
             return True
@@ -224,26 +226,29 @@ class Search(Struct, frozen=False):
         )
 
     def _initial_states(self, enumerate_init: Callable[..., None]) -> None:
-        """Examine them some at a time; all together where evaluating Init has effects, whose order is to stay."""
+        """Enumerate and check the initial states in batches.
+
+        If Init has side effects, enumerate all states first, so that the order of the effects does not change.
+        """
         assert self.problem.init is not None
         is_pure = self.program.analysis.facts(self.problem.init).impure is Effect.NONE
         found: list[tuple[State, int]] = []
 
         def examine_found() -> None:
             nonlocal found
-            batch, found = found, []  # what is raised here passes through the enumeration
+            batch, found = found, []  # empty it first: an exception leads to a second call below
             self._examine_initial(batch)
 
         def find(one: tuple[State, int]) -> None:
             if is_pure and len(found) >= INITIAL_TOGETHER:
                 examine_found()
-                self._look_up_initially()
+                self._tick_initially()
             found.append(one)
 
         try:
             enumerate_init(find)
         except Exception:
-            examine_found()  # as TLC would, before it met the failure
+            examine_found()  # TLC would have checked these before it met the failure
             raise
         examine_found()
 
@@ -255,7 +260,7 @@ class Search(Struct, frozen=False):
             state = self.pending[0]
             self.stats.generated += 1
             self.examining = True
-            predicates = self.predicates  # those not violated so far
+            predicates = self.predicates  # may change, as violated ones are dropped
             if predicates.constraints(state) < 0:
                 if self.identity.number(state, len(self.states)) != len(self.states):
                     self.examining = False
@@ -275,12 +280,12 @@ class Search(Struct, frozen=False):
         parent: int,
         label: int | None,
     ) -> None:
-        """Stop at a predicate that is FALSE, if there is one; where the search goes on, note it."""
+        """Handle the violated predicate number `broken`, if it is not -1: stop, or record it with `keep_going`."""
         while broken >= 0:
             broken = self._note(Finding(verdict, predicates[broken].name, state, parent, label), predicates[broken])
 
     def _note(self, finding: Finding, predicate: NamedExpr) -> int:
-        """Keep a violation, and look at its property no more; the next property of the kind that is violated, or -1."""
+        """Record a violation and drop its predicate. Return the next violated predicate of that kind, or -1."""
         if not self.keep_going:
             raise Stop(finding)
         if not any(predicate is known for known in self.dropped):
@@ -305,73 +310,73 @@ class Search(Struct, frozen=False):
         states, generated_by, number = self.states, self.generated_by, self.identity.number
         generated = self.stats.generated
         for self.pending in all_found(successors, state):
-            following, label = self.pending
+            successor, label = self.pending
             self.stats.generated += 1
             generated_by[label] += 1
             self.examining = True
-            predicates = self.predicates  # those not violated so far
-            inside = predicates.constraints(following) < 0 and predicates.step_constraints(state, following) < 0
-            known = number(following, len(states)) if inside else -1
+            predicates = self.predicates  # may change, as violated ones are dropped
+            inside = predicates.constraints(successor) < 0 and predicates.step_constraints(state, successor) < 0
+            known = number(successor, len(states)) if inside else -1
             if inside and self.graph is not None:
-                self.graph.edge(index, known, label, following)
+                self.graph.edge(index, known, label, successor)
             if known < 0 or known == len(states):
                 if inside:
-                    self._store(following, index, label)
+                    self._store(successor, index, label)
                     self.is_held = True
-                broken = predicates.invariants(following)
+                broken = predicates.invariants(successor)
                 if broken >= 0:
-                    self._require(broken, Verdict.INVARIANT, self.problem.invariants, following, index, label)
-            broken = self.predicates.steps(state, following)
+                    self._require(broken, Verdict.INVARIANT, self.problem.invariants, successor, index, label)
+            broken = self.predicates.steps(state, successor)
             if broken >= 0:
-                self._require(broken, Verdict.ACTION, self.problem.action_properties, following, index, label)
+                self._require(broken, Verdict.ACTION, self.problem.action_properties, successor, index, label)
             self.examining = self.is_held = False
         self.stats.generated += self.program.registers.take_composed()
         if self.stats.generated == generated and self.problem.check_deadlock:
             raise Stop(Finding(Verdict.DEADLOCK, None, state, self.parents[index], self.labels[index]))
 
-    def _look_up_initially(self) -> None:
-        """What is done now and then while initial states are enumerated. Raises Cut where the search is to end."""
-        self._tell_figures(time.monotonic())
+    def _tick_initially(self) -> None:
+        """Report progress between batches of initial states. Raise Cut if the user has interrupted the search."""
+        self._report_progress(time.monotonic())
         if self.checkpoints is not None and self.checkpoints.is_interrupted:
             raise Cut
         if self.handover is not None:
             self.handover.poll()
 
-    def _tell_figures(self, now: float) -> None:
+    def _report_progress(self, now: float) -> None:
         if self.observer is not None and now - self._reported >= REPORT_SECONDS:
             self._reported = now
             self.stats.queue = len(self.states) - self.position
             self.stats.seconds = now - self.started
             self.observer.progress(self.stats)
 
-    def _look_up(self) -> None:
-        """What is done now and then while states are expanded: tell the figures, write a checkpoint."""
+    def _tick(self) -> None:
+        """Report progress, and write a checkpoint if one is due."""
         now = time.monotonic()
-        self._tell_figures(now)
+        self._report_progress(now)
         if self.checkpoints is not None and self.checkpoints.is_due(now):
             self.checkpoints.save(self)
 
     def _actions(self) -> dict[str, tuple[int, int]]:
-        """Action → (states generated, distinct states found)."""
+        """Return, for each action, the number of states generated and of distinct states found."""
         if not self.generated_by:
             return {}  # Next has not been compiled
         # If memory ran out while a state was stored, one list is longer.
         found = Counter(label for label, parent in zip(self.labels, self.parents, strict=False) if parent >= 0)
-        figures: dict[str, tuple[int, int]] = {}
+        counts: dict[str, tuple[int, int]] = {}
         for label in self.program.action_labels:
             name = self.program.labels[label].name or UNNAMED_ACTION
-            generated, distinct = figures.get(name, (0, 0))
-            figures[name] = (generated + self.generated_by[label], distinct + found[label])
-        return figures
+            generated, distinct = counts.get(name, (0, 0))
+            counts[name] = (generated + self.generated_by[label], distinct + found[label])
+        return counts
 
     def violations(self) -> tuple[Violation, ...]:
-        """The findings, with their counterexamples."""
+        """Return the findings, each with its counterexample."""
         return tuple(
             Violation(one.verdict, one.violated, self.path(one.parent, one.state, one.label)) for one in self.findings
         )
 
     def forget(self) -> None:
-        """Free the memory of all states; the figures stay."""
+        """Free the memory of all states, and keep the statistics."""
         self.identity, self.graph = Exact(), None
         for rows in (self.states, self.parents, self.labels):
             rows.clear()
@@ -383,12 +388,12 @@ class Search(Struct, frozen=False):
 
     @property
     def waiting(self) -> int:
-        """States found and not expanded yet."""
+        """The number of states on the queue."""
         return len(self.states) - self.is_held - (0 if self.current is None else self.current + 1)
 
     @property
     def is_filling(self) -> bool:
-        """Whether the level after the one being expanded holds a state."""
+        """True if the level after the one being expanded already holds a state."""
         return len(self.states) > self.level_end
 
     @property
@@ -396,14 +401,16 @@ class Search(Struct, frozen=False):
         return self.parents.count(-1)
 
     def so_far(self) -> Counterexample | None:
-        """The behaviour that leads to the state being expanded or examined, if there is one."""
+        """Return the behaviour that leads to the state being expanded or checked, if there is one."""
         parent = -1 if self.current is None else self.current
         if self.pending is not None and self.examining:
             return self.path(parent, *self.pending)
         return self.path(parent, None, None) if parent >= 0 else None
 
     def path(self, parent: int, state: State | None, label: int | None) -> Counterexample:
-        """The behaviour that leads to the stored state `parent`, and from it to `state` by the action `label`."""
+        """Return the behaviour to the stored state `parent`, extended to `state` by the action `label` if that is
+        given.
+        """
         visits: list[tuple[State, int | None]] = []
         if state is not None:
             visits.append((state, label if parent >= 0 else None))
@@ -414,7 +421,7 @@ class Search(Struct, frozen=False):
 
 
 def behaviour(program: Program, visits: Iterable[tuple[State, int | None]]) -> Counterexample:
-    """States, each with the label of the step that led to it (None for an initial one), as reports show them."""
+    """Build a counterexample from states, each paired with the label of its step (None for an initial state)."""
     names = [variable.name for variable in program.problem.module.variables]
     steps: list[Step] = []
     for state, label in visits:
@@ -428,7 +435,7 @@ def behaviour(program: Program, visits: Iterable[tuple[State, int | None]]) -> C
 
 
 def all_found(enumerate_states: Callable[..., None], *arguments: State) -> Iterator[tuple[State, int]]:
-    """What an enumeration finds. Where it fails, what it found before is examined first, as TLC would."""
+    """Yield the (state, label) pairs of an enumeration. If it fails, first yield those found before, as TLC does."""
     found: list[tuple[State, int]] = []
     try:
         enumerate_states(*arguments, found.append)

@@ -1,13 +1,12 @@
-"""Random behaviours, as TLC's simulator has them (tlc2/tool/SimulationWorker.java).
+"""Checks random behaviours, like TLC's simulator (tlc2/tool/SimulationWorker.java).
 
-A behaviour begins in an initial state of the model, chosen at random. In each state all successors are found and
-checked; an action with a successor in the model is chosen, each with the same chance, then one of its successors. A
-behaviour ends after `depth` steps, or where no successor is in the model. Its choices depend on the seed and on its
-number alone (`Chance`), so that it is the same in any engine, on any worker.
+A behaviour starts in a random initial state of the model. In each state, all successors are generated and checked. Then
+an action with a successor inside the model is chosen uniformly, and then one of its successors. A behaviour ends after
+`depth` steps, or when no successor is inside the model. Its choices depend only on the seed and on its number
+(`SplitMix`), so it is the same in every engine and on every worker.
 
-Three differences: every successor is checked, where TLC checks those of the action it has drawn; initial states are
-checked against the properties that speak of them; and, as in a search, a state is no deadlock where a successor outside
-the model exists.
+There are three differences from TLC. Every successor is checked, not only those of the chosen action. Initial states
+are checked against the properties about them. And, as in a search, a successor outside the model prevents a deadlock.
 """
 
 from __future__ import annotations
@@ -26,7 +25,7 @@ from .program import Program, State
 from .search import REPORT_SECONDS, all_found, behaviour
 
 MAX_INTERNED = 2_000_000
-"""Values remembered before all are forgotten, between two behaviours: a simulation may run for long."""
+"""Beyond this many interned values, the table is cleared between two behaviours, to bound the memory of a long run."""
 
 T = TypeVar("T")
 WORD = (1 << 64) - 1
@@ -41,10 +40,11 @@ def nothing_to_simulate(problem: Problem) -> InputError:
     return InputError("there is nothing to simulate: no initial state is in the model", span)
 
 
-class Chance:
-    """The choices of one behaviour: SplitMix64 (Steele, Lea & Flood, Fast Splittable Pseudorandom Number Generators).
+class SplitMix:
+    """The random numbers of one behaviour, from SplitMix64.
 
-    It is the same as in `compiled/runtime/simulation.cpp`.
+    Source: Steele, Lea & Flood, Fast Splittable Pseudorandom Number Generators. It must match
+    `compiled/runtime/search/simulation.cpp`.
     """
 
     def __init__(self, seed: int, behaviour: int) -> None:
@@ -53,7 +53,7 @@ class Chance:
         self._state = self._next()
 
     def below(self, bound: int) -> int:
-        """A number from 0 to `bound` - 1."""
+        """Return a random number from 0 to `bound` - 1."""
         return self._next() * bound >> 64
 
     def choice(self, items: Sequence[T]) -> T:
@@ -75,7 +75,10 @@ class _Violated(Exception):
 
 
 class RandomBehaviours(Struct, frozen=False):
-    """One simulation. Its figures: behaviours begun, states generated, the length of the longest behaviour."""
+    """One simulation.
+
+    It counts the behaviours started, the states generated, and the length of the longest behaviour.
+    """
 
     program: Program
     simulation: Simulation
@@ -86,9 +89,9 @@ class RandomBehaviours(Struct, frozen=False):
     stats: Stats = field(default_factory=lambda: Stats(behaviours=0))
     behaviour: list[Visit] = field(default_factory=list)
     pending: tuple[State, int] | None = None
-    """The state examined last and the label of what led to it, for the report of an evaluation that fails."""
+    """The successor checked last, and the label of its step. It is used to report a failed evaluation."""
     examining: bool = False
-    """Whether predicates of `pending` are being evaluated, rather than Init or Next."""
+    """True while the predicates of `pending` are evaluated, and False during Init or Next."""
     started: float = field(default_factory=time.monotonic)
     _reported: float = 0.0
 
@@ -103,12 +106,12 @@ class RandomBehaviours(Struct, frozen=False):
 
     @property
     def level(self) -> int:
-        """That of the state being expanded; 0 while there is none."""
+        """The level of the state being expanded; 0 if there is none."""
         return len(self.behaviour)
 
     @property
     def waiting(self) -> int:
-        """No state waits for a simulation."""
+        """Always 0, because a simulation has no queue."""
         return 0
 
     @property
@@ -141,13 +144,13 @@ class RandomBehaviours(Struct, frozen=False):
         for number in range(self.simulation.behaviours):
             if self.program.registers.is_exiting:
                 break
-            chance = Chance(self.simulation.seed, number)
-            self._simulate(chance, chance.choice(initial), successors)
+            random_numbers = SplitMix(self.simulation.seed, number)
+            self._simulate(random_numbers, random_numbers.choice(initial), successors)
             if len(self.program.interned) > MAX_INTERNED:
                 initial = self._forget(initial)
 
     def _initial_states(self) -> list[State]:
-        """Those of the model."""
+        """Check all initial states, and return those that satisfy the constraints."""
         problem, predicates = self.problem, self.predicates
         assert problem.init is not None
         found: dict[State, None] = {}
@@ -166,35 +169,35 @@ class RandomBehaviours(Struct, frozen=False):
             raise nothing_to_simulate(problem)
         return list(found)
 
-    def _simulate(self, chance: Chance, initial: State, successors: Callable[..., None]) -> None:
-        """One behaviour."""
+    def _simulate(self, random_numbers: SplitMix, initial: State, successors: Callable[..., None]) -> None:
+        """Generate and check one random behaviour."""
         assert self.stats.behaviours is not None
         self.stats.behaviours += 1
         self.stats.depth = max(self.stats.depth, 1)
         self.behaviour = [(initial, None)]
         for _ in range(self.simulation.depth):
-            following = self._successors(self.behaviour[-1][0], successors)
-            if not following:
+            by_label = self._successors(self.behaviour[-1][0], successors)
+            if not by_label:
                 break
-            label = chance.choice(list(following))
-            self.behaviour.append((chance.choice(following[label]), label))
-            self._look_up()
+            label = random_numbers.choice(list(by_label))
+            self.behaviour.append((random_numbers.choice(by_label[label]), label))
+            self._tick()
 
     def _successors(self, state: State, successors: Callable[..., None]) -> dict[int, list[State]]:
-        """The successors in the model, by label in the order in which they are found, all of them checked."""
+        """Check all successors of a state. Return those inside the model, grouped by label in order of discovery."""
         problem, predicates = self.problem, self.predicates
         found: dict[int, list[State]] = {}
         stats, generated = self.stats, self.stats.generated
         self.pending = None
         for self.pending in all_found(successors, state):
-            following, label = self.pending
+            successor, label = self.pending
             stats.generated += 1
             stats.depth = max(stats.depth, len(self.behaviour) + 1)
             self.examining = True
-            if predicates.constraints(following) < 0 and predicates.step_constraints(state, following) < 0:
-                found.setdefault(label, []).append(following)
-            self._require(predicates.invariants(following), Verdict.INVARIANT, problem.invariants)
-            self._require(predicates.steps(state, following), Verdict.ACTION, problem.action_properties)
+            if predicates.constraints(successor) < 0 and predicates.step_constraints(state, successor) < 0:
+                found.setdefault(label, []).append(successor)
+            self._require(predicates.invariants(successor), Verdict.INVARIANT, problem.invariants)
+            self._require(predicates.steps(state, successor), Verdict.ACTION, problem.action_properties)
             self.examining = False
         self.pending = None
         if stats.generated == generated and problem.check_deadlock:
@@ -206,12 +209,15 @@ class RandomBehaviours(Struct, frozen=False):
             raise _Violated(verdict, predicates[broken].name)
 
     def _forget(self, initial: list[State]) -> list[State]:
-        """Start with empty tables; what is remembered by identity goes with them."""
+        """Clear the interned values, and the predicate caches that are keyed by them.
+
+        Return `initial`, interned again.
+        """
         self.program.interned.clear()
         self.predicates = compile_predicates(self.program)
         return [tuple(self.program.interned[value] for value in state) for state in initial]
 
-    def _look_up(self) -> None:
+    def _tick(self) -> None:
         self.poll()
         now = time.monotonic()
         if self.observer is not None and now - self._reported >= REPORT_SECONDS:
@@ -220,7 +226,7 @@ class RandomBehaviours(Struct, frozen=False):
             self.observer.progress(self.stats)
 
     def so_far(self) -> Counterexample | None:
-        """The behaviour at hand, to the state that is being examined, if there is one."""
+        """Return the current behaviour, including the successor that is being checked, if any."""
         visits = list(self.behaviour)
         if self.pending is not None and self.examining:
             state, label = self.pending

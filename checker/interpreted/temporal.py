@@ -1,4 +1,7 @@
-"""Checking the temporal properties of a search. It loads no numpy, which a compiled check that passes never needs."""
+"""Finds the violated temporal properties of a search.
+
+This module does not import numpy, which a compiled check that passes never needs.
+"""
 
 from __future__ import annotations
 
@@ -16,15 +19,15 @@ if TYPE_CHECKING:
     from .behaviours import Behaviours
 
 BehavioursFor = Callable[["Branch"], "Behaviours | None"]
-"""Behaviours of which one satisfies a branch if any of the search does; None where none does."""
+"""Given a branch, returns a graph in which to look for a behaviour that satisfies it, or None if there is none."""
 
 
 def temporal_violations(
     behaviours_for: BehavioursFor, search: Search, obligations: Sequence[Obligation]
 ) -> Iterator[Violation]:
-    """The violated temporal properties, each with a behaviour that violates it, after a search that came to its end.
+    """Yield each violated temporal property with a counterexample, from the states that the search has found.
 
-    Raises SpecError where an expression has no value; the search is then left at the state where it has none.
+    Raise SpecError if an expression cannot be evaluated. `search.current` is then the state on which it failed.
     """
     from ..liveness.check import violations
 

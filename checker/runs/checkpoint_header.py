@@ -1,10 +1,10 @@
-"""The first line of a checkpoint: what it is of, which is to be the same when the search goes on.
+"""The header of a checkpoint, which ensures that a search resumes with the same model and options.
 
-A checkpoint is one file, replaced as a whole, whichever engine writes it. Its first line is JSON: what it is, the
-engine, a hash of each text that poses the problem, the options that matter, and a hash of all this and, where the rest
-has no other check, of the rest.
+In either engine a checkpoint is one file, replaced atomically. Its first line is JSON: the format, the engine, a hash
+of each source text, the options that affect the search, and a checksum. The checksum covers the header and, if the body
+has no checksum of its own, the body.
 
-Format 4 names everything that the rest of the file numbers, so that a later version can map it. Formats 2 and 3 are
+Format 4 names everything that the body refers to by number, so that a later version can map it. Formats 2 and 3 are
 still read. The versions that wrote them missed states or violations of some specifications, so resuming them gives a
 warning.
 """
@@ -31,11 +31,11 @@ INTERPRETED, COMPILED = "interpreted", "compiled"
 """The names of the engines in a header."""
 FILE = "search.checkpoint"
 WORD_BYTES = 8
-"""What comes behind the line begins at a multiple of this."""
+"""The header is padded so that the body starts at a multiple of this."""
 
 
 def make_header(engine: str, problem: Problem, options: Mapping[str, object], **more: object) -> dict[str, object]:
-    """What a checkpoint says of itself, but for the hash. `options`: those that matter, see `options_of`."""
+    """Build a header without its checksum. `options` comes from `options_of`."""
     return {
         "format": FORMAT,
         "version": _version(),
@@ -49,7 +49,7 @@ def make_header(engine: str, problem: Problem, options: Mapping[str, object], **
 
 
 def options_of(problem: Problem, options: Options) -> dict[str, object]:
-    """What has to be the same when a search goes on, by the name it has on the command line."""
+    """Return the options that must be the same when a search resumes, by their command-line names."""
     return {
         "--continue": options.keep_going,
         "--coverage": options.coverage,
@@ -60,19 +60,19 @@ def options_of(problem: Problem, options: Options) -> dict[str, object]:
 
 
 def line_of(header: Mapping[str, object], data: bytes = b"") -> bytes:
-    """The line of a checkpoint that goes on with `data`, where the hash is to be of that too."""
+    """Encode a header as a padded line. Its checksum also covers `data`, the body that follows."""
     line = json.dumps({**header, "hash": header_hash(header, data)}).encode()
     return line + b" " * (-(len(line) + 1) % WORD_BYTES) + b"\n"
 
 
 def header_hash(header: Mapping[str, object], data: bytes = b"") -> str:
-    """Of all that a checkpoint says beside this."""
+    """Return the checksum of a header, without its own `hash` field, and of `data`."""
     said = json.dumps({key: value for key, value in header.items() if key != "hash"}, sort_keys=True)
     return hashlib.sha256(said.encode() + b"\n" + data).hexdigest()
 
 
 def read_header(path: Path) -> dict[str, Any]:
-    """What a checkpoint says of itself, if it is one of this version. Raises InputError."""
+    """Read the header of a checkpoint. Raise InputError if there is none, or if its format is not supported."""
     try:
         with path.open("rb") as file:
             line = file.readline()
@@ -99,7 +99,7 @@ def writer_of(folder: Path) -> str:
 
 
 def _format_of(header: Mapping[str, Any]) -> int:
-    """The number of the format, or 0."""
+    """Return the format number of a header, or 0 if it has none."""
     found = re.search(r"format (\d+)$", str(header.get("version")))
     return int(found[1]) if found else 0
 
@@ -172,9 +172,9 @@ def restart_warning(path: Path) -> str:
 def check_header(
     header: Mapping[str, Any], path: Path, engine: str, problem: Problem, options: Mapping[str, object], data: bytes
 ) -> None:
-    """The checkpoint must be as it was written, by that engine, of these very texts and options. Raises InputError.
+    """Raise InputError unless the checkpoint is intact, and is for this engine, these sources and these options.
 
-    `data` is what the hash is of as well.
+    `data` is the part of the body that the checksum covers.
     """
     if header.get("engine") != engine:
         raise InputError(
@@ -203,7 +203,7 @@ def not_written(folder: Path, reason: str | None) -> InputError:
 
 
 def _check_texts(texts: dict[str, str], path: Path, problem: Problem) -> None:
-    """The checkpoint must be of these very texts; the error points to the one that is not."""
+    """Raise InputError unless the source texts are unchanged. The error points to the first one that differs."""
     known = _hashes(problem)
     if known == texts:
         return
@@ -223,7 +223,7 @@ def _name(source: Source) -> str:
 
 
 def _hashes(problem: Problem) -> dict[str, str]:
-    """File → hash. A module that follows the root in its file is part of the root's text."""
+    """Return the hash of each source file, by name. A module that follows the root in its file is part of that text."""
     texts: dict[str, str] = {}
     for source in problem.sources:
         texts.setdefault(_name(source), hashlib.sha256(source.saved.encode()).hexdigest())
@@ -235,6 +235,6 @@ def _shown(option: object) -> str:
 
 
 def _version() -> str:
-    from importlib.metadata import version  # which takes long to import
+    from importlib.metadata import version  # slow to import
 
     return f"{version('comitia')}, format {VERSION}"

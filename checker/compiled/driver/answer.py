@@ -1,7 +1,7 @@
-"""What a compiled search says at its end, and what must hold of that before it becomes a verdict.
+"""Parses the final answer of a compiled search, and checks that its counts are consistent.
 
-A program that was damaged, or translated wrongly, may say anything. Figures that cannot be true of a search are an
-error, so that they are never taken for "no error found".
+A damaged or mistranslated program may print anything. Impossible counts are an error, so that they are never mistaken
+for "no error found".
 """
 
 from __future__ import annotations
@@ -15,7 +15,7 @@ VERDICTS = ("pass", "incomplete", "violation", "nothing")
 
 
 class Found(Struct, eq=True):
-    """A violation: its kind, the index of the predicate among those of its kind, ordinals and states of a path."""
+    """A violation: its kind, the index of its predicate within that kind, and the path as (ordinal, state) pairs."""
 
     found: str
     index: int
@@ -23,7 +23,7 @@ class Found(Struct, eq=True):
 
 
 class Answer(Struct, eq=True):
-    """What a search that came to its end says; the fields are those of `runtime/main.cpp`, or `simulation.cpp`."""
+    """The final answer of a search. The fields are those printed by `runtime/main.cpp` and `simulation.cpp`."""
 
     verdict: str
     generated: int
@@ -44,30 +44,30 @@ class Answer(Struct, eq=True):
     violations: tuple[Found, ...] = ()
 
 
-def answer_of(told: Mapping[str, Any]) -> Answer:
-    """The answer in the last line of a search. Raises ValueError where that is none."""
+def answer_of(message: Mapping[str, Any]) -> Answer:
+    """Parse the last line of a search. Raise ValueError if it is not a valid answer."""
     try:
-        violations = tuple(Found(**{**one, "path": _path(one)}) for one in told.get("violations", ()))
-        answer = Answer(**{**told, "path": _path(told), "violations": violations})
+        violations = tuple(Found(**{**one, "path": _path(one)}) for one in message.get("violations", ()))
+        answer = Answer(**{**message, "path": _path(message), "violations": violations})
     except TypeError as error:
         raise ValueError(f"its answer is incomplete: {error}") from error
     if answer.verdict not in VERDICTS:
         raise ValueError(f"it has no verdict {answer.verdict!r}")
     if (answer.verdict == "violation") != (answer.found is not None):
-        raise ValueError("it tells a violation without a verdict, or the reverse")
+        raise ValueError("its verdict and its violation do not agree")
     return answer
 
 
-def _path(told: Mapping[str, Any]) -> tuple[tuple[int, str], ...]:
-    return tuple((ordinal, state) for ordinal, state in told.get("path", ()))
+def _path(message: Mapping[str, Any]) -> tuple[tuple[int, str], ...]:
+    return tuple((ordinal, state) for ordinal, state in message.get("path", ()))
 
 
 class Known(Struct, eq=True):
-    """What is known of a search without its answer.
+    """Facts about a search that do not come from its answer.
 
-    least_distinct: so many distinct states had been found before it ended.
-    has_constraints: whether states may be generated that are not kept.
-    may_leave_states: whether the specification may have ended the search (`TLCSet("exit", TRUE)`).
+    least_distinct: the number of distinct states that were reported before the end.
+    has_constraints: True if generated states may be discarded.
+    may_leave_states: True if the specification may have ended the search with `TLCSet("exit", TRUE)`.
     """
 
     least_distinct: int = 0
@@ -76,7 +76,7 @@ class Known(Struct, eq=True):
 
 
 def contradiction(answer: Answer, known: Known) -> str | None:
-    """Why the figures of a search cannot be true, or None."""
+    """Return why the counts of an answer are impossible, or None if they are consistent."""
     is_complete = answer.verdict == "pass" and not known.may_leave_states
     found_by_actions = sum(distinct for _, distinct in answer.actions)
     impossible = {

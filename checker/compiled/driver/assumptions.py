@@ -1,4 +1,4 @@
-"""Slow assumptions, evaluated in C++. Only TRUE counts: the interpreter decides and explains every other outcome."""
+"""Evaluates slow assumptions in C++. Only TRUE is trusted: the interpreter decides and explains any other outcome."""
 
 from __future__ import annotations
 
@@ -14,11 +14,11 @@ from ..toolchain import build
 from . import process
 
 ARENA_BYTES = 1 << 30
-"""Compiled code frees nothing during one evaluation, so it leaves those that need more to the interpreter."""
+"""The memory limit. Compiled code frees nothing during an evaluation, so larger ones are left to the interpreter."""
 
 
 class _LooplessProgram(Program):
-    """Evaluates only the constants that have no loop and no recursion."""
+    """A program that folds only constants without loops or recursion, and leaves the others to C++."""
 
     def is_left_to_cpp(self, node: ir.Node) -> bool:
         return self.analysis.is_closed(node) and has_loop(self, node)
@@ -36,7 +36,7 @@ class _AssumptionUnit(Unit):
 
 
 def _as_search(problem: Problem) -> Problem:
-    """A model that has no state if all assumptions hold, and otherwise fails in its initial predicate."""
+    """Return a model that has no state if all assumptions hold, and otherwise fails in its initial predicate."""
     span = problem.module.assumptions[0].span
     every = ir.Junction(span, True, tuple(one.expr for one in problem.module.assumptions))
     never = ir.Literal(span, False)
@@ -53,7 +53,7 @@ def _as_search(problem: Problem) -> Problem:
 
 
 def are_confirmed(problem: Problem) -> bool:
-    """Whether compiled code finds all assumptions TRUE. They must be pure, and have C++ for all their operators."""
+    """Return whether compiled code finds all assumptions TRUE. They must be pure, and need no host callback."""
     unit = _AssumptionUnit(_LooplessProgram(_as_search(problem)))
     unit.define(f"[[maybe_unused]] static const u64 limited = arena_limit = {ARENA_BYTES};")
     try:

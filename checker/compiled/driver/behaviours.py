@@ -1,12 +1,11 @@
-"""The behaviour graph of a compiled search, and predicates on it: the search that found it is asked.
+"""Fetches the behaviour graph from a compiled search, to build counterexamples to temporal properties.
 
-Where no behaviour violates a property the search says so, and nothing else comes from there (`fairness`). Else the
-graph comes, or of a large one what lies around a behaviour that the search has found.
+The child process first looks for a violation itself (`fairness`). Only if it finds one is the graph fetched, or, if the
+graph is large, the part around the behaviour that it found.
 
-States stay with the search. What comes from there is arrays: for each variable the number of each state's component,
-and for each step where it begins and ends. The text of a state is read where a state is to be shown, or where a
-predicate is left to the interpreter. A behaviour that violates a property is looked at again by the interpreter, which
-must come to the same verdict.
+The graph arrives as arrays: for each variable the number of its value in each state, and for each step its origin and
+target. A state is decoded only to be shown, or for a predicate that the interpreter must evaluate. The interpreter
+replays every violating behaviour, and must reach the same verdict.
 """
 
 from __future__ import annotations
@@ -33,19 +32,19 @@ from ...liveness.lasso import Lasso
 from ...result import Counterexample
 from ..generate.temporal import key_of
 from ..notation import Reader
-from .fairness import FairnessQuestions, Suspicion
+from .fairness import Candidate, FairnessQuestions
 from .process import SearchProcess
-from .replay import beyond, follow
+from .replay import error_for_fault, follow
 
 WORD = np.dtype("<u4")
 Words = NDArray[np.uint32]
 NO_STATE = 0xFFFFFFFF
 MAX_STEPS = 5_000_000
-"""Of a larger graph only a behaviour that violates a property is looked at, not the shortest there is."""
+"""The largest graph that is fetched whole. In a larger one, the counterexample may not be the shortest."""
 
 
 class RecordedGraph:
-    """The graph that a search has recorded, as arrays; each is fetched when it is asked for."""
+    """The arrays of the graph that the child process has recorded. Each is fetched on demand."""
 
     def __init__(self, process: SearchProcess, program: Program) -> None:
         self.process = process
@@ -59,7 +58,7 @@ class RecordedGraph:
         return np.frombuffer(answer, WORD)
 
     def column(self, variable: int) -> Words:
-        """The number of the component of each state, then of each state that a step leads to, where those are kept."""
+        """Return the number of a variable's value in each state, then in each step's actual successor, if recorded."""
         found = self._columns.get(variable)
         if found is None:
             parts = [self.numbers("column", variable), self.numbers("image", variable)]
@@ -67,7 +66,7 @@ class RecordedGraph:
         return found
 
     def components(self, variable: int) -> list[bytes]:
-        """The texts of the components of a variable, by number."""
+        """Return the encoded values of a variable, by number."""
         if variable not in self._components:
             answer = self.process.ask("components", variable)
             assert isinstance(answer, bytes)
@@ -81,7 +80,7 @@ class RecordedGraph:
 
 
 class RecordedStates(Sequence[State]):
-    """The states of a graph by number, and behind them what steps lead to; read when they are asked for."""
+    """The recorded states by number, followed by the actual successors of steps. Each is decoded on demand."""
 
     def __init__(self, graph: RecordedGraph) -> None:
         self.graph = graph
@@ -113,25 +112,25 @@ class RecordedStates(Sequence[State]):
 
 
 class RecordedSearch(Struct, frozen=False):
-    """A compiled search that came to its end, as it is asked about the branches of temporal properties.
+    """Provides the behaviour graphs in which to look for violations, from a compiled search that has ended or paused.
 
-    `labels` are the program's, by the number that the search has for them.
+    `labels` maps the label numbers of the child process to those of the interpreter.
     """
 
     recorded: RecordedGraph
     labels: Sequence[int]
     fairness: FairnessQuestions
     steps: int
-    """No fewer than the graph has."""
+    """An upper bound on the number of steps in the graph."""
     _whole: list[CompiledBehaviours] = field(default_factory=list)
 
-    def behaviours(self, suspicion: Suspicion | None) -> Behaviours:
-        """Behaviours that include the suspected one; all of them where the search could not be asked."""
-        if suspicion is not None and self.steps > MAX_STEPS:
-            return self._among(suspicion)
+    def behaviours(self, candidate: Candidate | None) -> Behaviours:
+        """Return a graph that includes the candidate behaviour; the whole graph if there is no candidate."""
+        if candidate is not None and self.steps > MAX_STEPS:
+            return self._among(candidate)
         if not self._whole:
             self._whole.append(self._all())
-        self._whole[0].suspicion = suspicion
+        self._whole[0].candidate = candidate
         return self._whole[0]
 
     def _all(self) -> CompiledBehaviours:
@@ -145,11 +144,11 @@ class RecordedSearch(Struct, frozen=False):
         program, fairness = recorded.program, self.fairness
         return CompiledBehaviours(program, states, graph, edge_labels, ends, recorded=recorded, fairness=fairness)
 
-    def _among(self, suspicion: Suspicion) -> ReplayedBehaviours:
-        """What there is among the states of a suspicion, and those on the way to them."""
+    def _among(self, candidate: Candidate) -> ReplayedBehaviours:
+        """Return the subgraph of a candidate's states and of the shortest paths to them."""
         recorded, states, parents = self.recorded, RecordedStates(self.recorded), self.recorded.parents()
         chosen: set[int] = set()
-        for state in suspicion.states:
+        for state in candidate.states:
             while state >= 0 and state not in chosen:
                 chosen.add(state)
                 state = int(parents[state])
@@ -163,19 +162,19 @@ class RecordedSearch(Struct, frozen=False):
         reached = [*numbers, *(between[:, 0] + len(parents))] if has_images else numbers
         graph = behaviour_graph(before, origins, targets, self._named(between[:, 3]), has_images=has_images)
         return ReplayedBehaviours(
-            recorded.program, [states[int(number)] for number in reached], *graph, suspicion=suspicion
+            recorded.program, [states[int(number)] for number in reached], *graph, candidate=candidate
         )
 
     def _named(self, labels: Numbers) -> Numbers:
         return np.array([*self.labels, 0], np.int64)[labels]
 
 
-def take_over(
+def copy_graph(
     process: SearchProcess, search: Search, labels: Sequence[int], *, keeps_states: bool = False
 ) -> Recording:
-    """Makes all states of a compiled search those of `search`; the steps between them.
+    """Copy all states of a compiled search into `search`, and return the steps between them.
 
-    With `keeps_states` also the states that steps lead to, which the search keeps where states are one that differ.
+    With `keeps_states`, also copy the actual successor of each step, which is recorded under SYMMETRY or VIEW.
     """
     recorded = RecordedGraph(process, search.program)
     parents = recorded.parents()
@@ -184,8 +183,8 @@ def take_over(
     search.parents[:] = parents.tolist()
     search.labels[:] = np.array([*labels, 0], np.int64)[recorded.numbers("parent_labels")].tolist()
     recording = Recording(keeps_states=keeps_states)
-    if recording.followings is not None:
-        recording.followings.extend(states[number] for number in range(len(parents), len(states)))
+    if recording.successor_states is not None:
+        recording.successor_states.extend(states[number] for number in range(len(parents), len(states)))
     recording.origins.frombytes(recorded.numbers("origins").tobytes())
     recording.targets.frombytes(recorded.numbers("targets").tobytes())
     recording.labels.extend(labels[label] for label in recorded.numbers("labels").tolist())
@@ -194,25 +193,25 @@ def take_over(
 
 @dataclass(slots=True, kw_only=True)
 class ReplayedBehaviours(Behaviours):
-    """A behaviour that violates a property is looked at again by the interpreter."""
+    """A behaviour graph from the compiled search. The interpreter confirms every counterexample found in it."""
 
-    suspicion: Suspicion | None = None
-    """What there must be among them."""
+    candidate: Candidate | None = None
+    """The candidate that the child process found. It is an error if this graph then has no violation."""
 
     def lasso(self, branch: Branch) -> Lasso | None:
         found = Behaviours.lasso(self, branch)
-        if found is None and self.suspicion is not None:
-            raise self.suspicion.unfounded()
+        if found is None and self.candidate is not None:
+            raise self.candidate.unconfirmed()
         return found
 
     def placed(self, search: Search, number: int) -> int:
-        """The states on the way to that state, found again, become states of `search`."""
+        """Replay the path to a state into `search`, and return the state's number there."""
         states = [self.reached[state] for state in self._way(number)]
         follow(search, states, [-1] * len(states), len(states))
         return len(search.states) - 1
 
     def _way(self, number: int) -> list[int]:
-        """The numbers of the states on a shortest path to a state."""
+        """Return the numbers of the states on a shortest path to a state."""
         way = [number]
         while (parent := int(self.graph.parents[way[-1]])) >= 0:
             way.append(parent)
@@ -227,7 +226,7 @@ class ReplayedBehaviours(Behaviours):
         if not any(violations([found.obligation], theirs.lasso)):
             text = "\n\n".join(map(self.program.show_state, theirs.reached))
             raise AssertionError(
-                f"the compiled engine finds {found.name} violated by a behaviour that the interpreter finds right:\n"
+                f"the compiled engine finds {found.name} violated by a behaviour that the interpreter accepts:\n"
                 f"{text}\n\nand then {len(lasso.cycle)} steps back"
             )
         return shown
@@ -243,9 +242,10 @@ class ReplayedBehaviours(Behaviours):
                 raise AssertionError(f"the compiled engine found a step that the interpreter does not find:\n{shown}")
 
     def _only(self, search: Search, before: int, edges: Sequence[int], cycle: int) -> Behaviours:
-        """The behaviour that takes these edges behind the last states of `search`, by the interpreter: nothing but it.
+        """Build a graph of just one behaviour, for the interpreter to evaluate.
 
-        The last edges, as many as the cycle has, lead back to where it begins.
+        The behaviour consists of the last `before` states of `search`, and then `edges`. The last `cycle` edges form
+        its loop.
         """
         inner = edges[:-1] if cycle else edges
         states = [*search.states[-before:], *(self.reached[int(self.graph.sources[edge])] for edge in edges[1:])]
@@ -263,7 +263,7 @@ class ReplayedBehaviours(Behaviours):
 
 @dataclass(slots=True, kw_only=True)
 class CompiledBehaviours(ReplayedBehaviours):
-    """Predicates are evaluated by the search; those that have no number, by the interpreter."""
+    """A graph whose predicates the child process evaluates. The interpreter evaluates those that were not compiled."""
 
     recorded: RecordedGraph
     fairness: FairnessQuestions
@@ -299,13 +299,13 @@ class CompiledBehaviours(ReplayedBehaviours):
             return np.frombuffer(answer, np.bool_)
         failed = answer["failed"]
         Behaviours._each(self, expr, values, items[failed : failed + 1], on_steps)
-        raise beyond(answer["fault"], answer["what"])
+        raise error_for_fault(answer["fault"], answer["what"])
 
 
 def add_found(search: Search, states: Sequence[State], parents: Sequence[int], labels: Sequence[int]) -> None:
-    """Puts behind all states of a search those of the behaviours that it found, which its findings refer to."""
+    """Append the states of replayed counterexamples to `search`, and renumber the findings that refer to them."""
     first = len(search.states)
-    search.states = [*search.states, *states]  # the graph goes on with those that it was made of
+    search.states = [*search.states, *states]  # a new list, because the behaviour graph still uses the old one
     search.parents.extend(parent if parent < 0 else first + parent for parent in parents)
     search.labels.extend(labels)
     search.findings[:] = [one if one.parent < 0 else replace(one, parent=first + one.parent) for one in search.findings]

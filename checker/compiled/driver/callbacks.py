@@ -1,7 +1,7 @@
-"""The values that a compiled search asks for: of operators that have no C++, by the functions of the interpreter.
+"""Answers the host callbacks of a compiled search: operators without C++, which the interpreter evaluates.
 
-So registers, files and chance are where they are for the interpreter. Where evaluations depend on their order, the
-search says with each question where it is, and that is what TLCGet and Trace tell.
+TLCSet registers, files and the random generator therefore stay in this process. If evaluation order matters, each
+request also carries the position of the search, which TLCGet and Trace report.
 """
 
 from __future__ import annotations
@@ -29,13 +29,13 @@ if TYPE_CHECKING:
     from ..generate.unit import Unit
 
 NO_VALUE = "an operator that has no C++ has no value"
-"""What a fault is called that stands for an error here (`runtime/foreign.cpp`)."""
+"""The text of the fault that the child reports after a callback has failed (`runtime/search/host_callbacks.cpp`)."""
 
 
-class Foreign:
-    """Answers questions; it is also the run of which the registers tell (`registers.Run`).
+class HostCallbacks:
+    """Answers the requests of the child process, and stands in for its search as a `registers.Run`.
 
-    `labels` are the program's, by the number that the search has for them.
+    `labels` maps the label numbers of the child process to those of the interpreter.
     """
 
     def __init__(self, program: Program, unit: Unit, labels: Sequence[int], *, is_simulation: bool = False) -> None:
@@ -51,27 +51,27 @@ class Foreign:
         self.level = self.waiting = self.initial_count = 0
         self.is_filling = False
         self.failure: SpecError | None = None
-        """Of the last evaluation that failed."""
+        """The error of the last callback that failed."""
         self._path: Sequence[tuple[int, str]] = ()
         self._functions: dict[int, Callable[..., Value]] = {}
 
-    def answer(self, question: Mapping[str, Any]) -> bytes:
-        """The line that answers a question."""
-        if "registers" in question:
-            return self._registers(question["registers"])
+    def answer(self, request: Mapping[str, Any]) -> bytes:
+        """Return the line that answers a request."""
+        if "registers" in request:
+            return self._registers(request["registers"])
         try:
             with frozen_strings(not self.is_ordered):
-                return self._evaluated(question)
+                return self._evaluated(request)
         except NewString:
             raise UnorderedString("a string was created out of order") from None
 
-    def _evaluated(self, question: Mapping[str, Any]) -> bytes:
+    def _evaluated(self, request: Mapping[str, Any]) -> bytes:
         """Answer with the strings that the operator created, then its value."""
         count = string_count()
-        registers, number = self.program.registers, question["foreign"]
-        self._take_place(question)
+        registers, number = self.program.registers, request["foreign"]
+        self._update_position(request)
         try:
-            value = self._function(number)(*Reader(question["given"], self.names).values())
+            value = self._function(number)(*Reader(request["given"], self.names).values())
         except (SpecError, *EVALUATION_FAILURES) as error:
             self.failure = self._located(error, self.sites[number])
             return b"!evaluation\n"
@@ -84,35 +84,38 @@ class Foreign:
         created = self._text(sequence(strings_since(count)))
         return f"{'*' if registers.is_exiting else '='}{created}{text}\n".encode()
 
-    def _registers(self, kept: str) -> bytes:
-        """What a checkpoint keeps of the registers, or nothing, once they are again what was kept."""
+    def _registers(self, stored: str) -> bytes:
+        """Restore the registers from the encoded text `stored`.
+
+        If it is empty, encode them for a checkpoint instead.
+        """
         from base64 import b64decode, b64encode
 
-        from ...interpreted.checkpoint import NotKept, pickled, registers_kept, restore_registers, unpickled
+        from ...interpreted.checkpoint import NotStorable, pickled, restore_registers, stored_registers, unpickled
 
         registers = self.program.registers
-        if kept:
-            contents = unpickled(b64decode(kept))
+        if stored:
+            contents = unpickled(b64decode(stored))
             for name in contents["strings"]:
                 rank_of(name)
             restore_registers(registers, contents)
             return b"=\n"
         try:
-            return b"=%b\n" % b64encode(pickled({"strings": string_order(), **registers_kept(registers)}))
-        except NotKept as reason:
-            return f"!{json.dumps(str(reason))[1:-1]}\n".encode()  # to become part of a line
+            return b"=%b\n" % b64encode(pickled({"strings": string_order(), **stored_registers(registers)}))
+        except NotStorable as reason:
+            return f"!{json.dumps(str(reason))[1:-1]}\n".encode()  # escaped, because the child embeds it in JSON
 
-    def _take_place(self, question: Mapping[str, Any]) -> None:
-        """Where the search is, if it says so."""
-        if "level" not in question:
+    def _update_position(self, request: Mapping[str, Any]) -> None:
+        """Update the position and counts of the search from a request that carries them."""
+        if "level" not in request:
             return
-        self.level, self.examining = question["level"], bool(question["examining"])
-        self.program.registers.in_step = bool(question["in_step"])
-        self.waiting, self.initial_count = question["waiting"], question["initial"]
-        self.is_filling = bool(question["filling"])
-        behaviours = None if self.behaviours is None else question["behaviours"]
-        self.stats = Stats(question["generated"], question["distinct"], question["longest"], behaviours=behaviours)
-        self._path = question.get("path", ())
+        self.level, self.examining = request["level"], bool(request["examining"])
+        self.program.registers.in_step = bool(request["in_step"])
+        self.waiting, self.initial_count = request["waiting"], request["initial"]
+        self.is_filling = bool(request["filling"])
+        behaviours = None if self.behaviours is None else request["behaviours"]
+        self.stats = Stats(request["generated"], request["distinct"], request["longest"], behaviours=behaviours)
+        self._path = request.get("path", ())
 
     def _function(self, number: int) -> Callable[..., Value]:
         found = self._functions.get(number)
@@ -141,7 +144,7 @@ class Foreign:
     # --- the run ------------------------------------------------------------------------------------------------------
 
     def so_far(self) -> Counterexample | None:
-        """The behaviour to the state at hand, where it was told."""
+        """Return the behaviour that leads to the current state, if the request carried it."""
         visits = [(self._state(text), self.labels[label]) for label, text in self._path]
         if not visits:
             return None

@@ -1,4 +1,4 @@
-"""Checkpoints of a compiled search, which the search itself writes and reads (`runtime/checkpoint.hpp`).
+"""Checkpoints of a compiled search, which the search itself writes and reads (`runtime/search/checkpoint.hpp`).
 
 The file holds numbers that belong to the generated code. Its first line names them, so that other code can resume it:
 
@@ -6,8 +6,8 @@ The file holds numbers that belong to the generated code. Its first line names t
     labels, coverage points     are mapped to the current numbers
     predicates                  are compared with the current ones
 
-The search audits a sample of the restored states (`runtime/audit.hpp`). If something cannot be mapped, it audits all of
-them and recomputes labels, coverage and violations. It starts again only if the audit finds a difference.
+The search audits a sample of the restored states (`runtime/search/audit.hpp`). If something cannot be mapped, it audits
+all of them and recomputes labels, coverage and violations. It starts again only if the audit finds a difference.
 """
 
 from __future__ import annotations
@@ -44,12 +44,12 @@ from ...runs.checkpoint_header import (
 )
 from ..generate.unit import Unit
 from ..optimise.layouts import Layouts
-from .process import Saving
+from .process import CheckpointArguments
 from .stored_layouts import adopt_layouts, describe_layouts
 
 WORD_BYTES = 8
 GRAPH_OPTIONS = ("--dump", "--why")
-"""The header has both set if the file holds the behaviour graph, for whatever reason."""
+"""The header sets both options whenever the file holds the behaviour graph, even if neither was given."""
 
 
 def adopt_string_order(program: Program, folder: Path) -> None:
@@ -68,7 +68,7 @@ def adopt_string_order(program: Program, folder: Path) -> None:
 
 
 class Checkpoints:
-    """The checkpoint of one search: `records_graph` tells whether that keeps the behaviour graph."""
+    """The checkpoint settings of one compiled search. `records_graph` is True if it keeps the behaviour graph."""
 
     def __init__(
         self, checkpointing: Checkpointing, problem: Problem, options: Options, *, records_graph: bool
@@ -87,7 +87,7 @@ class Checkpoints:
         self.lacks_hits = False
         """True if the coverage of the restored states is unknown. Only vacuity warnings are lost then."""
         self.creates_strings = False
-        """True if the stored search was ordered, so that it could create strings."""
+        """True if the stored search evaluated in the interpreter's order, which allows it to create strings."""
         self._header: dict[str, Any] | None = None
 
     def restore(self) -> bool | None:
@@ -105,7 +105,7 @@ class Checkpoints:
 
     @property
     def is_of_older_format(self) -> bool:
-        """Return whether the search resumes a checkpoint without names."""
+        """True if the search resumes a checkpoint of format 2 or 3, which does not name its labels and layouts."""
         return self._header is not None and not has_names(self._header)
 
     def adopt_layouts(self, layouts: Layouts) -> None:
@@ -113,7 +113,7 @@ class Checkpoints:
         if self._header is not None and has_names(self._header):
             adopt_layouts(layouts, self.problem, self._header["variables"], self._header["strings"])
 
-    def saving(self, unit: Unit, *, packs: bool) -> Saving:
+    def saving(self, unit: Unit, *, packs: bool) -> CheckpointArguments:
         """Return the checkpoint arguments of the search process."""
         labels, points = [name_at(label.span, label.name) for label in unit.labels], _point_names(unit)
         checkpointing, resume, numbers = self.checkpointing, None, b""
@@ -137,13 +137,15 @@ class Checkpoints:
             points=None if self.lacks_hits else points,
         )
         line = line_of(header)
-        return Saving(checkpointing.folder, checkpointing.minutes, line, resume, checkpointing.interruption, numbers)
+        return CheckpointArguments(
+            checkpointing.folder, checkpointing.minutes, line, resume, checkpointing.interruption, numbers
+        )
 
     def _renumbering(
         self, header: Mapping[str, Any], path: Path, unit: Unit, labels: list[str], points: list[str]
     ) -> bytes:
-        """Encode the `Renumbering` of `runtime/checkpoint.hpp`."""
-        # Without names, the search tests that the number of labels is the same, and its audit compares them.
+        """Encode the `Renumbering` of `runtime/search/checkpoint.hpp`."""
+        # Formats 2 and 3 do not name their labels. The child then compares the number of labels, and audits the rest.
         label_numbers = renumbering(header.get("labels", labels), labels)
         stored_points = header.get("points")
         if not has_names(header) and unit.is_ordered and self.needs_hits and not self.problem.possible:
@@ -192,7 +194,7 @@ def _has_same_strings(header: Mapping[str, Any], path: Path, unit: Unit) -> bool
 
 
 def _has_made_names(path: Path) -> bool:
-    """Whether strings were made while the search ran; their number is the second word behind the first line."""
+    """Return whether the stored search created strings. Their count is the second word after the header."""
     with path.open("rb") as file:
         file.readline()
         return any(file.read(2 * WORD_BYTES)[WORD_BYTES:])

@@ -15,7 +15,7 @@ from ..optimise import layouts
 from ..optimise.effects import Dependence, furthest
 from ..toolchain import build
 from ..toolchain.translation import Translation
-from .process import HINT, Misfit, SearchFailed, UnorderedString
+from .process import HINT, EncodingOverflow, SearchFailed, UnorderedString
 
 if TYPE_CHECKING:
     from .checkpoint import Checkpoints
@@ -57,9 +57,9 @@ class Compilation:
         unit, translation = self.translate()
         return Built(unit, translation, self.build(translation))
 
-    def recompile(self, reason: Misfit | UnorderedString) -> Built:
+    def recompile(self, reason: EncodingOverflow | UnorderedString) -> Built:
         """Compile the model again, without the assumption that the search has just refuted."""
-        if isinstance(reason, Misfit):
+        if isinstance(reason, EncodingOverflow):
             assert self.packs, "a value overflowed its encoding although nothing is packed"
             self.packs = False
         else:

@@ -1,11 +1,10 @@
-"""Whether a branch of a temporal property has a fair behaviour: asked of the search that recorded the behaviour graph.
+"""Asks the child process whether its graph has a fair behaviour that satisfies a branch of a temporal property.
 
-What is asked is lists of numbers. Predicates come first: each is evaluated once, on all states or on all edges, and is
-known by its number from then on (`runtime/truths.cpp`). Then a branch: the nodes of its tableau, with the predicates
-that must hold there, and the predicates of its conditions (`runtime/fairness.cpp`).
+Requests are lists of numbers. The predicates go first: the child evaluates each once, on all states or all edges, and
+from then on knows it by number (`runtime/liveness/predicate_bits.cpp`). Then comes the branch: the nodes of its tableau
+with the predicates that must hold there, and its fairness conditions (`runtime/liveness/fairness.cpp`).
 
-A predicate is taken apart as in `interpreted.behaviours`. A branch with a part that the search cannot evaluate is not
-asked about.
+A predicate is split as in `interpreted.behaviours`. If the child cannot evaluate some part, the branch is not sent.
 """
 
 from __future__ import annotations
@@ -26,16 +25,16 @@ from ...liveness.tableau import tableau
 from ..generate.temporal import Key, key_of
 from ..optimise.fair_actions import Labelled
 from .process import SearchProcess
-from .replay import beyond
+from .replay import error_for_fault
 
 NUMBER = "I"
 NO_TRUTHS = 0xFFFFFFFF
-"""In place of the number of a predicate that always holds."""
+"""Sent in place of a predicate's number if the predicate always holds."""
 Numbers = list[int]
 
 
 class Form(IntEnum):
-    """What a predicate is; `PredicateForm` of the runtime."""
+    """The operators in an encoded predicate. They match `PredicateForm` in the C++ runtime."""
 
     ALL = 0
     ANY = 1
@@ -49,48 +48,51 @@ class Form(IntEnum):
     ENABLED = 9
 
 
-class _NotAsked(Exception):
-    """A part of a predicate is left to the interpreter."""
+class _NotCompiled(Exception):
+    """Raised when part of a predicate can be evaluated only by the interpreter."""
 
 
 class Predicate(Struct):
-    """One that is evaluated by itself, on edges or on states."""
+    """An encoded predicate that the child evaluates on all edges or on all states."""
 
     of_edges: bool
     numbers: Numbers
 
 
-class Suspicion(Struct):
-    """What the search says of a branch: states of a behaviour that satisfies it, or of a step that met a fault."""
+class Candidate(Struct):
+    """The child's answer for a branch: the states of a behaviour that satisfies it, or of a step that met a fault."""
 
     states: Numbers
     fault: tuple[str, str] | None = None
 
-    def unfounded(self) -> Exception:
-        """The error where the interpreter does not find it so."""
+    def unconfirmed(self) -> Exception:
+        """Return the error to raise if the interpreter does not confirm this answer."""
         if self.fault is not None:
-            return beyond(*self.fault)
-        return AssertionError("the compiled engine finds a violation in behaviours that the interpreter finds right")
+            return error_for_fault(*self.fault)
+        return AssertionError("the compiled engine finds a violation in behaviours that the interpreter accepts")
 
 
 class FairnessQuestions(Struct, frozen=False):
-    """What the search is asked about branches, and the predicates that it knows."""
+    """Encodes branches for the child process, and tracks which predicates it already has."""
 
     process: SearchProcess
     program: Program
     questions: Mapping[Key, int]
     labelled: Mapping[Atom, Labelled]
     _known: dict[Formula | Atom | Labelled, int] = field(default_factory=dict)
-    """The numbers of predicates."""
+    """The number of each predicate that has been encoded."""
     _new: list[Predicate] = field(default_factory=list)
-    """Those that the search is yet to be told of: the last ones."""
+    """The most recently numbered predicates, which have not been sent yet."""
 
-    def suspicion(self, branch: Branch) -> Suspicion | None:
-        """With no states, no behaviour satisfies the branch; None where the search cannot tell."""
+    def candidate(self, branch: Branch) -> Candidate | None:
+        """Ask for a behaviour that satisfies a branch. The answer has no states if there is none.
+
+        Return None if the child cannot evaluate the branch.
+        """
         known = len(self._known)
         try:
             described = self._branch(branch)
-        except _NotAsked:
+        except _NotCompiled:
             self._known, self._new = dict(islice(self._known.items(), known)), []
             return None
         new, self._new = self._new, []
@@ -98,13 +100,13 @@ class FairnessQuestions(Struct, frozen=False):
             answer = self._ask("truths", number, [predicate.of_edges, *predicate.numbers])
             if isinstance(answer, dict):
                 self._known = {one: other for one, other in self._known.items() if other < number}
-                return Suspicion(answer["failed"], (answer["fault"], answer["what"]))
+                return Candidate(answer["failed"], (answer["fault"], answer["what"]))
         answer = self._ask("fair", 0, described)
         assert isinstance(answer, bytes)
-        return Suspicion(array(NUMBER, answer).tolist())
+        return Candidate(array(NUMBER, answer).tolist())
 
     def bits(self, labelled: Labelled) -> bytes:
-        """What the labels say of each edge, or of each state: one bit each, the lowest first."""
+        """Return a label-based predicate's value on each edge or state, as bits with the lowest first."""
         if labelled not in self._known:
             self._ask("truths", len(self._known), [labelled.variables is None, *_by_labels(labelled)])
             self._known[labelled] = len(self._known)
@@ -138,7 +140,7 @@ class FairnessQuestions(Struct, frozen=False):
     # --- predicates ---------------------------------------------------------------------------------------------------
 
     def _number(self, formula: Formula | Atom) -> int:
-        """The number of a predicate."""
+        """Return the number of a predicate, encoding it if it is new."""
         if isinstance(formula, Literal) and formula.is_positive:
             return self._number(formula.atom)
         if formula not in self._known:
@@ -178,7 +180,7 @@ class FairnessQuestions(Struct, frozen=False):
         return _joined(Form.ALL, [*conditions, body])
 
     def _part(self, expr: ir.Expr, values: Values, on_steps: bool) -> Numbers:
-        """What `Behaviours._truths` evaluates."""
+        """Encode an expression, split in the same way as by `Behaviours._truths`."""
         if isinstance(expr, ir.Junction):
             form = Form.ALL if expr.is_and else Form.ANY
             return _joined(form, [self._part(item, values, on_steps) for item in expr.items])
@@ -191,7 +193,7 @@ class FairnessQuestions(Struct, frozen=False):
                 return [Form.NOT, Form.CHANGES, *_list(sorted(variables))]
         number, facts = self.questions.get(key_of(expr, values, on_steps=on_steps)), self.program.analysis.facts(expr)
         if number is None or facts.impure:
-            raise _NotAsked
+            raise _NotCompiled
         return [Form.TEST, number, on_steps and facts.primed, *_list(sorted(facts.reads))]
 
 

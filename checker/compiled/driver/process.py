@@ -1,7 +1,7 @@
-"""The search as a process of its own: what it is told, the lines it prints, and what its end means.
+"""Runs a compiled search as a child process: its arguments, the lines that it prints, and its exit status.
 
-A process of its own gives back all of its memory, and whatever becomes of it (a crash, a kill for want of memory) ends
-the check with an error and never with a verdict.
+A separate process returns all its memory when it ends. If it crashes or is killed for lack of memory, the check ends
+with an error and never with a verdict.
 """
 
 from __future__ import annotations
@@ -25,53 +25,53 @@ from .answer import Answer, answer_of
 
 WORD = (1 << 64) - 1
 MAX_SHOWN = 200
-"""Bytes of a line that a message shows."""
+"""The most bytes of an unparsable line that an error message shows."""
 HINT = "`--engine interpreted` does without it"
 DISK_HINT = "TMPDIR chooses another folder; `--queue-megabytes` keeps more states in memory"
 Answering = Callable[[Mapping[str, Any]], bytes]
-"""Answers what a search asks for while it runs (`foreign`)."""
+"""Answers a host callback of the running search (see `callbacks`)."""
 DAMAGED, NUMBERED_DIFFERENTLY = "damaged", "numbered in another way"
-"""What a search says of a checkpoint that is not as it was written, or was written by other code."""
+"""The child's reasons for rejecting a checkpoint: it is corrupt, or other generated code wrote it."""
 Pausing = Callable[[int], int]
-"""Told how many states were found; gives at how many the search is to pause again, or 0 where it is to end."""
+"""Called at a pause with the number of states. Returns the number for the next pause, or 0 to end the search."""
 Progress = Callable[[int, int, int, int], None]
-"""Told of generated states, distinct states, depth, and states on the queue."""
+"""Called with the generated states, distinct states, depth, and queue length."""
 
 
 class SearchFailed(SpecError):
-    """The process ended without an answer: no verdict."""
+    """The child process ended without an answer, so there is no verdict."""
 
     kind = "engine"
 
 
 class DiskFailed(SearchFailed):
-    """A file of states that wait could not be written or read: no verdict. The code is TLC's ERROR_SYSTEM."""
+    """A spill file of the queue could not be written or read. The exit code is TLC's ERROR_SYSTEM."""
 
     kind = "disk"
     exit_code = 153
 
 
 class NotStarted(SearchFailed):
-    """The program does not run here, or ended before it said anything: it may be one for another machine."""
+    """The executable did not start, or ended before printing anything. It may have been built for another machine."""
 
 
 class Renumbered(SearchFailed):
-    """The checkpoint knows states by other numbers: the search is to be made from its beginning."""
+    """The checkpoint numbers its states differently, so the search must start from the beginning."""
 
 
-class Misfit(SearchFailed):
-    """A value has no code in the layout of its variable: the search is to be made without layouts."""
+class EncodingOverflow(SearchFailed):
+    """A value does not fit the packed layout of its variable, so the search must be repeated without packing."""
 
 
 class UnorderedString(SearchFailed):
-    """A search that is not ordered needs a new string: it must be repeated as an ordered one."""
+    """The search needs to create a string, so it must be repeated in the interpreter's order of evaluation."""
 
 
 MILLISECONDS_PER_SECOND, MILLISECONDS_PER_MINUTE = 1_000, 60_000
 
 
-class Saving(Struct, eq=True):
-    """Where a search leaves what it has found, how often, under which line, and which file it goes on from."""
+class CheckpointArguments(Struct, eq=True):
+    """The checkpoint arguments of the child: the folder, the interval, the header line, and the file to resume."""
 
     folder: Path
     minutes: float
@@ -79,27 +79,27 @@ class Saving(Struct, eq=True):
     resume: Path | None
     interruption: Interruption
     renumbering: bytes = b""
-    """Maps the numbers in the file to resume to the current ones (`Renumbering` in `runtime/checkpoint.hpp`)."""
+    """Maps the stored numbers to the current ones (`Renumbering` in `runtime/search/checkpoint.hpp`)."""
 
 
 QUEUE_SHARE = 4
-"""The queue may take so large a part of the memory of the machine: one in so many."""
+"""By default the queue may use the machine's memory divided by this."""
 
 
 def queue_bytes(megabytes: float | None) -> int:
-    """How much memory the states on the queue may take."""
+    """Return the memory that the queue may use before it spills to files."""
     if megabytes is not None:
         return int(megabytes * 1e6)
     return os.sysconf("SC_PHYS_PAGES") * os.sysconf("SC_PAGE_SIZE") // QUEUE_SHARE
 
 
 class SearchProcess:
-    """A search while it runs; where it records the behaviour graph, it lives on to be asked about that.
+    """A running compiled search. If it records the behaviour graph, it stays alive afterwards to answer queries.
 
-    Unless it `keeps_all_steps`, it may leave out a step with the same origin, target and label as an earlier one, and
+    Without `keeps_all_steps`, the graph may omit a step with the same origin, target and label as an earlier one, and
     all but the first step from a state to itself.
 
-    Raises SearchFailed, here and in its methods.
+    The constructor and the methods raise SearchFailed.
     """
 
     def __init__(
@@ -116,28 +116,28 @@ class SearchProcess:
         fingerprint: str = FINGERPRINTS[0],
         queue_megabytes: float | None = None,
         answering: Answering | None = None,
-        saving: Saving | None = None,
+        saving: CheckpointArguments | None = None,
         pause_at: int = 0,
     ) -> None:
         self.records_graph = records_graph
         self.answering = answering
         self.saving = saving
         self.seconds_before = 0.0
-        """What the search took up to the checkpoint that it goes on from."""
+        """The time that the search had taken up to the checkpoint that it resumes."""
         self.not_saved: list[str] = []
-        """Why checkpoints were not written, one by one; empty texts where they were."""
-        self.has_spoken = False
-        """Whether the program runs: it has said something."""
+        """For each attempt to write a checkpoint, the reason why it failed, or "" if it succeeded."""
+        self.has_printed = False
+        """True once the child has printed a line, which shows that it can run on this machine."""
         switches = map(int, (check_deadlock, records_graph and 1 + keeps_all_steps, keeps_going, is_exiting))
         arguments = [workers, limits.max_states or 0, limits.max_depth or 0, *switches]
         arguments = [*arguments, pause_at, f"fingerprint={fingerprint}", queue_bytes(queue_megabytes)]
         if saving is not None:
             milliseconds = int(saving.minutes * MILLISECONDS_PER_MINUTE)
             arguments = [*arguments, saving.folder, milliseconds, saving.resume or "", len(saving.line)]
-        is_told = records_graph or answering is not None or saving is not None
-        self._process = _started(executable, arguments, is_told=is_told)
+        has_input = records_graph or answering is not None or saving is not None
+        self._process = _started(executable, arguments, has_input=has_input)
         if saving is not None:
-            self._tell(saving.line + saving.renumbering)
+            self._send(saving.line + saving.renumbering)
 
     def __enter__(self) -> SearchProcess:
         return self
@@ -151,24 +151,27 @@ class SearchProcess:
             self._process.kill()
             self._process.wait()
 
-    def _tell(self, said: bytes) -> None:
+    def _send(self, data: bytes) -> None:
         assert self._process.stdin is not None
-        with suppress(OSError):  # the end of a process that does not listen is an answer
-            self._process.stdin.write(said)
+        with suppress(OSError):  # if the child has died, the next read reports that
+            self._process.stdin.write(data)
             self._process.stdin.flush()
 
     def _pass_on_interrupt(self) -> None:
-        """The search writes a checkpoint, and ends. To be called once it has told something, and so can hear."""
+        """Forward a requested interrupt, so that the child writes a checkpoint and ends.
+
+        Call this only after the child has printed a line. Before that it has no signal handler.
+        """
         if self.saving is not None and self.saving.interruption.is_requested:
             self._process.send_signal(signal.SIGINT)
 
     def answer(self, progress: Progress, pausing: Pausing = lambda _: 0) -> Answer:
-        """Waits for the end of the search. While it pauses it may be asked about what it has found."""
+        """Wait for the search to end, and return its answer. `pausing` may query the graph during a pause."""
         assert self._process.stdout is not None
         last: dict[str, Any] = {}
         for line in self._process.stdout:
             last = _object(line)
-            self.has_spoken = True
+            self.has_printed = True
             if "progress" in last:
                 progress(*last["progress"])
                 self._pass_on_interrupt()
@@ -177,7 +180,7 @@ class SearchProcess:
             elif "strings" in last:
                 _rank_strings(last)
             elif "pause" in last:
-                self._tell(f"continue {pausing(last['pause'])} 0\n".encode())
+                self._send(f"continue {pausing(last['pause'])} 0\n".encode())
             elif "resumed" in last:
                 self.seconds_before = last["resumed"] / MILLISECONDS_PER_SECOND
             elif "checkpoint" in last:
@@ -192,12 +195,12 @@ class SearchProcess:
         except ValueError as reason:
             raise SearchFailed(f"the compiled search ended without a verdict: {reason}", hint=HINT) from reason
 
-    def _answer(self, question: Mapping[str, Any]) -> None:
+    def _answer(self, request: Mapping[str, Any]) -> None:
         assert self.answering is not None
-        self._tell(self.answering(question))
+        self._send(self.answering(request))
 
     def ask(self, what: str, number: int = 0, count: int = 0, numbers: bytes = b"") -> bytes | dict[str, Any]:
-        """What the search says about the graph that it has recorded: bytes, or the fault it met."""
+        """Query the recorded graph. Return the bytes of the answer, or the fault that the child met."""
         process = self._process
         assert process.stdin is not None and process.stdout is not None
         try:
@@ -205,7 +208,7 @@ class SearchProcess:
             process.stdin.flush()
         except OSError:
             raise self._failure(process.wait(), {}) from None
-        while "strings" in (answer := _object(said) if (said := process.stdout.readline()) else {}):
+        while "strings" in (answer := _object(data) if (data := process.stdout.readline()) else {}):
             _rank_strings(answer)
         _require_no_contradiction(answer)
         if "failed" in answer:
@@ -216,7 +219,7 @@ class SearchProcess:
         return found
 
     def hits(self) -> Sequence[int]:
-        """What was covered, what was asked about the graph included."""
+        """Return the coverage counts, including the evaluations for queries about the graph."""
         found = self.ask("hits")
         assert isinstance(found, bytes)
         return array("Q", found)
@@ -232,18 +235,18 @@ class SearchProcess:
             is_damaged = reason == DAMAGED
             return damaged(path) if is_damaged else InputError(f"cannot read a checkpoint from {path.parent}: {reason}")
         if last.get("fault") == "layout":
-            return Misfit("a value has no code in its layout")
+            return EncodingOverflow("a value does not fit its packed layout")
         if last.get("fault") == "string":
             return UnorderedString("a string was created out of order")
         if last.get("fault") == "disk":
             return DiskFailed(f"the search ended without a verdict: {last['what']}", hint=DISK_HINT)
-        if status == -signal.SIGILL or (not self.has_spoken and status != -signal.SIGKILL):
+        if status == -signal.SIGILL or (not self.has_printed and status != -signal.SIGKILL):
             return NotStarted(f"the compiled program does not run here: {describe_exit(status)}", hint=HINT)
         return SearchFailed(f"the compiled search ended without a verdict: {_reason(status, last)}", hint=_hint(status))
 
 
 class SimulationProcess(SearchProcess):
-    """Random behaviours while they run."""
+    """A running compiled simulation."""
 
     def __init__(
         self,
@@ -256,11 +259,11 @@ class SimulationProcess(SearchProcess):
         *,
         is_exiting: bool = False,
     ) -> None:
-        self.records_graph, self.saving, self.has_spoken = False, None, False
+        self.records_graph, self.saving, self.has_printed = False, None, False
         self.answering = answering
         count, seed = simulation.behaviours - first, simulation.seed & WORD
         arguments = ["simulate", workers, first, count, simulation.depth, seed, int(check_deadlock), int(is_exiting)]
-        self._process = _started(executable, arguments, is_told=answering is not None)
+        self._process = _started(executable, arguments, has_input=answering is not None)
 
 
 TUNABLES = "GLIBC_TUNABLES"
@@ -273,9 +276,9 @@ HUGE_PAGES = ":".join(
         f"glibc.malloc.trim_threshold={LARGE}",
     ]
 )
-"""All memory lies in huge pages where the system gives them (glibc 2.35), whose addresses are found sooner.
+"""Settings that make glibc (2.35 or later) allocate from huge pages, which cause fewer TLB misses.
 
-So it has to be one piece of which nothing is given back: what is less than a huge page, or not aligned, is in none.
+The heap must be one region that is never trimmed, because small or unaligned regions get no huge pages.
 """
 
 
@@ -283,12 +286,12 @@ def _environment() -> dict[str, str]:
     return {**os.environ, TUNABLES: os.environ.get(TUNABLES, HUGE_PAGES)}
 
 
-def _started(executable: Path, arguments: Sequence[object], *, is_told: bool = False) -> subprocess.Popen[bytes]:
+def _started(executable: Path, arguments: Sequence[object], *, has_input: bool = False) -> subprocess.Popen[bytes]:
     try:
-        # A session of its own: an interrupt from the keyboard is ours to pass on.
+        # In a session of its own, the child does not get Ctrl-C from the terminal. We decide when to forward it.
         return subprocess.Popen(
             [str(executable), *map(str, arguments)],
-            stdin=subprocess.PIPE if is_told else subprocess.DEVNULL,
+            stdin=subprocess.PIPE if has_input else subprocess.DEVNULL,
             stdout=subprocess.PIPE,
             start_new_session=True,
             env=_environment(),
@@ -308,7 +311,7 @@ def simulate(
     *,
     is_exiting: bool = False,
 ) -> Answer:
-    """Runs random behaviours from that number on, to the end or as far as memory lasts. Raises SearchFailed."""
+    """Run random behaviours from number `first` on, until all are done or memory is used up. Raise SearchFailed."""
     with SimulationProcess(
         executable, workers, first, simulation, check_deadlock, answering, is_exiting=is_exiting
     ) as process:
@@ -323,7 +326,7 @@ def run(
     progress: Progress,
     fingerprint: str = FINGERPRINTS[0],
 ) -> Answer:
-    """Runs a search to its end. Raises SearchFailed."""
+    """Run a search to its end. Raise SearchFailed."""
     with SearchProcess(executable, workers, limits, check_deadlock, fingerprint=fingerprint) as process:
         return process.answer(progress)
 
@@ -333,18 +336,18 @@ def _object(line: bytes) -> dict[str, Any]:
         return json.loads(line)
     except ValueError:
         shown = line[:MAX_SHOWN].decode(errors="replace").strip()
-        raise SearchFailed(f"the compiled search said what makes no sense: {shown}") from None
+        raise SearchFailed(f"the compiled search printed a line that is not JSON: {shown}") from None
 
 
 def _rank_strings(message: Mapping[str, Any]) -> None:
-    """Give the strings that the search has created their ranks, by reading them."""
+    """Decode the strings that the child has created, which gives them the same ranks in this process."""
     Reader(message["strings"], []).values()
 
 
-def _require_no_contradiction(told: Mapping[str, Any]) -> None:
-    """What cannot be is an error of ours, not one of what is searched."""
-    if told.get("fault") == "contradiction":
-        raise AssertionError(f"the compiled search contradicts itself: {told['what']}")
+def _require_no_contradiction(message: Mapping[str, Any]) -> None:
+    """Raise AssertionError if the child reports an internal inconsistency. That is our bug, not the user's."""
+    if message.get("fault") == "contradiction":
+        raise AssertionError(f"the compiled search contradicts itself: {message['what']}")
 
 
 def _reason(status: int, last: dict[str, Any]) -> str:

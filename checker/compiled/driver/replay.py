@@ -1,7 +1,7 @@
-"""The behaviour that a compiled search has found, run again by the interpreter, which must find the same.
+"""Replays the counterexample of a compiled search in the interpreter, which must agree with it.
 
-A disagreement is an error of ours: it is raised as an AssertionError that shows both sides, and is never a verdict.
-Where evaluations depend on what was evaluated before, another one would have other values: nothing is run again then.
+A disagreement is a bug in Comitia. It raises an AssertionError that shows both sides, and never becomes a verdict. If
+evaluations depend on their order, repeating them would give other values, so the path is trusted instead.
 """
 
 from __future__ import annotations
@@ -22,7 +22,7 @@ from ..notation import Reader
 from .answer import Answer, Found
 
 VERDICTS = {"invariant": Verdict.INVARIANT, "initial": Verdict.PROPERTY, "action": Verdict.ACTION}
-BEYOND = {
+LIMIT_MESSAGES = {
     "overflow": "an integer has more than 61 bits, which the compiled engine cannot hold",
     "depth": "the evaluation recurses too deeply",
     "memory": "there was not enough memory to evaluate it",
@@ -30,36 +30,35 @@ BEYOND = {
 }
 
 
-class Retraced(Struct, eq=True):
-    """What a search tells whose evaluations cannot be repeated: its labels, the error that ended it if that is known.
+class Unrepeatable(Struct, eq=True):
+    """Replaces the replay if evaluations cannot be repeated. The path then holds label numbers instead of ordinals.
 
-    `labels` are the program's, by the number that the search has for them, and numbers stand for ordinals.
+    `labels` maps those to the interpreter's numbers. `failure` is the error that ended the search, if it is known.
     """
 
     labels: Sequence[int]
     failure: SpecError | None
 
 
-class BeyondEngine(EvaluationError):
-    """A value that the interpreter can compute and the compiled engine cannot."""
+class EngineLimit(EvaluationError):
+    """The compiled engine cannot compute a value that the interpreter can."""
 
     kind = "engine"
 
 
-def replay(search: Search, answer: Answer, retraced: Retraced | None = None) -> None:
-    """Bring `search` to where the compiled search ended: its states are those of the behaviours found.
+def replay(search: Search, answer: Answer, unrepeatable: Unrepeatable | None = None) -> None:
+    """Put the paths of the child's violations into `search`, and the violations into its findings.
 
-    What was found is among its findings. Raises what the interpreter raises where an evaluation fails; the search tells
-    where that was.
+    If the child met an evaluation error, raise the interpreter's exception, with `search` positioned at that state.
     """
     with search.program.registers.searching(search):
-        _replay(search, answer, retraced)
+        _replay(search, answer, unrepeatable)
 
 
-def _replay(search: Search, answer: Answer, retraced: Retraced | None) -> None:
+def _replay(search: Search, answer: Answer, unrepeatable: Unrepeatable | None) -> None:
     for violation in answer.violations:
-        _examined(search, violation, retraced)
-        search.findings.append(_finding(search, violation, retraced))
+        _examined(search, violation, unrepeatable)
+        search.findings.append(_finding(search, violation, unrepeatable))
         search.pending, search.examining = None, False
         search.dropped.append(_named(search, violation))
         search.predicates = compile_predicates(search.program, search.dropped)
@@ -67,26 +66,26 @@ def _replay(search: Search, answer: Answer, retraced: Retraced | None) -> None:
         return
     if answer.found in ("deadlock", "enumeration"):
         states = [_read(text, string_order(), search) for _, text in answer.path]
-        follow(search, states, [ordinal for ordinal, _ in answer.path], len(states), retraced)
+        follow(search, states, [ordinal for ordinal, _ in answer.path], len(states), unrepeatable)
         search.current = len(search.states) - 1 if states else None
         search.level = len(states)
-        _end_of_enumeration(search, answer, retraced)
+        _end_of_enumeration(search, answer, unrepeatable)
         return
     last = Found(answer.found, answer.index, answer.path)
-    _examined(search, last, retraced)
+    _examined(search, last, unrepeatable)
     if answer.found == "examination":
-        if retraced is None:
+        if unrepeatable is None:
             _examine(search)
-        raise _failure(answer, retraced)
-    search.findings.append(_finding(search, last, retraced))
+        raise _failure(answer, unrepeatable)
+    search.findings.append(_finding(search, last, unrepeatable))
     search.examining = False
 
 
-def _examined(search: Search, last: Found, retraced: Retraced | None) -> None:
-    """Bring `search` to where it examines the last state of a path."""
+def _examined(search: Search, last: Found, unrepeatable: Unrepeatable | None) -> None:
+    """Replay a path, and position `search` as if it were checking the last state."""
     names = string_order()
     states = [_read(text, names, search) for _, text in last.path]
-    labels = follow(search, states, [ordinal for ordinal, _ in last.path], len(states) - 1, retraced)
+    labels = follow(search, states, [ordinal for ordinal, _ in last.path], len(states) - 1, unrepeatable)
     search.level = len(states) - 1
     search.current = len(search.states) - 1 if len(states) > 1 else None
     search.pending = (states[-1], labels[-1])
@@ -100,16 +99,21 @@ def _read(text: str, names: list[str], search: Search) -> State:
 
 
 def follow(
-    search: Search, states: Sequence[State], ordinals: Sequence[int], stored: int, retraced: Retraced | None = None
+    search: Search,
+    states: Sequence[State],
+    ordinals: Sequence[int],
+    stored: int,
+    unrepeatable: Unrepeatable | None = None,
 ) -> list[int]:
-    """Finds each state among the successors of the one before, at its ordinal if it is there; the labels of the steps.
+    """Confirm that each state is a successor of the one before, and return the labels of the steps.
 
-    The first `stored` states become those of the search.
+    An ordinal is the expected position of a state among the successors. The first `stored` states are added to
+    `search`.
     """
-    if retraced is None:
+    if unrepeatable is None:
         labels = _labels_found(search, states, ordinals)
     else:
-        labels = [retraced.labels[number] for number in ordinals]
+        labels = [unrepeatable.labels[number] for number in ordinals]
     first = len(search.states)
     for position in range(stored):
         search.states.append(states[position])
@@ -138,11 +142,13 @@ def _labels_found(search: Search, states: Sequence[State], ordinals: Sequence[in
 
 
 class _Reached(Exception):
-    """The enumeration need not go on."""
+    """Raised to stop an enumeration once the wanted state is found."""
 
 
 def _label_of(state: State, ordinal: int, enumerate_states: Callable[..., None], *arguments: State) -> int | None:
-    """The label of a state among those enumerated: that at `ordinal`, or of the first one that is equal."""
+    """Return the label of `state` in an enumeration: at position `ordinal` if it is there, else at its first
+    occurrence.
+    """
     first: int | None = None
     place = 0
 
@@ -166,11 +172,11 @@ def _label_of(state: State, ordinal: int, enumerate_states: Callable[..., None],
     return first
 
 
-def _end_of_enumeration(search: Search, answer: Answer, retraced: Retraced | None) -> None:
-    """A deadlock, or an evaluation of Init or Next that fails."""
-    found = _enumerated(search) if retraced is None else []
+def _end_of_enumeration(search: Search, answer: Answer, unrepeatable: Unrepeatable | None) -> None:
+    """Confirm a deadlock and record it, or raise the error of a failed evaluation of Init or Next."""
+    found = _enumerated(search) if unrepeatable is None else []
     if answer.found == "enumeration":
-        raise _failure(answer, retraced)
+        raise _failure(answer, unrepeatable)
     assert not found, "the compiled engine found a deadlock where the interpreter finds successors"
     assert search.current is not None
     index = search.current
@@ -180,7 +186,7 @@ def _end_of_enumeration(search: Search, answer: Answer, retraced: Retraced | Non
 
 
 def _enumerated(search: Search) -> list[tuple[State, int]]:
-    """What the interpreter finds from the state at hand."""
+    """Return the successors of the current state, or the initial states if there is none."""
     problem = search.problem
     assert problem.init is not None and problem.next is not None
     state = search.current_state
@@ -190,23 +196,23 @@ def _enumerated(search: Search) -> list[tuple[State, int]]:
 
 
 def _examine(search: Search) -> None:
-    """The predicates of the state at hand in the order of a search; whichever fails raises."""
+    """Evaluate the predicates of the pending state in the order of a search, so that the failing one raises."""
     assert search.pending is not None
-    following, before = search.pending[0], search.current_state
+    successor, before = search.pending[0], search.current_state
     predicates = search.predicates
-    if predicates.constraints(following) < 0 and (before is None or predicates.step_constraints(before, following) < 0):
-        search.identity.number(following, 0)
-    predicates.invariants(following)
+    if predicates.constraints(successor) < 0 and (before is None or predicates.step_constraints(before, successor) < 0):
+        search.identity.number(successor, 0)
+    predicates.invariants(successor)
     if before is None:
-        predicates.initial(following)
+        predicates.initial(successor)
     else:
-        predicates.steps(before, following)
+        predicates.steps(before, successor)
 
 
-def _finding(search: Search, last: Found, retraced: Retraced | None) -> Finding:
+def _finding(search: Search, last: Found, unrepeatable: Unrepeatable | None) -> Finding:
     assert search.pending is not None
     state, label = search.pending
-    if retraced is None:
+    if unrepeatable is None:
         _confirm(search, last, state)
     parent = -1 if search.current is None else search.current
     name = _named(search, last).name
@@ -214,7 +220,7 @@ def _finding(search: Search, last: Found, retraced: Retraced | None) -> Finding:
 
 
 def _confirm(search: Search, last: Found, state: State) -> None:
-    """The interpreter must find the same predicate violated."""
+    """Raise AssertionError unless the interpreter finds the same predicate violated."""
     before, predicates = search.current_state, search.predicates
     if last.found == "action":
         assert before is not None
@@ -230,7 +236,7 @@ def _confirm(search: Search, last: Found, state: State) -> None:
 
 
 def _named(search: Search, last: Found) -> NamedExpr:
-    """The predicate that is violated."""
+    """Return the predicate that a violation refers to."""
     problem = search.problem
     kinds = {
         "invariant": problem.invariants,
@@ -240,15 +246,15 @@ def _named(search: Search, last: Found) -> NamedExpr:
     return kinds[last.found][last.index]
 
 
-def _failure(answer: Answer, retraced: Retraced | None) -> Exception:
-    """The error behind a fault that the interpreter does not meet."""
-    if retraced is None or answer.fault in BEYOND:
-        return beyond(answer.fault, answer.what)
-    return retraced.failure or EvaluationError(f"an evaluation failed, and does not fail again: {answer.what}")
+def _failure(answer: Answer, unrepeatable: Unrepeatable | None) -> Exception:
+    """Return the error for a fault of the child that the interpreter did not reproduce."""
+    if unrepeatable is None or answer.fault in LIMIT_MESSAGES:
+        return error_for_fault(answer.fault, answer.what)
+    return unrepeatable.failure or EvaluationError(f"an evaluation failed, and does not fail again: {answer.what}")
 
 
-def beyond(fault: str, what: str) -> Exception:
-    """What a fault is that the interpreter does not meet."""
-    if fault in BEYOND:
-        return BeyondEngine(BEYOND[fault], hint="`--engine interpreted` has no such bound")
+def error_for_fault(fault: str, what: str) -> Exception:
+    """Return the error for a fault that only the compiled engine meets: a known limit, or else an internal error."""
+    if fault in LIMIT_MESSAGES:
+        return EngineLimit(LIMIT_MESSAGES[fault], hint="`--engine interpreted` has no such bound")
     return AssertionError(f"the compiled engine failed where the interpreter does not: {brief(what)}")

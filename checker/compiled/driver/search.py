@@ -26,9 +26,9 @@ from ..generate.unit import Unit
 from ..optimise.effects import Dependence
 from . import process
 from .answer import Answer, Known, contradiction
-from .callbacks import NO_VALUE, Foreign
+from .callbacks import NO_VALUE, HostCallbacks
 from .compilation import Built, Compilation
-from .replay import Retraced, replay
+from .replay import Unrepeatable, replay
 
 if TYPE_CHECKING:
     from ...interpreted.behaviours import Behaviours
@@ -139,7 +139,7 @@ class CompiledSearch:
 
         try:
             return self._launch(search, built)
-        except (process.Misfit, process.UnorderedString) as reason:
+        except (process.EncodingOverflow, process.UnorderedString) as reason:
             if checkpoints is not None and checkpoints.is_of_older_format:
                 checkpoints.restart()
                 self._run.warnings.extend(checkpoints.warnings)
@@ -149,7 +149,7 @@ class CompiledSearch:
     def _search(self, unit: Unit, executable: Path, limits: Limits) -> CheckResult:
         run, checkpoints = self._run, self._compilation.checkpoints
         search, registers = self._start_traversal(limits), run.program.registers
-        temporal, callbacks = TemporalCheck(run, search), Foreign(run.program, unit, self._labels(unit))
+        temporal, callbacks = TemporalCheck(run, search), HostCallbacks(run.program, unit, self._labels(unit))
         with self._start_process(unit, executable, limits, callbacks, temporal) as child:
 
             def progress(generated: int, distinct: int, depth: int, queue: int) -> None:
@@ -184,7 +184,7 @@ class CompiledSearch:
         return run.with_reports(result, search, has_all_hits=checkpoints is None or not checkpoints.lacks_hits)
 
     def _start_process(
-        self, unit: Unit, executable: Path, limits: Limits, callbacks: Foreign, temporal: TemporalCheck
+        self, unit: Unit, executable: Path, limits: Limits, callbacks: HostCallbacks, temporal: TemporalCheck
     ) -> process.SearchProcess:
         run, options, checkpoints = self._run, self._run.options, self._compilation.checkpoints
         is_pure = unit.dependence is Dependence.STATE
@@ -256,8 +256,8 @@ class CompiledSearch:
 
         def behaviours_for(branch: Branch) -> Behaviours | None:
             # If all evaluations are counted, they must be exactly those that the interpreter would make.
-            suspicion = None if unit.counts_all else fairness.suspicion(branch)
-            return None if suspicion is not None and not suspicion.states else recorded().behaviours(suspicion)
+            candidate = None if unit.counts_all else fairness.candidate(branch)
+            return None if candidate is not None and not candidate.states else recorded().behaviours(candidate)
 
         return behaviours_for
 
@@ -267,11 +267,11 @@ class CompiledSearch:
         @cache
         def copied() -> Behaviours:
             from ...interpreted.behaviours import recorded_behaviours
-            from .behaviours import add_found, take_over
+            from .behaviours import add_found, copy_graph
 
             found = list(search.states), list(search.parents), list(search.labels)
             keeps_states = not isinstance(self._run.make_identity(), Exact)
-            recording = take_over(child, search, self._labels(unit), keeps_states=keeps_states)
+            recording = copy_graph(child, search, self._labels(unit), keeps_states=keeps_states)
             behaviours = recorded_behaviours(self._run.program, search, recording)
             add_found(search, *found)
             return behaviours
@@ -279,9 +279,9 @@ class CompiledSearch:
         return lambda _: copied()
 
     def _copy_graph(self, search: Search, unit: Unit, child: process.SearchProcess) -> StateGraph:
-        from .behaviours import take_over
+        from .behaviours import copy_graph
 
-        return state_graph(search, take_over(child, search, self._labels(unit)))
+        return state_graph(search, copy_graph(child, search, self._labels(unit)))
 
     # --- simulation ---------------------------------------------------------------------------------------------------
 
@@ -290,7 +290,7 @@ class CompiledSearch:
         built = built or self._compilation.compile()
         try:
             return self._launch(lambda executable: self._simulate(built.unit, executable, simulation), built)
-        except (process.Misfit, process.UnorderedString) as reason:
+        except (process.EncodingOverflow, process.UnorderedString) as reason:
             return self.simulate(simulation, self._compilation.recompile(reason))
 
     def _simulate(self, unit: Unit, executable: Path, simulation: Simulation) -> CheckResult:
@@ -299,7 +299,7 @@ class CompiledSearch:
 
         run, registers = self._run, self._run.program.registers
         search, total = self._start_traversal(Limits()), Stats(behaviours=0)
-        callbacks = Foreign(run.program, unit, self._labels(unit), is_simulation=True)
+        callbacks = HostCallbacks(run.program, unit, self._labels(unit), is_simulation=True)
         registers.random.seed(simulation.seed)
 
         def progress(generated: int, started: int, longest: int, _queue: int) -> None:
@@ -359,7 +359,7 @@ class CompiledSearch:
         """Map each label number of the child process to the interpreter's number for that label."""
         return [self._run.program.labels.index(label) for label in unit.labels]
 
-    def _replay(self, search: Search, answer: Answer, unit: Unit, callbacks: Foreign) -> tuple[Violation, ...]:
+    def _replay(self, search: Search, answer: Answer, unit: Unit, callbacks: HostCallbacks) -> tuple[Violation, ...]:
         """Confirm the child's violations in the interpreter, and return them. Raise SpecError if it met an error."""
         if answer.found is None and not answer.violations:
             return ()
@@ -367,7 +367,7 @@ class CompiledSearch:
         try:
             search.identity, search.predicates = run.make_identity(), compile_predicates(run.program)
             failure = callbacks.failure if answer.what == NO_VALUE else None
-            replay(search, answer, Retraced(callbacks.labels, failure) if unit.is_ordered else None)
+            replay(search, answer, Unrepeatable(callbacks.labels, failure) if unit.is_ordered else None)
         except EVALUATION_FAILURES as failure:
             raise run.locate(failure) from failure
         return search.violations()

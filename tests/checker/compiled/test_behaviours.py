@@ -7,7 +7,7 @@ from pathlib import Path
 
 import pytest
 from comitia.checker.compiled.driver import behaviours
-from comitia.checker.compiled.driver.fairness import FairnessQuestions, Suspicion
+from comitia.checker.compiled.driver.fairness import Candidate, FairnessQuestions
 from comitia.checker.compiled.engine import CompiledEngine, translation
 from comitia.checker.engine import Limits, Options
 from comitia.checker.interpreted.engine import InterpretedEngine
@@ -97,7 +97,7 @@ def test_a_counterexample_that_the_interpreter_rejects_is_not_a_verdict(
     tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     """Simulate a compiled search that evaluates every state predicate wrongly."""
-    monkeypatch.setattr(FairnessQuestions, "suspicion", lambda _questions, _branch: None)
+    monkeypatch.setattr(FairnessQuestions, "candidate", lambda _questions, _branch: None)
     monkeypatch.setattr(behaviours.np, "frombuffer", _wrong(behaviours.np.frombuffer))
     posed = problem(tmp_path, CONFIG + "SPECIFICATION Spec PROPERTY Begins", RING)
     with pytest.raises(AssertionError, match="finds Begins violated"):
@@ -109,7 +109,7 @@ def test_a_fair_cycle_that_the_interpreter_cannot_confirm_is_not_a_verdict(
     most: int, tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     monkeypatch.setattr(behaviours, "MAX_STEPS", most)
-    monkeypatch.setattr(FairnessQuestions, "suspicion", lambda _questions, _branch: Suspicion([0]))
+    monkeypatch.setattr(FairnessQuestions, "candidate", lambda _questions, _branch: Candidate([0]))
     posed = problem(tmp_path, CONFIG + "SPECIFICATION Spec PROPERTY Begins", RING)
     with pytest.raises(AssertionError, match="finds a violation"):
         CompiledEngine().check(posed)

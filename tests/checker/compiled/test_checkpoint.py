@@ -209,7 +209,7 @@ def test_register_values_that_cannot_be_saved(tmp_path: Path, value: str, why: s
     module = DRAWN.replace("ASSUME TLCSet", f"ASSUME TLCSet(3, {value}) /\\ TLCSet")
     posed = problem(tmp_path, DRAWN_CONFIG, module)
     folder = tmp_path / "checkpoint"
-    reason = f"TLCSet has kept what cannot be written: {why}"
+    reason = f"TLCSet has stored a value that cannot be written: {why}"
     for engine in (InterpretedEngine(), CompiledEngine()):
         options = replace(PLAIN, checkpointing=Checkpointing(folder, minutes=0))
         stopped = engine.check(posed, Limits(max_states=10), None, options)

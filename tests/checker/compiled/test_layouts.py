@@ -6,7 +6,7 @@ import itertools
 from pathlib import Path
 
 import pytest
-from comitia.checker.compiled.driver.replay import BeyondEngine
+from comitia.checker.compiled.driver.replay import EngineLimit
 from comitia.checker.compiled.engine import CompiledEngine, translation
 from comitia.checker.compiled.optimise.layouts import WORD_BITS, Array, BitSet, Enumeration, Integers, Layouts
 from comitia.checker.engine import Options
@@ -197,7 +197,7 @@ Claim == {claim}
         posed = problem(tmp_path, config, body.replace("\\\\", "\\"))
         expected = InterpretedEngine().check(posed, options=OPTIONS)
         found = CompiledEngine().check(posed, options=OPTIONS)
-        if not isinstance(found.error, (UnsupportedModelError, BeyondEngine)):  # these errors name the limit
+        if not isinstance(found.error, (UnsupportedModelError, EngineLimit)):  # these errors name the limit
             assert essence(found) == essence(expected)
 
 

@@ -5,7 +5,14 @@ from __future__ import annotations
 from pathlib import Path
 
 import pytest
-from comitia.checker.compiled.driver.process import Answer, Saving, SearchFailed, SearchProcess, queue_bytes, run
+from comitia.checker.compiled.driver.process import (
+    Answer,
+    CheckpointArguments,
+    SearchFailed,
+    SearchProcess,
+    queue_bytes,
+    run,
+)
 from comitia.checker.engine import Interruption, Limits
 
 ANSWER = (
@@ -36,7 +43,7 @@ def test_progress_then_the_answer(tmp_path: Path) -> None:
 def test_checkpoint_paths_are_passed_and_checkpoint_events_are_read(tmp_path: Path) -> None:
     told = f'read line\necho "$@" "$line" > {tmp_path}/told\necho \'{{"resumed":1500}}\''
     told += f'\necho \'{{"checkpoint":""}}\'\necho \'{{"checkpoint":"full"}}\'\necho \'{ANSWER}\''
-    saving = Saving(tmp_path / "to", 0.5, b"line\n", tmp_path / "from", Interruption())
+    saving = CheckpointArguments(tmp_path / "to", 0.5, b"line\n", tmp_path / "from", Interruption())
     with SearchProcess(executable(tmp_path, told), 1, Limits(), True, saving=saving) as process:
         assert process.answer(lambda *figures: None).verdict == "pass"
         assert (process.seconds_before, process.not_saved) == (1.5, ["", "full"])
