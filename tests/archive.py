@@ -1,7 +1,7 @@
-"""Test cases that are one text file each: what the case is about, a command, the files it reads and what it must say.
+"""Single-file test cases: a description, a command, its input files and its expected output.
 
-The format is that of Go's txtar: a line `-- name --` begins the file of that name, and what stands before the first of
-them is for the reader. A line of that part that begins with `$ ` is the command of the case.
+The format is Go's txtar: a line `-- name --` starts the file of that name, and the text before the first such line is
+the heading. The heading line that starts with `$ ` is the command to run.
 """
 
 from __future__ import annotations
@@ -16,14 +16,14 @@ MARKER = re.compile(r"^-- (\S+) --\n", re.MULTILINE)
 
 @dataclass(slots=True)
 class Archive:
-    """The parts of one case. Every file but an empty one ends with a line break."""
+    """The heading and the embedded files of one case. Every non-empty file ends with a newline."""
 
     heading: str
     files: dict[str, str]
 
     @property
     def command(self) -> list[str]:
-        """The arguments of `comitia` in the command of the case."""
+        """The arguments that the case's command passes to `comitia`."""
         (line,) = [line for line in self.heading.splitlines() if line.startswith("$ ")]
         program, *arguments = shlex.split(line[2:])
         assert program == "comitia"

@@ -69,11 +69,11 @@ def test_mutations_show_the_one_value_that_the_mapping_does_not_check(tmp_path: 
     assert {(survivor["event"], survivor["field"]) for survivor in values} == {("write rejected", "token")}
 
 
-# --- the other direction ---------------------------------------------------------------------------------------------
+# --- replaying the specification's scenarios -------------------------------------------------------------------------
 
 
 class Stage(World):
-    """A world in which nothing happens by itself: messages and timers wait for the scenario."""
+    """A simulator that holds back all messages and timers until the scenario triggers them."""
 
     def __init__(self, log_file: Path):
         super().__init__(0, log_file)
@@ -87,7 +87,7 @@ class Stage(World):
 
 
 class Player:
-    """Makes the events of a scenario happen in the service."""
+    """Drives the service through the events of a generated scenario."""
 
     def __init__(self, log_file: Path):
         self.stage = Stage(log_file)
