@@ -118,7 +118,7 @@ def run_check(target: Target, request: Request, observer: Observer | None = None
 
 def generate_cpp(target: Target, request: Request) -> str:
     """Return the C++ that the compiled engine would build. Raise SpecError if it does not support the model."""
-    from .compiled.engine import translation
+    from .runs.compiled import translation
 
     with _ONE_AT_A_TIME:
         return translation(_load(target, request), request.options)
@@ -128,14 +128,14 @@ def make_engine(name: str, workers: int) -> Engine:
     """Create the named engine. Only the modules of that engine are imported, to keep start-up short."""
     assert name in ENGINES
     if name == "interpreted":
-        from .interpreted.engine import InterpretedEngine
+        from .runs.interpreted import InterpretedEngine
 
         return InterpretedEngine()
     if name == "compiled":
-        from .compiled.engine import CompiledEngine
+        from .runs.compiled import CompiledEngine
 
         return CompiledEngine(workers)
-    from .compiled.auto import AutoEngine
+    from .runs.auto import AutoEngine
 
     return AutoEngine(workers)
 

@@ -7,6 +7,7 @@ from contextlib import contextmanager
 from pathlib import Path
 from typing import Protocol
 
+from ..model.diagnostics import InputError
 from ..model.problem import Problem
 from ..model.structs import Struct, field
 from .result import CheckResult, Stats
@@ -54,6 +55,11 @@ class Checkpointing(Struct, eq=True):
     minutes: float = 10.0
     resume: Path | None = None
     interruption: Interruption = field(default_factory=Interruption)
+
+
+def damaged_checkpoint(path: Path) -> InputError:
+    """Return the error for a checkpoint whose checksum is wrong."""
+    return InputError(f"the checkpoint {path} is damaged", expected="the file as it was written")
 
 
 FINGERPRINTS = ("64", "128", "exact")

@@ -8,11 +8,11 @@ from collections.abc import Iterator
 from pathlib import Path
 
 import pytest
-from comitia.checker.compiled.engine import CompiledEngine
 from comitia.checker.compiled.toolchain import translation
 from comitia.checker.compiled.toolchain.build import FLAGS_VARIABLE, Compiler, CompilerMissing, find_compiler
 from comitia.checker.engine import Engine
-from comitia.checker.interpreted.engine import InterpretedEngine
+from comitia.checker.runs.compiled import CompiledEngine
+from comitia.checker.runs.interpreted import InterpretedEngine
 from comitia.model.caching import CACHE_VARIABLE
 from comitia.model.verifier import VERIFY_VARIABLE
 

@@ -1,1 +1,1 @@
-"""The course of a check that all engines share, the hand-over between engines, and checkpoint headers."""
+"""The three engines and the course of a check that they share, with the hand-over and checkpoints."""

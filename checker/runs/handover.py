@@ -17,10 +17,10 @@ from ..interpreted.search import Search
 from .run import Run
 
 if TYPE_CHECKING:
-    from ..compiled.driver.compilation import Built
     from ..compiled.generate.unit import Unit
     from ..compiled.toolchain.build import Compiler
     from ..compiled.toolchain.translation import Translation
+    from .compilation import Built
 
 PAUSE_SECONDS = 3.0
 """The longest that the interpreter pauses for the compiler. Searching meanwhile would double the compile time."""
@@ -103,9 +103,9 @@ class CompilerHandover:
     def _start(self) -> None:
         """Translate the model in this thread, and start the compiler in another."""
         self._compile_at = inf
-        from ..compiled.driver.compilation import Compilation
         from ..compiled.generate.unit import NotCompilable
         from ..compiled.toolchain import build
+        from .compilation import Compilation
 
         compilation = Compilation(self._run)
         try:
@@ -133,8 +133,8 @@ class CompilerHandover:
 
     def _finish(self) -> None:
         """Raise HandedOver now that the compiler has ended, or add a warning if it failed."""
-        from ..compiled.driver.compilation import Built
         from ..compiled.toolchain import build
+        from .compilation import Built
 
         self._builder = None
         if self._failure is None:

@@ -11,7 +11,7 @@ from pathlib import Path
 import pytest
 from click.testing import CliRunner, Result
 from comitia.checker.cli import main
-from comitia.checker.compiled.engine import CompiledEngine
+from comitia.checker.runs.compiled import CompiledEngine
 from comitia.checker.workers import processors
 
 from .interpreted.models import write_model
@@ -20,7 +20,8 @@ START = "import sys; from comitia.checker.start import main; sys.argv[0] = 'comi
 LITTLE_MEMORY = f"""
 import resource
 from comitia.checker import cli
-from comitia.checker.interpreted import engine
+from comitia.checker.commands import check
+from comitia.checker.runs import interpreted
 from comitia.model.modules import loader
 pages = int(open("/proc/self/statm").read().split()[0])
 limit = pages * resource.getpagesize() + (60 << 20)

@@ -19,8 +19,8 @@ from types import FrameType
 import pytest
 from comitia.checker.catalog import Target
 from comitia.checker.engine import Limits
-from comitia.checker.interpreted.engine import InterpretedEngine
 from comitia.checker.loading import load_problem
+from comitia.checker.runs.interpreted import InterpretedEngine
 from comitia.model.diagnostics import InputError, SpecError
 from comitia.model.syntax.words import KEYWORDS as RESERVED
 

@@ -5,10 +5,10 @@ from __future__ import annotations
 from pathlib import Path
 
 import pytest
-from comitia.checker.compiled.engine import CompiledEngine
 from comitia.checker.engine import Checkpointing, Limits, Options, Simulation
-from comitia.checker.interpreted.engine import InterpretedEngine
 from comitia.checker.result import CheckResult, Verdict
+from comitia.checker.runs.compiled import CompiledEngine
+from comitia.checker.runs.interpreted import InterpretedEngine
 from comitia.checker.runs.run import Run
 from comitia.model.problem import Problem
 from comitia.model.values import from_itf, set_string_order, show

@@ -23,10 +23,10 @@ from collections.abc import Iterator
 from pathlib import Path
 
 from comitia.checker.catalog import Target, catalog, find_target
-from comitia.checker.compiled.engine import translation
 from comitia.checker.engine import Limits, Options
-from comitia.checker.interpreted.engine import InterpretedEngine
 from comitia.checker.loading import load_problem
+from comitia.checker.runs.compiled import translation
+from comitia.checker.runs.interpreted import InterpretedEngine
 from comitia.model.diagnostics import SpecError
 
 from .examples import examples

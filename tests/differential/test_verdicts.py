@@ -7,10 +7,10 @@ from typing import NamedTuple
 
 import pytest
 from comitia.checker.catalog import find_target
-from comitia.checker.compiled.engine import CompiledEngine
-from comitia.checker.interpreted.engine import InterpretedEngine
 from comitia.checker.loading import load_problem
 from comitia.checker.result import CheckResult
+from comitia.checker.runs.compiled import CompiledEngine
+from comitia.checker.runs.interpreted import InterpretedEngine
 
 from .test_engines import facts
 

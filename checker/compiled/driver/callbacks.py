@@ -91,7 +91,7 @@ class HostCallbacks:
         """
         from base64 import b64decode, b64encode
 
-        from ...interpreted.checkpoint import NotStorable, pickled, restore_registers, stored_registers, unpickled
+        from ...interpreted.pickling import NotStorable, pickled, restore_registers, stored_registers, unpickled
 
         registers = self.program.registers
         if stored:

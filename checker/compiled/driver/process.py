@@ -18,7 +18,7 @@ from typing import Any
 
 from ....model.diagnostics import InputError, SpecError
 from ....model.structs import Struct
-from ...engine import FINGERPRINTS, Interruption, Limits, Simulation
+from ...engine import FINGERPRINTS, Interruption, Limits, Simulation, damaged_checkpoint
 from ..notation import Reader
 from ..toolchain.build import describe_exit
 from .answer import Answer, answer_of
@@ -227,13 +227,12 @@ class SearchProcess:
     def _failure(self, status: int, last: dict[str, Any]) -> SpecError:
         _require_no_contradiction(last)
         if last.get("fault") == "checkpoint" and self.saving is not None and self.saving.resume is not None:
-            from ...runs.checkpoint_header import damaged  # loaded only with checkpoints
-
             path, reason = self.saving.resume, last["what"]
             if reason == NUMBERED_DIFFERENTLY:
                 return Renumbered(reason)
-            is_damaged = reason == DAMAGED
-            return damaged(path) if is_damaged else InputError(f"cannot read a checkpoint from {path.parent}: {reason}")
+            if reason == DAMAGED:
+                return damaged_checkpoint(path)
+            return InputError(f"cannot read a checkpoint from {path.parent}: {reason}")
         if last.get("fault") == "layout":
             return EncodingOverflow("a value does not fit its packed layout")
         if last.get("fault") == "string":

@@ -6,11 +6,11 @@ import signal
 from concurrent.futures import ThreadPoolExecutor
 
 import pytest
-from comitia.checker.compiled.auto import AutoEngine
 from comitia.checker.compiled.driver import assumptions
 from comitia.checker.compiled.toolchain import build
-from comitia.checker.interpreted.engine import InterpretedEngine
 from comitia.checker.result import Verdict
+from comitia.checker.runs.auto import AutoEngine
+from comitia.checker.runs.interpreted import InterpretedEngine
 
 from ..interpreted.models import problem
 

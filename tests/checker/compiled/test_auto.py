@@ -5,15 +5,15 @@ from __future__ import annotations
 from pathlib import Path
 
 import pytest
-from comitia.checker.compiled.auto import AutoEngine
-from comitia.checker.compiled.engine import CompiledEngine
 from comitia.checker.compiled.toolchain import build
 from comitia.checker.compiled.toolchain.translation import Translation
 from comitia.checker.engine import Options, Simulation
-from comitia.checker.interpreted.engine import InterpretedEngine
 from comitia.checker.interpreted.search import Search
 from comitia.checker.result import CheckResult
 from comitia.checker.runs import handover
+from comitia.checker.runs.auto import AutoEngine
+from comitia.checker.runs.compiled import CompiledEngine
+from comitia.checker.runs.interpreted import InterpretedEngine
 from comitia.checker.runs.run import Run
 
 from ..interpreted.models import behaviour, problem

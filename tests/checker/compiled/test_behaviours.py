@@ -8,10 +8,10 @@ from pathlib import Path
 import pytest
 from comitia.checker.compiled.driver import behaviours
 from comitia.checker.compiled.driver.fairness import Candidate, FairnessQuestions
-from comitia.checker.compiled.engine import CompiledEngine, translation
 from comitia.checker.engine import Limits, Options
-from comitia.checker.interpreted.engine import InterpretedEngine
 from comitia.checker.result import CheckResult, Verdict
+from comitia.checker.runs.compiled import CompiledEngine, translation
+from comitia.checker.runs.interpreted import InterpretedEngine
 from comitia.model.problem import Problem
 
 from ..interpreted.models import behaviour, problem

@@ -7,10 +7,10 @@ from collections.abc import Sequence
 from pathlib import Path
 
 import pytest
-from comitia.checker.compiled.engine import CompiledEngine, translation
 from comitia.checker.engine import Limits, Options
-from comitia.checker.interpreted.engine import InterpretedEngine
 from comitia.checker.result import Verdict
+from comitia.checker.runs.compiled import CompiledEngine, translation
+from comitia.checker.runs.interpreted import InterpretedEngine
 from comitia.model import values
 from comitia.model.problem import Problem
 from comitia.model.values.core import Value

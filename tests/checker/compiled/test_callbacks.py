@@ -8,16 +8,16 @@ from pathlib import Path
 from typing import Any
 
 import pytest
-from comitia.checker.compiled.auto import AutoEngine
-from comitia.checker.compiled.driver.compilation import Compilation
 from comitia.checker.compiled.driver.process import SearchProcess
-from comitia.checker.compiled.driver.search import CompiledSearch
-from comitia.checker.compiled.engine import CompiledEngine, translation
 from comitia.checker.compiled.toolchain import build
 from comitia.checker.engine import FINGERPRINTS, Limits, Options, Simulation
-from comitia.checker.interpreted.engine import InterpretedEngine
 from comitia.checker.interpreted.failures import prepared_interpreter
 from comitia.checker.result import CheckResult, Verdict
+from comitia.checker.runs.auto import AutoEngine
+from comitia.checker.runs.compilation import Compilation
+from comitia.checker.runs.compiled import CompiledEngine, translation
+from comitia.checker.runs.compiled_search import CompiledSearch
+from comitia.checker.runs.interpreted import InterpretedEngine
 from comitia.checker.runs.run import Run
 from comitia.model.problem import Problem
 

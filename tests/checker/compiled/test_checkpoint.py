@@ -12,14 +12,14 @@ from itertools import cycle
 from pathlib import Path
 
 import pytest
-from comitia.checker.compiled.auto import AutoEngine
-from comitia.checker.compiled.engine import CompiledEngine
 from comitia.checker.compiled.toolchain import build
 from comitia.checker.engine import FINGERPRINTS, Checkpointing, Interruption, Limits, Options
-from comitia.checker.interpreted.engine import InterpretedEngine
 from comitia.checker.result import CheckResult, Stats, Verdict
 from comitia.checker.runs import handover
-from comitia.checker.runs.checkpoint_header import FILE, writer_of
+from comitia.checker.runs.auto import AutoEngine
+from comitia.checker.runs.checkpoints.header import FILE, writer_of
+from comitia.checker.runs.compiled import CompiledEngine
+from comitia.checker.runs.interpreted import InterpretedEngine
 from comitia.model.problem import Problem
 from comitia.model.structs import replace
 

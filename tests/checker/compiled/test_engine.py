@@ -7,11 +7,11 @@ from math import comb
 from pathlib import Path
 
 import pytest
-from comitia.checker.compiled.engine import CompiledEngine, translation
 from comitia.checker.compiled.toolchain import build
 from comitia.checker.engine import FINGERPRINTS, Limits, Options
-from comitia.checker.interpreted.engine import InterpretedEngine
 from comitia.checker.result import CheckResult, StateGraph, Verdict
+from comitia.checker.runs.compiled import CompiledEngine, translation
+from comitia.checker.runs.interpreted import InterpretedEngine
 from comitia.model.diagnostics import UnsupportedModelError
 from comitia.model.values import show
 

@@ -5,9 +5,9 @@ from __future__ import annotations
 from pathlib import Path
 
 import pytest
-from comitia.checker.compiled.engine import CompiledEngine, translation
 from comitia.checker.engine import Options
-from comitia.checker.interpreted.engine import InterpretedEngine
+from comitia.checker.runs.compiled import CompiledEngine, translation
+from comitia.checker.runs.interpreted import InterpretedEngine
 
 from ..interpreted.models import problem
 from .test_layouts import essence

@@ -5,13 +5,13 @@ from __future__ import annotations
 from random import Random
 
 import pytest
-from comitia.checker.compiled.driver.compilation import Compilation
-from comitia.checker.compiled.driver.search import CompiledSearch
-from comitia.checker.compiled.engine import CompiledEngine
 from comitia.checker.engine import Limits, Options, Simulation
-from comitia.checker.interpreted.engine import InterpretedEngine
 from comitia.checker.interpreted.failures import prepared_interpreter
 from comitia.checker.result import Verdict
+from comitia.checker.runs.compilation import Compilation
+from comitia.checker.runs.compiled import CompiledEngine
+from comitia.checker.runs.compiled_search import CompiledSearch
+from comitia.checker.runs.interpreted import InterpretedEngine
 from comitia.checker.runs.run import Run
 from comitia.model.structs import replace
 

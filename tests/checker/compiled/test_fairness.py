@@ -10,10 +10,10 @@ from typing import Any
 import pytest
 from comitia.checker.compiled.driver import behaviours
 from comitia.checker.compiled.driver.process import SearchProcess
-from comitia.checker.compiled.engine import CompiledEngine
 from comitia.checker.engine import Engine, Options
-from comitia.checker.interpreted.engine import InterpretedEngine
 from comitia.checker.result import CheckResult, Verdict
+from comitia.checker.runs.compiled import CompiledEngine
+from comitia.checker.runs.interpreted import InterpretedEngine
 from comitia.model.problem import Problem
 
 from ...differential.generator.systems import (

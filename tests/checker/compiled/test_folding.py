@@ -4,11 +4,11 @@ from __future__ import annotations
 
 import pytest
 from comitia.checker.analysis.conjuncts import conjuncts
-from comitia.checker.compiled.auto import AutoEngine
 from comitia.checker.compiled.optimise import folding
 from comitia.checker.interpreted import implied
 from comitia.checker.interpreted.program import Program
 from comitia.checker.result import Verdict
+from comitia.checker.runs.auto import AutoEngine
 
 from .test_shortcuts import agreed, posed
 

@@ -6,11 +6,12 @@ import itertools
 from pathlib import Path
 
 import pytest
-from comitia.checker.compiled.engine import CompiledEngine
 from comitia.checker.engine import Checkpointing, Limits, Options
-from comitia.checker.interpreted import checkpoint, search
-from comitia.checker.interpreted.engine import InterpretedEngine
+from comitia.checker.interpreted import search
 from comitia.checker.result import CheckResult, Verdict
+from comitia.checker.runs.checkpoints import interpreted as checkpoint
+from comitia.checker.runs.compiled import CompiledEngine
+from comitia.checker.runs.interpreted import InterpretedEngine
 from comitia.model.structs import replace
 
 from ..interpreted.models import behaviour, problem

@@ -5,11 +5,11 @@ from __future__ import annotations
 from pathlib import Path
 
 import pytest
-from comitia.checker.compiled.engine import CompiledEngine
 from comitia.checker.compiled.toolchain import build
 from comitia.checker.engine import Limits, Options
-from comitia.checker.interpreted.engine import InterpretedEngine
 from comitia.checker.result import CheckResult
+from comitia.checker.runs.compiled import CompiledEngine
+from comitia.checker.runs.interpreted import InterpretedEngine
 
 from ..interpreted.models import behaviour, problem
 

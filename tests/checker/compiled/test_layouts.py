@@ -7,11 +7,11 @@ from pathlib import Path
 
 import pytest
 from comitia.checker.compiled.driver.replay import EngineLimit
-from comitia.checker.compiled.engine import CompiledEngine, translation
 from comitia.checker.compiled.optimise.layouts import WORD_BITS, Array, BitSet, Enumeration, Integers, Layouts
 from comitia.checker.engine import Options
-from comitia.checker.interpreted.engine import InterpretedEngine
 from comitia.checker.result import CheckResult
+from comitia.checker.runs.compiled import CompiledEngine, translation
+from comitia.checker.runs.interpreted import InterpretedEngine
 from comitia.model import values
 from comitia.model.diagnostics import UnsupportedModelError
 from comitia.model.types import Type, join, type_of, universe

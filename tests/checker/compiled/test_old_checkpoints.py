@@ -7,14 +7,14 @@ from pathlib import Path
 
 import pytest
 from comitia.checker.catalog import find_target
-from comitia.checker.compiled.engine import CompiledEngine
 from comitia.checker.compiled.toolchain import build
 from comitia.checker.engine import Checkpointing, Engine, Limits, Options
-from comitia.checker.interpreted.checkpoint import pickled, unpickled
-from comitia.checker.interpreted.engine import InterpretedEngine
+from comitia.checker.interpreted.pickling import pickled, unpickled
 from comitia.checker.interpreted.vacuity import NO_TYPES
 from comitia.checker.loading import load_problem
-from comitia.checker.runs.checkpoint_header import FILE, line_of
+from comitia.checker.runs.checkpoints.header import FILE, line_of
+from comitia.checker.runs.compiled import CompiledEngine
+from comitia.checker.runs.interpreted import InterpretedEngine
 
 FILES = Path(__file__).parents[2] / "testdata" / "checkpoints"
 ENGINES: dict[str, Engine] = {"interpreted": InterpretedEngine(), "compiled": CompiledEngine(2)}

@@ -6,10 +6,10 @@ from array import array
 
 import pytest
 from comitia.checker.compiled.driver.process import SearchProcess
-from comitia.checker.compiled.engine import CompiledEngine
 from comitia.checker.engine import Limits, Options
-from comitia.checker.interpreted.engine import InterpretedEngine
 from comitia.checker.result import Verdict
+from comitia.checker.runs.compiled import CompiledEngine
+from comitia.checker.runs.interpreted import InterpretedEngine
 from comitia.checker.runs.run import Run
 
 from ..interpreted.models import behaviour, problem

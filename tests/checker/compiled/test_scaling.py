@@ -6,9 +6,9 @@ import subprocess
 import sys
 
 import pytest
-from comitia.checker.compiled.engine import CompiledEngine, translation
 from comitia.checker.engine import Options
 from comitia.checker.result import Verdict
+from comitia.checker.runs.compiled import CompiledEngine, translation
 
 from ..interpreted.models import check, essence, problem, write_model
 

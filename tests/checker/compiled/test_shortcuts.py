@@ -3,10 +3,10 @@
 from __future__ import annotations
 
 import pytest
-from comitia.checker.compiled.engine import CompiledEngine, translation
 from comitia.checker.engine import Options
-from comitia.checker.interpreted.engine import InterpretedEngine
 from comitia.checker.result import Verdict
+from comitia.checker.runs.compiled import CompiledEngine, translation
+from comitia.checker.runs.interpreted import InterpretedEngine
 
 from ..interpreted.models import behaviour, problem
 

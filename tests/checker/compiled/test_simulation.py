@@ -6,10 +6,10 @@ from pathlib import Path
 
 import pytest
 from comitia.checker.compiled.driver import process
-from comitia.checker.compiled.engine import CompiledEngine
 from comitia.checker.engine import Engine, Simulation
-from comitia.checker.interpreted.engine import InterpretedEngine
 from comitia.checker.result import CheckResult, Verdict
+from comitia.checker.runs.compiled import CompiledEngine
+from comitia.checker.runs.interpreted import InterpretedEngine
 from comitia.model.problem import Problem
 
 from ..interpreted.models import behaviour, problem

@@ -6,10 +6,10 @@ from pathlib import Path
 
 import pytest
 from comitia.checker.codegen.optimisations import DISABLE_VARIABLE
-from comitia.checker.compiled.engine import CompiledEngine, translation
 from comitia.checker.engine import Options
-from comitia.checker.interpreted.engine import InterpretedEngine
 from comitia.checker.result import Verdict
+from comitia.checker.runs.compiled import CompiledEngine, translation
+from comitia.checker.runs.interpreted import InterpretedEngine
 
 from ..interpreted.models import problem
 

@@ -6,7 +6,6 @@ from pathlib import Path
 
 import pytest
 from comitia.checker.codegen.tree import Const, Name, StateWord, call
-from comitia.checker.compiled.engine import CompiledEngine, translation
 from comitia.checker.compiled.generate.cpp import CURRENT_STATE, global_name
 from comitia.checker.compiled.generate.outlining import SHORTEST_LINES, parameters_of
 from comitia.checker.compiled.generate.writer import Writer
@@ -14,7 +13,8 @@ from comitia.checker.compiled.toolchain import build
 from comitia.checker.compiled.toolchain import translation as translations
 from comitia.checker.compiled.toolchain.translation import Declaration, Definition, Translation
 from comitia.checker.engine import Options
-from comitia.checker.interpreted.engine import InterpretedEngine
+from comitia.checker.runs.compiled import CompiledEngine, translation
+from comitia.checker.runs.interpreted import InterpretedEngine
 from comitia.model.diagnostics import UnsupportedModelError
 from comitia.model.structs import replace
 

@@ -11,14 +11,14 @@ from pathlib import Path
 
 import pytest
 from comitia.checker.catalog import Target
-from comitia.checker.compiled.engine import CompiledEngine
 from comitia.checker.compiled.generate.unit import Unit
 from comitia.checker.compiled.optimise import layouts
 from comitia.checker.engine import Checkpointing, Engine, Limits, Options
-from comitia.checker.interpreted.engine import InterpretedEngine
 from comitia.checker.loading import load_problem
 from comitia.checker.result import CheckResult, Verdict
-from comitia.checker.runs.checkpoint_header import FILE, renumbering
+from comitia.checker.runs.checkpoints.header import FILE, renumbering
+from comitia.checker.runs.compiled import CompiledEngine
+from comitia.checker.runs.interpreted import InterpretedEngine
 from comitia.model.problem import Problem
 from comitia.model.structs import replace
 

@@ -5,8 +5,8 @@ from __future__ import annotations
 from pathlib import Path
 
 from comitia.checker.engine import Options
-from comitia.checker.interpreted.engine import InterpretedEngine
 from comitia.checker.result import CheckResult
+from comitia.checker.runs.interpreted import InterpretedEngine
 from comitia.model.build import build_problem
 from comitia.model.config import read_config
 from comitia.model.modules.loader import load_module

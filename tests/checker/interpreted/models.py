@@ -6,9 +6,9 @@ from pathlib import Path
 
 from comitia.checker.catalog import find_target
 from comitia.checker.engine import Limits, Options, Simulation
-from comitia.checker.interpreted.engine import InterpretedEngine
 from comitia.checker.loading import load_problem
 from comitia.checker.result import CheckResult, Count, Counterexample
+from comitia.checker.runs.interpreted import InterpretedEngine
 from comitia.model.problem import Problem
 from comitia.model.values import show
 

@@ -9,7 +9,7 @@ from pathlib import Path
 import pytest
 from comitia.checker.engine import Checkpointing, Interruption, Limits, Options
 from comitia.checker.result import CheckResult, Verdict
-from comitia.checker.runs.checkpoint_header import FILE, header_hash
+from comitia.checker.runs.checkpoints.header import FILE, header_hash
 from comitia.model.problem import Problem
 from comitia.model.structs import replace
 

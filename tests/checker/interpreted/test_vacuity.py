@@ -7,12 +7,12 @@ from pathlib import Path
 
 import pytest
 from comitia.checker.catalog import find_target
-from comitia.checker.compiled.engine import CompiledEngine
 from comitia.checker.engine import Engine, Limits, Options
-from comitia.checker.interpreted.engine import InterpretedEngine
 from comitia.checker.interpreted.vacuity import NO_TYPES
 from comitia.checker.loading import load_problem
 from comitia.checker.result import Verdict
+from comitia.checker.runs.compiled import CompiledEngine
+from comitia.checker.runs.interpreted import InterpretedEngine
 
 from .models import check, problem
 

@@ -6,8 +6,8 @@ from collections.abc import Sequence
 from pathlib import Path
 
 from comitia.checker.engine import Engine, Options
-from comitia.checker.interpreted.engine import InterpretedEngine
 from comitia.checker.result import CheckResult, Counterexample
+from comitia.checker.runs.interpreted import InterpretedEngine
 from comitia.model.build import build_problem
 from comitia.model.config import read_config
 from comitia.model.modules.loader import load_module

@@ -6,9 +6,9 @@ from pathlib import Path
 
 import pytest
 from comitia.checker.engine import Checkpointing, Limits, Options
-from comitia.checker.interpreted.engine import InterpretedEngine
 from comitia.checker.loading import load_problem
 from comitia.checker.result import CheckResult, Verdict
+from comitia.checker.runs.interpreted import InterpretedEngine
 from comitia.model.diagnostics import EvaluationError
 
 from ..interpreted import models

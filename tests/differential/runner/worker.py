@@ -21,16 +21,16 @@ from typing import Any
 from unittest import mock
 
 from comitia.checker.catalog import find_target
-from comitia.checker.compiled.driver.compilation import Compilation
-from comitia.checker.compiled.engine import CompiledEngine
-from comitia.checker.compiled.engine import translation as translate
 from comitia.checker.compiled.toolchain import build, translation
 from comitia.checker.conformance.trace import read_trace
 from comitia.checker.conformance.validation import Validator
 from comitia.checker.engine import Limits, Options
-from comitia.checker.interpreted.engine import InterpretedEngine
 from comitia.checker.loading import load_problem
 from comitia.checker.result import CheckResult, StateGraph, Verdict
+from comitia.checker.runs.compilation import Compilation
+from comitia.checker.runs.compiled import CompiledEngine
+from comitia.checker.runs.compiled import translation as translate
+from comitia.checker.runs.interpreted import InterpretedEngine
 from comitia.model.diagnostics import SpecError, UnsupportedModelError
 from comitia.model.modules.loader import load_module
 from comitia.model.problem import Problem

@@ -6,9 +6,9 @@ from pathlib import Path
 
 import pytest
 from comitia.checker.catalog import find_target
-from comitia.checker.interpreted.engine import InterpretedEngine
 from comitia.checker.loading import load_problem
 from comitia.checker.result import Verdict
+from comitia.checker.runs.interpreted import InterpretedEngine
 from comitia.model.diagnostics import SemanticError
 from comitia.model.modules.loader import load_module
 

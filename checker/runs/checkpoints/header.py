@@ -18,11 +18,11 @@ from collections.abc import Iterable, Mapping, Sequence
 from pathlib import Path
 from typing import Any
 
-from ...model.diagnostics import InputError
-from ...model.modules.interning import tokens
-from ...model.problem import Problem
-from ...model.source import Source, Span
-from ..engine import Options
+from ....model.diagnostics import InputError
+from ....model.modules.interning import tokens
+from ....model.problem import Problem
+from ....model.source import Source, Span
+from ...engine import Options, damaged_checkpoint
 
 FORMAT, VERSION = "comitia checkpoint", 4
 FIRST_WITH_NAMES = 4
@@ -183,7 +183,7 @@ def check_header(
             hint=f"`--engine {header.get('engine')}` goes on from it, and so does `--engine auto`",
         )
     if header.get("hash") != header_hash(header, data):
-        raise damaged(path)
+        raise damaged_checkpoint(path)
     _check_texts(header["texts"], path, problem)
     for name, value in options.items():
         if header["options"].get(name) != value:
@@ -192,10 +192,6 @@ def check_header(
                 expected=f"{name} as it was: {_shown(header['options'].get(name))}",
                 got=_shown(value),
             )
-
-
-def damaged(path: Path) -> InputError:
-    return InputError(f"the checkpoint {path} is damaged", expected="the file as it was written")
 
 
 def not_written(folder: Path, reason: str | None) -> InputError:

@@ -5,20 +5,20 @@ from __future__ import annotations
 from pathlib import Path
 from typing import TYPE_CHECKING
 
-from ....model.diagnostics import InputError, UnsupportedModelError
-from ....model.structs import Struct
-from ...interpreted.predicates import compile_predicates
-from ...interpreted.runtime import EVALUATION_FAILURES
-from ...runs.run import Run
-from ..generate.unit import NotCompilable, Unit
-from ..optimise import layouts
-from ..optimise.effects import Dependence, furthest
-from ..toolchain import build
-from ..toolchain.translation import Translation
-from .process import HINT, EncodingOverflow, SearchFailed, UnorderedString
+from ...model.diagnostics import InputError, UnsupportedModelError
+from ...model.structs import Struct
+from ..compiled.driver.process import HINT, EncodingOverflow, SearchFailed, UnorderedString
+from ..compiled.generate.unit import NotCompilable, Unit
+from ..compiled.optimise import layouts
+from ..compiled.optimise.effects import Dependence, furthest
+from ..compiled.toolchain import build
+from ..compiled.toolchain.translation import Translation
+from ..interpreted.predicates import compile_predicates
+from ..interpreted.runtime import EVALUATION_FAILURES
+from .run import Run
 
 if TYPE_CHECKING:
-    from .checkpoint import Checkpoints
+    from .checkpoints.compiled import Checkpoints
 
 
 class Built(Struct):
@@ -45,7 +45,7 @@ class Compilation:
         run = self._run
         if run.checkpointing is None:
             return
-        from .checkpoint import Checkpoints
+        from .checkpoints.compiled import Checkpoints
 
         self.checkpoints = Checkpoints(run.checkpointing, run.problem, run.options, records_graph=records_graph)
         packs = self.checkpoints.restore()

@@ -1,6 +1,6 @@
 """Writes and reads the checkpoints of an interpreted search.
 
-After the header (`runs/checkpoint_header.py`) comes a pickle of plain data. The reader builds only TLA+ values and
+After the header (`header.py`) comes a pickle of plain data. The reader builds only TLA+ values and
 arrays, whatever the file contains. Each state is a row of indices into a table of the variables' values.
 
 A resumed search visits the same states in the same order as an uninterrupted one. The table of seen states, memoised
@@ -17,16 +17,23 @@ from collections.abc import Callable, Iterable, Sequence
 from contextlib import AbstractContextManager
 from typing import Any
 
-from ...model.diagnostics import EvaluationError, InputError
-from ...model.problem import NamedExpr, Problem
-from ...model.semantics import ir
-from ...model.values.core import Value
-from ...model.values.order import rank_of, string_order
-from ...model.writing import open_output
-from ..analysis.reachable import nodes_of, searched
-from ..engine import Checkpointing, Options
-from ..result import Verdict
-from ..runs.checkpoint_header import (
+from ....model.diagnostics import InputError
+from ....model.problem import NamedExpr, Problem
+from ....model.semantics import ir
+from ....model.values.core import Value
+from ....model.values.order import rank_of, string_order
+from ....model.writing import open_output
+from ...analysis.reachable import nodes_of, searched
+from ...engine import Checkpointing, Options
+from ...interpreted.pickling import NotStorable, pickled, restore_registers, stored_registers, unpickled
+from ...interpreted.predicates import compile_predicates
+from ...interpreted.program import Program, State
+from ...interpreted.recording import COLUMN, Recording
+from ...interpreted.reduction import Identity
+from ...interpreted.runtime import EVALUATION_FAILURES
+from ...interpreted.search import Finding, Search, all_found
+from ...result import Verdict
+from .header import (
     FILE,
     INTERPRETED,
     check_header,
@@ -43,33 +50,11 @@ from ..runs.checkpoint_header import (
     restart_warning,
     warnings_about,
 )
-from .library.registers import Registers
-from .predicates import compile_predicates
-from .program import Program, State
-from .recording import COLUMN, Recording
-from .reduction import Identity
-from .runtime import EVALUATION_FAILURES
-from .search import Finding, Search, all_found
 
 SECONDS_PER_MINUTE = 60.0
 AUDITED_STATES = 1_000
 """How many states of a checkpoint of format 2 or 3 are expanded again, if there is no reason to check all."""
 NOT_BEGUN = "no checkpoint was written: the search ended before all initial states were found"
-PACKAGE = __name__.partition(".checker.")[0]
-READABLE = {
-    f"{PACKAGE}.model.values.base": {"TRUE", "FALSE", "model_value"},
-    # Older checkpoints name the atoms by this module too.
-    f"{PACKAGE}.model.values.core": {"TRUE", "FALSE", "domain_of", "model_value"},
-    f"{PACKAGE}.model.values.sets": {
-        *("NAT", "INT", "STRING", "ANY"),
-        *("Interval", "Subset", "FunctionSet", "RecordSet", "Product", "Sequences", "Union"),
-    },
-    f"{PACKAGE}.checker.interpreted.library.sets": {"SubsetsOfSize"},
-    f"{PACKAGE}.checker.interpreted.library.sequences": {"ShortSequences"},
-    "array": {"array", "_array_reconstructor"},
-    "builtins": {"frozenset", "tuple"},
-}
-"""The only names that a pickle may refer to, by module. None of them has a side effect when called."""
 
 
 class Checkpoints:
@@ -155,33 +140,6 @@ def literal_strings(program: Program) -> set[str]:
         elif isinstance(node, (ir.Record, ir.RecordSet)):
             names.update(name for name, _ in node.fields)
     return names
-
-
-class NotStorable(Exception):
-    """Raised with the reason why a value cannot be written to a checkpoint."""
-
-
-def pickled(contents: dict[str, Any]) -> bytes:
-    """Pickle plain data and TLA+ values. Raise NotStorable if a value cannot be written."""
-    try:
-        return pickle.dumps(contents, protocol=5)
-    except EVALUATION_FAILURES as problem:
-        why = problem.message if isinstance(problem, EvaluationError) else "it has no value"
-        raise NotStorable(f"TLCSet has stored a value that cannot be written: {why}") from problem
-
-
-def unpickled(data: bytes) -> dict[str, Any]:
-    """Read the output of `pickled`. Raise InputError if it refers to a name outside READABLE."""
-    return _Reader(io.BytesIO(data)).load()
-
-
-class _Reader(pickle.Unpickler):
-    """An unpickler that builds only TLA+ values and plain data."""
-
-    def find_class(self, module_name: str, global_name: str, /) -> Any:
-        if global_name in READABLE.get(module_name, ()):
-            return super().find_class(module_name, global_name)
-        raise InputError(f"the checkpoint refers to {module_name}.{global_name}, which no checkpoint does")
 
 
 class _Skimmer(pickle.Unpickler):
@@ -332,22 +290,6 @@ def _derives(
             if (tests.initial(state) if before is None else tests.steps(before, state)) >= 0:
                 return False
     return count == len(states) or expanded < contents["position"][0]
-
-
-def stored_registers(registers: Registers) -> dict[str, Any]:
-    """Return the evaluator's state for a checkpoint: TLCSet registers, properties and the random generator."""
-    return {
-        "registers": registers.values,
-        "properties": registers.properties,
-        "random": registers.random.getstate(),
-    }
-
-
-def restore_registers(registers: Registers, contents: dict[str, Any]) -> None:
-    """Restore the evaluator's state that `stored_registers` returned."""
-    registers.values = dict(contents["registers"])
-    registers.properties = dict(contents["properties"])
-    registers.random.setstate(contents["random"])
 
 
 def _restore(search: Search, contents: dict[str, Any], components: Sequence[Value], states: Sequence[State]) -> None:

@@ -9,31 +9,31 @@ from functools import cache
 from pathlib import Path
 from typing import TYPE_CHECKING
 
-from ....model.semantics import ir
-from ....model.structs import Struct, replace
-from ...engine import Limits, Simulation
-from ...interpreted.predicates import Predicates, compile_predicates
-from ...interpreted.recording import state_graph
-from ...interpreted.reduction import Exact
-from ...interpreted.runtime import EVALUATION_FAILURES
-from ...interpreted.search import UNNAMED_ACTION, Search
-from ...interpreted.temporal import BehavioursFor
-from ...result import CheckResult, Fingerprints, StateGraph, Stats, Verdict, Violation
-from ...runs.assumptions import check_assumptions
-from ...runs.run import Run
-from ...runs.temporal import TemporalCheck
-from ..generate.unit import Unit
-from ..optimise.effects import Dependence
-from . import process
-from .answer import Answer, Known, contradiction
-from .callbacks import NO_VALUE, HostCallbacks
+from ...model.semantics import ir
+from ...model.structs import Struct, replace
+from ..compiled.driver import process
+from ..compiled.driver.answer import Answer, Known, contradiction
+from ..compiled.driver.callbacks import NO_VALUE, HostCallbacks
+from ..compiled.driver.replay import Unrepeatable, replay
+from ..compiled.generate.unit import Unit
+from ..compiled.optimise.effects import Dependence
+from ..engine import Limits, Simulation
+from ..interpreted.predicates import Predicates, compile_predicates
+from ..interpreted.recording import state_graph
+from ..interpreted.reduction import Exact
+from ..interpreted.runtime import EVALUATION_FAILURES
+from ..interpreted.search import UNNAMED_ACTION, Search
+from ..interpreted.temporal import BehavioursFor
+from ..result import CheckResult, Fingerprints, StateGraph, Stats, Verdict, Violation
+from .assumptions import check_assumptions
 from .compilation import Built, Compilation
-from .replay import Unrepeatable, replay
+from .run import Run
+from .temporal import TemporalCheck
 
 if TYPE_CHECKING:
-    from ...interpreted.behaviours import Behaviours
-    from ...liveness.branches import Branch
-    from .behaviours import RecordedSearch
+    from ..compiled.driver.behaviours import RecordedSearch
+    from ..interpreted.behaviours import Behaviours
+    from ..liveness.branches import Branch
 
 MAX_WORKERS = 256
 """The limit of the C++ runtime (`runtime/search/search.hpp`)."""
@@ -71,7 +71,7 @@ class Finished(Struct, frozen=False):
 
 
 class CompiledSearch:
-    """Checks or simulates a model in a child process (see `runs.run.EngineSearch`)."""
+    """Checks or simulates a model in a child process (see `run.EngineSearch`)."""
 
     name = "compiled"
 
@@ -87,7 +87,7 @@ class CompiledSearch:
     def prepare(self) -> None:
         checkpointing = self._run.checkpointing
         if checkpointing is not None and checkpointing.resume is not None:
-            from .checkpoint import adopt_string_order
+            from .checkpoints.compiled import adopt_string_order
 
             adopt_string_order(self._run.program, checkpointing.resume)
 
@@ -243,14 +243,14 @@ class CompiledSearch:
 
     def _behaviours_in_child(self, search: Search, unit: Unit, child: process.SearchProcess) -> BehavioursFor:
         """Let the child process look for violating behaviours. Its graph is fetched only if it finds a candidate."""
-        from .fairness import FairnessQuestions
+        from ..compiled.driver.fairness import FairnessQuestions
 
         program = self._run.program
         fairness = FairnessQuestions(child, program, unit.questions, unit.labelled)
 
         @cache
         def recorded() -> RecordedSearch:
-            from .behaviours import RecordedGraph, RecordedSearch
+            from ..compiled.driver.behaviours import RecordedGraph, RecordedSearch
 
             return RecordedSearch(RecordedGraph(child, program), self._labels(unit), fairness, search.stats.generated)
 
@@ -266,8 +266,8 @@ class CompiledSearch:
 
         @cache
         def copied() -> Behaviours:
-            from ...interpreted.behaviours import recorded_behaviours
-            from .behaviours import add_found, copy_graph
+            from ..compiled.driver.behaviours import add_found, copy_graph
+            from ..interpreted.behaviours import recorded_behaviours
 
             found = list(search.states), list(search.parents), list(search.labels)
             keeps_states = not isinstance(self._run.make_identity(), Exact)
@@ -279,7 +279,7 @@ class CompiledSearch:
         return lambda _: copied()
 
     def _copy_graph(self, search: Search, unit: Unit, child: process.SearchProcess) -> StateGraph:
-        from .behaviours import copy_graph
+        from ..compiled.driver.behaviours import copy_graph
 
         return state_graph(search, copy_graph(child, search, self._labels(unit)))
 
@@ -295,7 +295,7 @@ class CompiledSearch:
 
     def _simulate(self, unit: Unit, executable: Path, simulation: Simulation) -> CheckResult:
         """Run the behaviours in one child process after another. Each ends when it has used up its memory."""
-        from ...interpreted.simulation import nothing_to_simulate
+        from ..interpreted.simulation import nothing_to_simulate
 
         run, registers = self._run, self._run.program.registers
         search, total = self._start_traversal(Limits()), Stats(behaviours=0)

@@ -10,8 +10,8 @@ from typing import Any
 
 from ....model.problem import Problem
 from ....model.values.core import domain_of
-from ..notation import Reader, encode
-from ..optimise.layouts import Array, BitSet, Booleans, Enumeration, Integers, Layout, Layouts
+from ...compiled.notation import Reader, encode
+from ...compiled.optimise.layouts import Array, BitSet, Booleans, Enumeration, Integers, Layout, Layouts
 
 Description = list[Any]
 

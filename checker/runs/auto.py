@@ -1,6 +1,6 @@
 """The default engine: starts in the interpreter, and switches to compiled code if the search takes long.
 
-`runs.handover` decides when to switch. A model with a large constant set is compiled at once. If the model cannot be
+`handover` decides when to switch. A model with a large constant set is compiled at once. If the model cannot be
 compiled, or the compiled search meets a value that it cannot hold, the interpreter does the whole search and a warning
 says why. The modules that generate and run C++ are imported only when needed, because most checks end before that.
 """
@@ -12,16 +12,16 @@ from typing import TYPE_CHECKING
 
 from ...model.problem import Problem
 from ...model.semantics import ir
+from ..compiled.optimise.folding import Folding
 from ..engine import Limits, Observer, Options, Simulation
-from ..interpreted.engine import InterpretedSearch
 from ..result import CheckResult
-from ..runs.assumptions import check_assumptions
-from ..runs.handover import CompilerHandover, HandedOver
-from ..runs.run import Run, check_with, simulate_with
-from .optimise.folding import Folding
+from .assumptions import check_assumptions
+from .handover import CompilerHandover, HandedOver
+from .interpreted import InterpretedSearch
+from .run import Run, check_with, simulate_with
 
 if TYPE_CHECKING:
-    from .driver.search import CompiledSearch
+    from .compiled_search import CompiledSearch
 
 PATIENCE_SECONDS = 0.3
 """How long the interpreter searches before the compiler starts. Most models are small enough to finish sooner."""
@@ -53,7 +53,7 @@ class AutoEngine:
 
 
 class AutoSearch:
-    """Delegates a run to an interpreted search, and then possibly to a compiled one (see `runs.run.EngineSearch`)."""
+    """Delegates a run to an interpreted search, and then possibly to a compiled one (see `run.EngineSearch`)."""
 
     def __init__(self, run: Run, workers: int, patience_seconds: float) -> None:
         self.name = InterpretedSearch.name
@@ -67,7 +67,7 @@ class AutoSearch:
         checkpointing = self._run.checkpointing
         if checkpointing is None or checkpointing.resume is None:
             return
-        from ..runs.checkpoint_header import COMPILED, writer_of
+        from .checkpoints.header import COMPILED, writer_of
 
         if writer_of(checkpointing.resume) == COMPILED:
             self._resumed = self._switch_to_compiled()
@@ -108,15 +108,15 @@ class AutoSearch:
         return self._or_interpret(lambda: compiled.simulate(simulation, built), lambda: run.simulate(simulation))
 
     def _switch_to_compiled(self) -> CompiledSearch:
-        from .driver.search import CompiledSearch
+        from .compiled_search import CompiledSearch
 
         self.name = CompiledSearch.name
         return CompiledSearch(self._run, self._workers)
 
     def _or_interpret(self, compiled: Callable[[], CheckResult], restart: Callable[[], CheckResult]) -> CheckResult:
         """Call `compiled`. If it cannot start or reaches an engine limit, `restart` the run in the interpreter."""
-        from .driver.process import NotStarted
-        from .driver.replay import EngineLimit
+        from ..compiled.driver.process import NotStarted
+        from ..compiled.driver.replay import EngineLimit
 
         run = self._run
         try:

@@ -7,9 +7,9 @@ from ...model.problem import Problem
 from ..engine import Limits, Observer, Options, Simulation
 from ..interpreted.failures import prepared_interpreter
 from ..result import CheckResult
-from ..runs.run import Run, check_with, simulate_with
-from .driver.compilation import Compilation
-from .driver.search import CompiledSearch
+from .compilation import Compilation
+from .compiled_search import CompiledSearch
+from .run import Run, check_with, simulate_with
 
 
 class CompiledEngine:

@@ -11,19 +11,19 @@ from ...model.problem import Problem
 from ...model.semantics import ir
 from ...model.structs import replace
 from ..engine import Limits, Observer, Options, Simulation
+from ..interpreted.failures import false_assumption
+from ..interpreted.predicates import compile_predicates
+from ..interpreted.recording import Recording, state_graph
+from ..interpreted.reduction import Exact
+from ..interpreted.runtime import EVALUATION_FAILURES
+from ..interpreted.search import Checkpoints, Handover, Search
+from ..interpreted.temporal import BehavioursFor
 from ..result import CheckResult, Verdict
-from ..runs.run import Run, check_with, simulate_with
-from ..runs.temporal import TemporalCheck
-from .failures import false_assumption
-from .predicates import compile_predicates
-from .recording import Recording, state_graph
-from .reduction import Exact
-from .runtime import EVALUATION_FAILURES
-from .search import Checkpoints, Handover, Search
-from .temporal import BehavioursFor
+from .run import Run, check_with, simulate_with
+from .temporal import TemporalCheck
 
 if TYPE_CHECKING:
-    from .behaviours import Behaviours
+    from ..interpreted.behaviours import Behaviours
 
 
 class InterpretedEngine:
@@ -45,7 +45,7 @@ class InterpretedEngine:
 
 
 class InterpretedSearch:
-    """The interpreter's part of a run (see `runs.run.EngineSearch`). It polls `handover`, if given, as it goes."""
+    """The interpreter's part of a run (see `run.EngineSearch`). It polls `handover`, if given, as it goes."""
 
     name = InterpretedEngine.name
 
@@ -87,7 +87,7 @@ class InterpretedSearch:
         return run.with_reports(result, search)
 
     def simulate(self, simulation: Simulation) -> CheckResult:
-        from .simulation import RandomBehaviours
+        from ..interpreted.simulation import RandomBehaviours
 
         run = self._run
         try:
@@ -121,12 +121,12 @@ class InterpretedSearch:
         run = self._run
         if run.checkpointing is None:
             return None
-        from . import checkpoint
+        from .checkpoints.interpreted import Checkpoints as CheckpointFile
 
-        return checkpoint.Checkpoints(run.checkpointing, run.problem, run.options, run.make_identity)
+        return CheckpointFile(run.checkpointing, run.problem, run.options, run.make_identity)
 
     def _behaviours(self, search: Search, recording: Recording) -> Behaviours:
-        from .behaviours import recorded_behaviours  # loads numpy
+        from ..interpreted.behaviours import recorded_behaviours  # loads numpy
 
         return recorded_behaviours(self._run.program, search, recording, self._poll)
 

@@ -21,10 +21,12 @@ from typing import Any
 from ....model.diagnostics import InputError
 from ....model.problem import Problem
 from ....model.values.order import set_string_order
+from ...compiled.driver.process import CheckpointArguments
+from ...compiled.generate.unit import Unit
+from ...compiled.optimise.layouts import Layouts
 from ...engine import Checkpointing, Options
-from ...interpreted.checkpoint import literal_strings
 from ...interpreted.program import Program
-from ...runs.checkpoint_header import (
+from .header import (
     COMPILED,
     FILE,
     check_header,
@@ -42,9 +44,7 @@ from ...runs.checkpoint_header import (
     restart_warning,
     warnings_about,
 )
-from ..generate.unit import Unit
-from ..optimise.layouts import Layouts
-from .process import CheckpointArguments
+from .interpreted import literal_strings
 from .stored_layouts import adopt_layouts, describe_layouts
 
 WORD_BYTES = 8

@@ -1,0 +1,70 @@
+"""Pickles TLA+ values and the TLCSet registers for checkpoints, and reads them without running foreign code."""
+
+from __future__ import annotations
+
+import io
+import pickle
+from typing import Any
+
+from ...model.diagnostics import EvaluationError, InputError
+from .library.registers import Registers
+from .runtime import EVALUATION_FAILURES
+
+PACKAGE = __name__.partition(".checker.")[0]
+READABLE = {
+    f"{PACKAGE}.model.values.base": {"TRUE", "FALSE", "model_value"},
+    # Older checkpoints name the atoms by this module too.
+    f"{PACKAGE}.model.values.core": {"TRUE", "FALSE", "domain_of", "model_value"},
+    f"{PACKAGE}.model.values.sets": {
+        *("NAT", "INT", "STRING", "ANY"),
+        *("Interval", "Subset", "FunctionSet", "RecordSet", "Product", "Sequences", "Union"),
+    },
+    f"{PACKAGE}.checker.interpreted.library.sets": {"SubsetsOfSize"},
+    f"{PACKAGE}.checker.interpreted.library.sequences": {"ShortSequences"},
+    "array": {"array", "_array_reconstructor"},
+    "builtins": {"frozenset", "tuple"},
+}
+"""The only names that a pickle may refer to, by module. None of them has a side effect when called."""
+
+
+class NotStorable(Exception):
+    """Raised with the reason why a value cannot be written to a checkpoint."""
+
+
+def pickled(contents: dict[str, Any]) -> bytes:
+    """Pickle plain data and TLA+ values. Raise NotStorable if a value cannot be written."""
+    try:
+        return pickle.dumps(contents, protocol=5)
+    except EVALUATION_FAILURES as problem:
+        why = problem.message if isinstance(problem, EvaluationError) else "it has no value"
+        raise NotStorable(f"TLCSet has stored a value that cannot be written: {why}") from problem
+
+
+def unpickled(data: bytes) -> dict[str, Any]:
+    """Read the output of `pickled`. Raise InputError if it refers to a name outside READABLE."""
+    return _Reader(io.BytesIO(data)).load()
+
+
+class _Reader(pickle.Unpickler):
+    """An unpickler that builds only TLA+ values and plain data."""
+
+    def find_class(self, module_name: str, global_name: str, /) -> Any:
+        if global_name in READABLE.get(module_name, ()):
+            return super().find_class(module_name, global_name)
+        raise InputError(f"the checkpoint refers to {module_name}.{global_name}, which no checkpoint does")
+
+
+def stored_registers(registers: Registers) -> dict[str, Any]:
+    """Return the evaluator's state for a checkpoint: TLCSet registers, properties and the random generator."""
+    return {
+        "registers": registers.values,
+        "properties": registers.properties,
+        "random": registers.random.getstate(),
+    }
+
+
+def restore_registers(registers: Registers, contents: dict[str, Any]) -> None:
+    """Restore the evaluator's state that `stored_registers` returned."""
+    registers.values = dict(contents["registers"])
+    registers.properties = dict(contents["properties"])
+    registers.random.setstate(contents["random"])

@@ -1,0 +1,1 @@
+"""Checkpoint files: the header that both engines share, and the body of each engine."""
