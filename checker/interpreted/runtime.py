@@ -339,7 +339,7 @@ def iterate(values: Value) -> Iterable[Value]:
 
 
 BUILT_LIMIT = 2_000_000
-"""The maximum size of a set that is built element by element (as in `runtime/sets.hpp`)."""
+"""The maximum size of a set that is built element by element (as in `runtime/values/sets.hpp`)."""
 FEW_ELEMENTS = 64
 CHUNK_SIZE = 1024
 
