@@ -8,7 +8,7 @@ from ..model.files import is_file, read_source
 from ..model.gc_pause import gc_paused
 from ..model.modules.loader import load_module
 from ..model.problem import Problem
-from ..model.semantics.ir import ResolvedModule
+from ..model.semantics.resolved import ResolvedModule
 from ..model.source import Source
 from .catalog import NO_SETTINGS, Target
 

@@ -13,6 +13,7 @@ from ..model.properties import add_property
 from ..model.semantics import ir
 from ..model.semantics.ir import Level
 from ..model.semantics.levels import LEVEL_NAMES, LEVELS_UP_TO
+from ..model.semantics.resolved import ResolvedModule
 from ..model.source import Source, Span
 from ..model.syntax.parser import parse_expression
 from .catalog import CONSTANT, Settings
@@ -20,7 +21,7 @@ from .catalog import CONSTANT, Settings
 NAME = re.compile(r"[A-Za-z0-9_!]*[A-Za-z][A-Za-z0-9_!]*")
 
 
-def configured(source: Source, settings: Settings, module: ir.ResolvedModule) -> Source:
+def configured(source: Source, settings: Settings, module: ResolvedModule) -> Source:
     """Return the configuration text with the settings' constants and named properties applied.
 
     Raise ConfigError if the module has no such constant.
@@ -38,7 +39,7 @@ def configured(source: Source, settings: Settings, module: ir.ResolvedModule) ->
     return Source(re.sub(r"\.tla$", ".cfg", source.name), text, source.path)
 
 
-def _assignments(constants: Sequence[str], module: ir.ResolvedModule) -> dict[str, str]:
+def _assignments(constants: Sequence[str], module: ResolvedModule) -> dict[str, str]:
     """Map each constant to the text of its assignment. If it has several, the last one wins."""
     texts: dict[str, str] = {}
     for text in constants:
@@ -69,7 +70,7 @@ def _given(config: ModelConfig) -> Iterator[tuple[str, Span]]:
             yield replacement.name, replacement.span.to(replacement.definition_span)
 
 
-def default_configuration(name: str, module: ir.ResolvedModule) -> Source:
+def default_configuration(name: str, module: ResolvedModule) -> Source:
     """Return the configuration for a module without one: `Spec` if it is defined, or else `Init` and `Next`."""
     return Source(name, "SPECIFICATION Spec\n" if "Spec" in module.definitions else "INIT Init\nNEXT Next\n")
 

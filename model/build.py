@@ -20,6 +20,7 @@ from .semantics.levels import LEVEL_NAMES, LEVELS_UP_TO, Levels
 from .semantics.names import referent
 from .semantics.operators import BUILT_IN_MODULES, LANGUAGE_OPERATORS
 from .semantics.references import count
+from .semantics.resolved import ResolvedModule
 from .semantics.stand_ins import IMPORTED, as_arguments, as_definition
 from .source import Span
 from .structs import replace
@@ -30,7 +31,7 @@ from .values.sets import STRING
 from .verifier import Verifier, is_verifying
 
 
-def build_problem(module: ir.ResolvedModule, config: ModelConfig) -> Problem:
+def build_problem(module: ResolvedModule, config: ModelConfig) -> Problem:
     """Apply `config` to `module` and return the problem to check.
 
     Raises:
@@ -77,7 +78,7 @@ def build_problem(module: ir.ResolvedModule, config: ModelConfig) -> Problem:
     return problem
 
 
-def _needed_stand_ins(module: ir.ResolvedModule, config: ModelConfig) -> list[tuple[str, str]]:
+def _needed_stand_ins(module: ResolvedModule, config: ModelConfig) -> list[tuple[str, str]]:
     """List the (module, name) keys of overridden operators that need a stand-in definition.
 
     These are built-in operators, and definitions reached through an INSTANCE in a LET.
@@ -87,7 +88,7 @@ def _needed_stand_ins(module: ir.ResolvedModule, config: ModelConfig) -> list[tu
     return [*rows, *(key for name in names for key in _let_keys(module, *name))]
 
 
-def _let_keys(module: ir.ResolvedModule, name: str, home: str | None) -> list[tuple[str, str]]:
+def _let_keys(module: ResolvedModule, name: str, home: str | None) -> list[tuple[str, str]]:
     """List the keys under which an INSTANCE in a LET uses a replaced definition.
 
     As in TLC, `I!Op` itself is replaced only if the configuration names the module.
@@ -100,7 +101,7 @@ def _let_keys(module: ir.ResolvedModule, name: str, home: str | None) -> list[tu
     return [key for key in keys if key in module.instanced_in_let]
 
 
-def _builtin_key(module: ir.ResolvedModule, name: str, home: str | None) -> tuple[str, str] | None:
+def _builtin_key(module: ResolvedModule, name: str, home: str | None) -> tuple[str, str] | None:
     """Return the stand-in key if `name` is a built-in operator, else None. `home` limits the lookup to one module."""
     if home is None:
         row = module.operators.get(name)
@@ -112,7 +113,7 @@ def _builtin_key(module: ir.ResolvedModule, name: str, home: str | None) -> tupl
     return (home, name) if any(row.name == name for row in rows) and not _defined_in(module, name, home) else None
 
 
-def _defined_in(module: ir.ResolvedModule, name: str, home: str) -> list[ir.Definition]:
+def _defined_in(module: ResolvedModule, name: str, home: str) -> list[ir.Definition]:
     """List the definitions of `name` in module `home`, one for each instance of that module."""
     candidates = [module.definitions[key] for key in module.definitions if key.rpartition("!")[2] == name]
     return [definition for definition in candidates if definition.module == home] or module.in_module(home, name)
@@ -159,7 +160,7 @@ def _definition(problem: Problem, name: ConfigName, use: str, max_level: Level) 
     return definition
 
 
-def _kind(module: ir.ResolvedModule, name: str) -> str | None:
+def _kind(module: ResolvedModule, name: str) -> str | None:
     """Describe a name that is not a definition ("a constant", "a variable", ...). Return None if it is unknown."""
     if name in module.constants:
         return "a constant"

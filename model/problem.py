@@ -4,8 +4,9 @@ from __future__ import annotations
 
 from collections.abc import Iterator
 
-from .semantics.ir import Builtin, Constant, Definition, Expr, Level, ResolvedModule
+from .semantics.ir import Builtin, Constant, Definition, Expr, Level
 from .semantics.levels import Levels
+from .semantics.resolved import ResolvedModule
 from .source import Source, Span
 from .structs import Struct, field
 

@@ -5,9 +5,9 @@ from __future__ import annotations
 import re
 from collections.abc import Iterable, Mapping
 
-from ...model.semantics import ir
 from ...model.semantics.operators import FALLBACK, STANDARD
 from ...model.semantics.references import NUMBER_SETS
+from ...model.semantics.resolved import ResolvedModule
 from ...model.source import Source
 from ...model.syntax import tree
 from ...model.syntax.lexer import MODULE_START, Lexer
@@ -20,7 +20,7 @@ PRIME = "′"
 BULLET = re.compile(r"/\\|\\/|∧|∨")
 
 
-def module_copies(module: ir.ResolvedModule, *, exports_local_names: bool) -> dict[str, str]:
+def module_copies(module: ResolvedModule, *, exports_local_names: bool) -> dict[str, str]:
     """Return the text of each non-standard module, by name.
 
     `exports_local_names` removes LOCAL from the root module.

@@ -11,7 +11,7 @@ from typing import Any
 from ...model.config import Assignment, ModelConfig, Replacement, read_config
 from ...model.diagnostics import SpecError, TraceError, did_you_mean
 from ...model.files import is_file, read_source
-from ...model.semantics import ir
+from ...model.semantics.resolved import ResolvedModule
 from ...model.values import Value, model_value
 from .mapping import Mapping, MappingError
 from .trace import Trace
@@ -42,7 +42,7 @@ class Constants:
         return {name: model_value(name) for name in self.config.model_values if name in words}
 
 
-def constants_of(module: ir.ResolvedModule, mapping: Mapping, trace: Trace) -> Constants:
+def constants_of(module: ResolvedModule, mapping: Mapping, trace: Trace) -> Constants:
     """Collect a value for every constant of the module. Raises TraceError or MappingError."""
     header = trace.header
     for name in header.constants:
@@ -81,7 +81,7 @@ def constants_of(module: ir.ResolvedModule, mapping: Mapping, trace: Trace) -> C
     return found
 
 
-def unused_replacements(module: ir.ResolvedModule, mapping: Mapping) -> list[str]:
+def unused_replacements(module: ResolvedModule, mapping: Mapping) -> list[str]:
     """Warn if the configuration replaces definitions: a trace is replayed against the module as it is written."""
     try:
         path = _config_path(module, mapping)
@@ -95,7 +95,7 @@ def unused_replacements(module: ir.ResolvedModule, mapping: Mapping) -> list[str
     return [f"{path.name} replaces {', '.join(dict.fromkeys(names))}; validation uses the module's own definitions"]
 
 
-def _config_path(module: ir.ResolvedModule, mapping: Mapping) -> Path | None:
+def _config_path(module: ResolvedModule, mapping: Mapping) -> Path | None:
     """Return the configuration that the mapping names (relative to itself), or else the one beside the module."""
     if mapping.constants_from is not None:
         folder = mapping.source.path.parent if mapping.source is not None and mapping.source.path else Path()

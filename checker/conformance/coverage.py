@@ -17,6 +17,7 @@ from typing import Any
 from ...model.diagnostics import InputError
 from ...model.files import read_source
 from ...model.semantics import ir
+from ...model.semantics.resolved import ResolvedModule
 from ..codegen.coverage import Coverage, Point
 from ..interpreted.program import Program, State
 from ..interpreted.runtime import EVALUATION_FAILURES
@@ -121,7 +122,7 @@ class Recorder:
         return {self.subject.module.name: module}
 
 
-def _digest(module: ir.ResolvedModule) -> str:
+def _digest(module: ResolvedModule) -> str:
     """Hash the module sources. Coverage refers to source positions, so it is valid only for the same text."""
     texts = "\0".join(source.text for source in module.sources)
     return sha256(texts.encode(errors="surrogatepass")).hexdigest()

@@ -9,6 +9,7 @@ from ...model.build import build_problem
 from ...model.config import Assignment, ConfigName, ModelConfig
 from ...model.diagnostics import TraceError, did_you_mean
 from ...model.semantics import ir
+from ...model.semantics.resolved import ResolvedModule
 from ...model.source import Source, Span
 from ...model.syntax.parser import parse_expression
 from ...model.values import Value, from_itf, set_string_order, show
@@ -77,7 +78,7 @@ def initial_states(program: Program, init: ir.Expr | None = None) -> list[State]
 class Subject:
     """The specification that a trace is validated against, compiled with that trace's constants."""
 
-    def __init__(self, module: ir.ResolvedModule, mapping: Mapping, trace: Trace) -> None:
+    def __init__(self, module: ResolvedModule, mapping: Mapping, trace: Trace) -> None:
         """Raise TraceError or MappingError if the trace or the mapping does not match the module."""
         self.module = module
         self.mapping = mapping
@@ -274,7 +275,7 @@ class Subject:
         return Steps(program, action, [] if action is None else self.occurrences(action, given))
 
 
-def _check_spec(module: ir.ResolvedModule, trace: Trace) -> None:
+def _check_spec(module: ResolvedModule, trace: Trace) -> None:
     if trace.header.spec != module.name:
         raise TraceError(
             "the trace is for a different specification",

@@ -14,7 +14,7 @@ from typing import Any
 from ...model.diagnostics import InputError, SpecError, TraceError, did_you_mean
 from ...model.files import is_file
 from ...model.modules.loader import load_module
-from ...model.semantics import ir
+from ...model.semantics.resolved import ResolvedModule
 from ...model.values import Domain, domain_of
 from ..interpreted.failures import prepared_interpreter
 from ..interpreted.program import State
@@ -109,7 +109,7 @@ class Result:
 class Validator:
     """Replays traces against one specification. Consecutive traces with the same constants reuse the compiled code."""
 
-    def __init__(self, module: ir.ResolvedModule, mapping: Mapping | None = None, max_steps: int = MAX_STEPS) -> None:
+    def __init__(self, module: ResolvedModule, mapping: Mapping | None = None, max_steps: int = MAX_STEPS) -> None:
         self.module = module
         self.mapping = mapping or Mapping()
         self.max_steps = max_steps

@@ -8,8 +8,8 @@ from __future__ import annotations
 
 from .. import values
 from ..diagnostics import ConfigError, ParseError, did_you_mean
-from ..semantics.expressions import MAX_DEPTH, too_deep
 from ..semantics.operators import CANONICAL_SYMBOLS
+from ..semantics.resolver import MAX_DEPTH, too_deep
 from ..syntax.words import KEYWORDS as RESERVED_WORDS
 from ..syntax.words import MAX_DIGITS
 from ..values.sets import interval

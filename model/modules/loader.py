@@ -7,8 +7,8 @@ from pathlib import Path
 
 from ..diagnostics import SemanticError
 from ..pluscal.staleness import UNTRANSLATED, is_untranslated, staleness_warnings
-from ..semantics.ir import ResolvedModule
 from ..semantics.resolve import resolve
+from ..semantics.resolved import ResolvedModule
 from .closure import load_closure
 from .interning import strings_of
 from .library import Library, home_of

@@ -1,129 +1,16 @@
-"""Translates expressions from the syntax tree to the core IR, with one function per node class.
-
-A `Resolver` handles one definition. It holds the definition's universe and its frame, the extra leading parameters that
-come from enclosing instances. `symbols` explains both terms.
-"""
+"""Translates expressions from the syntax tree to the core IR, with one function per node class."""
 
 from __future__ import annotations
 
-from collections.abc import Callable, Iterable
-from typing import TYPE_CHECKING, Any
-
-from ..diagnostics import SemanticError, UnsupportedError
-from ..source import Span
+from ..diagnostics import SemanticError
 from ..syntax import tree
 from . import ir
 from .operators import LANGUAGE_OPERATORS
 from .references import check_arity, reference
-from .symbols import (
-    LANGUAGE_SCOPE,
-    Defined,
-    Frame,
-    InnerModule,
-    Scope,
-    ScopeKind,
-    Symbol,
-    Universe,
-    describe,
-    describe_one,
-    span_of,
-)
-
-if TYPE_CHECKING:
-    from .elaborate import Elaborator
+from .resolver import Resolver, Rule
+from .symbols import Defined, Scope, ScopeKind
 
 FUNCTION_SET = LANGUAGE_OPERATORS["FunctionSet"]
-MAX_DEPTH = 1_000
-"""The deepest nesting of expressions allowed in a definition. Later passes recurse over them."""
-
-
-def too_deep(span: Span) -> UnsupportedError:
-    """Build the error for an expression that is nested more than MAX_DEPTH deep."""
-    hint = "move parts of it into separate definitions"
-    return UnsupportedError(f"expressions are nested more than {MAX_DEPTH:,} deep", span, hint=hint)
-
-
-class Resolver:
-    """Resolves the expressions of one definition."""
-
-    __slots__ = ("depth", "elaborator", "frame", "inner_modules", "is_checked", "let_definitions", "module", "universe")
-
-    def __init__(
-        self,
-        elaborator: Elaborator,
-        universe: Universe,
-        frame: Frame,
-        is_checked: bool,
-        module: str,
-        inner_modules: dict[str, InnerModule],
-    ) -> None:
-        self.elaborator = elaborator
-        self.universe = universe
-        self.frame = frame
-        self.is_checked = is_checked
-        self.let_definitions = universe.let_definitions
-        self.module = module
-        self.inner_modules = inner_modules
-        self.depth = 0
-        """The nesting depth of the expression that is being resolved."""
-
-    def expr(self, node: tree.Expr, scope: Scope) -> ir.Expr:
-        """Resolve an expression in `scope`."""
-        return self.exprs((node,), scope)[0]
-
-    def exprs(self, nodes: Iterable[tree.Expr], scope: Scope) -> tuple[ir.Expr, ...]:
-        """Resolve sibling expressions in `scope`."""
-        self.depth += 1
-        if self.depth > MAX_DEPTH:
-            raise too_deep(next(iter(nodes)).span)
-        found = tuple([RULES[type(node)](self, node, scope) for node in nodes])
-        self.depth -= 1
-        return found
-
-    def declare(self, scope: Scope, name: str, symbol: Symbol, span: Span) -> None:
-        """Bind a parameter or bound variable in `scope`. It must not shadow another name."""
-        if self.is_checked:
-            previous = scope.taken(name)
-            if previous is not None:
-                raise clash(name, previous, span)
-        scope.names[name] = symbol
-
-    def parameters(self, params: Iterable[tree.Parameter | tree.Ident], scope: Scope) -> tuple[ir.Local, ...]:
-        """Create a local for each formal parameter, and declare it in `scope`."""
-        out: list[ir.Local] = []
-        for param in params:
-            local = ir.Local(param.name, param.arity if isinstance(param, tree.Parameter) else 0, param.span)
-            self.declare(scope, param.name, local, param.span)
-            out.append(local)
-        return tuple(out)
-
-    def bounds(self, bounds: Iterable[tree.Bound], scope: Scope) -> tuple[tuple[ir.Bound, ...], Scope]:
-        r"""Resolve bounds such as `x \in S`, and return them with a new scope for their variables.
-
-        The sets are resolved in the outer scope, so they cannot refer to these variables.
-        """
-        inner = Scope(scope, kind=ScopeKind.BOUND)
-        out: list[ir.Bound] = []
-        for bound in bounds:
-            assert bound.set is not None
-            values = self.expr(bound.set, scope)
-            out.append(ir.Bound(bound.span, self.parameters(bound.names, inner), values, bound.is_tuple))
-        return tuple(out), inner
-
-
-def clash(name: str, previous: Symbol, span: Span) -> SemanticError:
-    """Build the error for a name that is defined twice."""
-    if LANGUAGE_SCOPE.names.get(name) is previous:
-        return SemanticError(f"`{name}` is a built-in operator and cannot be redefined", span)
-    kind = describe(previous)
-    where = span_of(previous)
-    return SemanticError(
-        f"`{name}` is already defined",
-        span,
-        expected="a name that is not yet defined",
-        got=f"the name of {describe_one(previous)}",
-        notes=[(f"the {kind} `{name}` is here", where)] if where else (),
-    )
 
 
 # --- one rule per node class ------------------------------------------------------------------------------------------
@@ -197,7 +84,7 @@ def function_definition(r: Resolver, node: tree.FunctionDefinition, scope: Scope
     r"""Resolve `f[x \in S] == e`, where `e` may refer to `f`."""
     bounds, inner = r.bounds(node.bounds, scope)
     this = ir.Local(node.name.name, 0, node.name.span)
-    recursive = r.elaborator.recursive_functions
+    recursive = r.state.recursive_functions
     recursive[this] = False
     inner.names[node.name.name] = this
     body = r.expr(node.body, inner)
@@ -339,7 +226,7 @@ def _check_label(r: Resolver, node: tree.Label, scope: Scope) -> None:
             expected=f"`{node.name}({', '.join(sorted(bound))})`" if bound else f"`{node.name}` without parameters",
             got=f"`{node.name}({', '.join(given)})`" if given else f"`{node.name}` without parameters",
         )
-    labels = r.elaborator.labels.setdefault(home, set())
+    labels = r.state.labels.setdefault(home, set())
     if node.name in labels:
         raise SemanticError(f"there are two labels `{node.name}` here", node.span)
     labels.add(node.name)
@@ -353,7 +240,7 @@ def _assume_prove(r: Resolver, node: tree.AssumeProve, scope: Scope) -> ir.Expr:
     raise SemanticError("ASSUME … PROVE is not an expression", node.span, expected="an expression")
 
 
-RULES: dict[type[tree.Node], Callable[[Resolver, Any, Scope], ir.Expr]] = {
+RULES: dict[type[tree.Node], Rule] = {
     tree.Name: _name,
     tree.Apply: _apply,
     tree.Number: _number,

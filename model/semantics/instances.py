@@ -1,4 +1,4 @@
-"""Resolves INSTANCE statements: finds the module, checks the substitutions and creates the instance's universe.
+"""Resolves INSTANCE statements: checks the substitutions, creates the universe and imports the definitions.
 
 A declaration that WITH omits is substituted by the same name in the scope of the INSTANCE (Specifying Systems, section
 17.5). Unless the module is a constant module, its constants require constant expressions and its variables require
@@ -7,37 +7,28 @@ state functions.
 
 from __future__ import annotations
 
-from typing import TYPE_CHECKING, cast
+from typing import cast
 
 from ..diagnostics import SemanticError, UnsupportedError, did_you_mean
 from ..structs import replace
 from ..syntax import tree
 from . import ir
-from .expressions import Resolver
+from .declarations import Declared
 from .operators import STANDARD_VARIABLES, exported_rows
 from .references import argument, count
-from .symbols import Defined, InnerModule, InstanceName, Scope, Substituted, Symbol, Universe, arity_of
-
-if TYPE_CHECKING:
-    from .declarations import Declared
-    from .elaborate import Elaborator
-    from .units import Site
+from .resolver import Resolver
+from .sites import Site
+from .state import State
+from .symbols import Defined, InnerModule, InstanceName, ModuleNames, Scope, Substituted, Symbol, Universe, arity_of
 
 NO_INDEX = -1
 """The index of a variable of an instanced module, which is not part of the state."""
 
 
-def instance(e: Elaborator, site: Site, unit: tree.Instance) -> InstanceName:
-    """Resolve an INSTANCE statement, and return the definitions that it imports."""
+def instance_universe(site: Site, unit: tree.Instance, module: str | InnerModule, is_constant: bool) -> Universe:
+    """Check the substitutions of an INSTANCE of `module`, and return the universe in which to resolve the module."""
     universe = _universe(site, unit)
-    if e.declarations.is_built_in(unit.module.name) and unit.module.name not in site.modules:
-        return _standard(unit, universe)
-    inner = site.modules.get(unit.module.name)
-    if inner is None:
-        e.require_module(unit.module)
-    target: str | InnerModule = unit.module.name if inner is None else inner
-    is_constant = e.is_constant_module(target) if inner is None else _is_constant_inner(e, inner)
-    declared = e.declarations.of(target, site.modules)
+    declared = site.state.declarations.of(module, site.modules)
     scope = Scope(site.scope)
     resolver = _site_resolver(site)
     own = resolver.parameters(unit.params, scope)
@@ -45,20 +36,20 @@ def instance(e: Elaborator, site: Site, unit: tree.Instance) -> InstanceName:
     own_variables = {one.variable for one in universe.substitutions.values() if one.variable is not None}
     universe.variables = site.universe.variables | own_variables
     if site.is_checked or unit.params:
-        e.levels.track(own)
+        site.state.levels.track(own)
         names_of_params = dict(zip(own, unit.params, strict=True))
         for substituted in universe.substitutions.values():
-            _check(e, resolver, substituted, scope, unit, is_constant, names_of_params)
-    if inner is not None:
-        names = e.inner_module(inner, universe)
-    elif unit.name is None:
-        names = e.module(unit.module.name, universe)
-    else:
-        names = e.named_module(unit.module.name, universe)
+            _check(resolver, substituted, scope, unit, is_constant, names_of_params)
+    return universe
+
+
+def imported_instance(state: State, unit: tree.Instance, universe: Universe, names: ModuleNames) -> InstanceName:
+    """Record an INSTANCE whose module was resolved to `names`, and return the definitions that it imports."""
     if universe.let_definitions is not None:
-        e.substituted_in_let.update(one.span for one in universe.substitutions.values() if not _is_identity(one))
+        assert universe.substitutions is not None
+        state.substituted_in_let.update(one.span for one in universe.substitutions.values() if not _is_identity(one))
         return _named(unit, universe, {name: _imported_into_let(one) for name, one in names.definitions().items()})
-    e.instances.append(universe)
+    state.instances.append(universe)
     imported = {
         name: replace(symbol, original=symbol, definition=None) if isinstance(symbol, Defined) else symbol
         for name, symbol in names.definitions().items()
@@ -100,19 +91,15 @@ def _universe(site: Site, unit: tree.Instance) -> Universe:
     return Universe(prefix, captured, unit.params, let_definitions=site.resolver.let_definitions)
 
 
-def _standard(unit: tree.Instance, universe: Universe) -> InstanceName:
+def built_in_instance(site: Site, unit: tree.Instance) -> InstanceName:
+    """Return the operators that an INSTANCE of a built-in module imports."""
     name = unit.module.name
     if STANDARD_VARIABLES.get(name):
         raise UnsupportedError(f"INSTANCE of module {name} is not supported; extend it", unit.span)
     if unit.substitutions:
         wrong = unit.substitutions[0].name
         raise SemanticError(f"module {name} declares no constant or variable `{wrong.name}`", wrong.span)
-    return _named(unit, Universe(universe.prefix), {row.name: row for row in exported_rows(name)})
-
-
-def _is_constant_inner(e: Elaborator, inner: InnerModule) -> bool:
-    universe = Universe("", inner.universe.captured, inner.universe.params, is_checked=True)
-    return e.is_constant_module(InnerModule(inner.module, inner.scope, universe, inner.visible))
+    return _named(unit, Universe(_universe(site, unit).prefix), {row.name: row for row in exported_rows(name)})
 
 
 def _site_resolver(site: Site) -> Resolver:
@@ -158,7 +145,6 @@ def _substitutions(
 
 
 def _check(
-    e: Elaborator,
     resolver: Resolver,
     substituted: Substituted,
     scope: Scope,
@@ -170,6 +156,7 @@ def _check(
 
     If its level depends on a parameter, limit the level of that parameter's arguments.
     """
+    levels = resolver.state.levels
     value = substituted.value
     name = substituted.name
     is_implicit = value.span is unit.module.span
@@ -184,7 +171,7 @@ def _check(
                 notes=[(f"`{name}` is declared here", substituted.span)],
             )
     resolved = argument(resolver, value, len(substituted.params), scope, f"the value of `{name}`")
-    if not e.levels.is_leibniz(resolved):
+    if not levels.is_leibniz(resolved):
         raise SemanticError(
             f"the operator for `{name}` in INSTANCE {unit.module.name} is not Leibniz",
             value.span,
@@ -192,14 +179,14 @@ def _check(
         )
     if is_constant:
         return
-    info = e.levels.argument_info(resolved)
+    info = levels.argument_info(resolved)
     level = info.level
     allowed = ir.Level.STATE if substituted.is_variable else ir.Level.CONSTANT
     limits = substituted.universe.param_limits
     for local in info.params:
         param = own.get(local)
         if param is None:
-            e.levels.limit(local, allowed)
+            levels.limit(local, allowed)
         else:
             limits[param] = min(allowed, limits.get(param, allowed))
     if level > allowed:

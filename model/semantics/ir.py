@@ -9,17 +9,12 @@ Nodes compare by identity, so each occurrence has its own source location and co
 
 from __future__ import annotations
 
-from collections.abc import Callable, Collection, Mapping, Set
+from collections.abc import Set
 from enum import IntEnum
-from typing import TYPE_CHECKING
 
-from ..source import Source, Span
-from ..structs import Struct, field, names_of
+from ..source import Span
+from ..structs import Struct, names_of
 from .operators import Operator
-
-if TYPE_CHECKING:
-    from ..syntax import tree
-    from .levels import Levels
 
 
 class Level(IntEnum):
@@ -353,81 +348,6 @@ class Assumption(Struct, frozen=False):
     name: str | None
     expr: Expr
     span: Span
-
-
-def _no_levels() -> Levels:
-    from .levels import Levels  # `levels` imports this module
-
-    return Levels()
-
-
-def _no_copies(_definition: Definition, _replacement: str | None = None) -> list[tuple[Definition, Definition | None]]:
-    return []
-
-
-def _no_definitions(_module: str, _name: str) -> list[Definition]:
-    return []
-
-
-def _no_scope(_name: str, _body: tree.Expr, _more: Mapping[str, Constant | Local]) -> Definition:
-    raise AssertionError("this module was not resolved from a text")
-
-
-def _no_modules(_replaced: Collection[tuple[str, str]]) -> ResolvedModule:
-    raise AssertionError("this module was not resolved from a text")
-
-
-class ResolvedModule(Struct, frozen=False):
-    """A resolved root module, including everything that it extends and instances."""
-
-    name: str
-    constants: dict[str, Constant] = field(default_factory=dict)
-    variables: list[Variable] = field(default_factory=list)
-    definitions: Mapping[str, Definition] = field(default_factory=dict)
-    """The definitions that a configuration may name, `I!Op` included, in source order.
-
-    Definitions of instances are resolved on first lookup, so iterating over all values may be slow.
-    """
-    assumptions: list[Assumption] = field(default_factory=list)
-    theorems: list[Assumption] = field(default_factory=list)
-    module_names: list[str] = field(default_factory=list)
-    """The names of all loaded modules, root first."""
-    sources: list[Source] = field(default_factory=list)
-    """The source texts of the modules that were read from files, root first."""
-    strings: list[str] = field(default_factory=list)
-    """Strings and identifiers in the order in which TLC first reads them. String values sort in this order."""
-    comparison_order: list[int] = field(default_factory=list)
-    """The indices of the variables in the order in which TLC compares states under SYMMETRY."""
-    startup_values: list[str] = field(default_factory=list)
-    """The constants and the definitions without parameters, in the order in which TLC evaluates them at start-up."""
-    levels: Levels = field(default_factory=_no_levels)
-    """Computes the level of any expression in this module."""
-    operators: dict[str, Operator] = field(default_factory=dict)
-    """The built-in operators that are in scope in the root module, by name."""
-    warnings: list[str] = field(default_factory=list)
-    exported: frozenset[str] = frozenset()
-    """The names that an extending module can use: all except the LOCAL ones."""
-    define: Callable[[str, tree.Expr, Mapping[str, Constant | Local]], Definition] = _no_scope
-    """`define(name, body, more)` resolves `name == body` as if it were at the end of the root module.
-
-    `more` adds names to the scope: its locals always, its constants only if the name is free. Raises SemanticError or
-    UnsupportedError.
-    """
-    copies: Callable[..., list[tuple[Definition, Definition | None]]] = _no_copies
-    """Returns a definition's copy in each instance of its module, with its replacement. See `replacements.copies`."""
-    in_module: Callable[[str, str], list[Definition]] = _no_definitions
-    """`in_module(module, name)` returns the definition in each instance of the module, even if it is LOCAL."""
-    instanced_in_let: Collection[tuple[str, str]] = ()
-    """The definitions that an INSTANCE in a LET uses, by module and name."""
-    substituted_in_let: Collection[Span | None] = ()
-    """The source locations of the declarations for which an INSTANCE in a LET substitutes something else."""
-    stand_ins: Mapping[tuple[str, str], Definition] = field(default_factory=dict)
-    """Placeholder definitions, by module and name, for replaced built-in operators and `instanced_in_let` entries.
-
-    The configuration replaces the placeholder. See the module `stand_ins`.
-    """
-    with_stand_ins: Callable[[Collection[tuple[str, str]]], ResolvedModule] = _no_modules
-    """Resolves the module again, with stand-ins under these keys."""
 
 
 def children(node: Node) -> list[Node]:

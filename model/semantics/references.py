@@ -7,14 +7,13 @@ scope of the INSTANCE statement.
 
 from __future__ import annotations
 
-from typing import TYPE_CHECKING
-
 from ..diagnostics import SemanticError, did_you_mean
 from ..source import Span
 from ..structs import Struct, replace
 from ..syntax import tree
 from . import ir
 from .operators import BUILT_IN_MODULES, Operator
+from .resolver import Resolver, substitution_resolver
 from .selectors import select
 from .stand_ins import stand_in
 from .symbols import (
@@ -30,10 +29,6 @@ from .symbols import (
     operator_params_of,
     span_of,
 )
-
-if TYPE_CHECKING:
-    from .expressions import Resolver
-
 
 NUMBER_SETS = {"ℕ": "Nat", "ℤ": "Int", "ℝ": "Real"}
 """Unicode names of the number sets. They mean the standard sets unless the module defines them, which TLC allows."""
@@ -187,7 +182,7 @@ def _selected(
             expected="an instance or a definition before `!`",
             got=describe_one(symbol),
         )
-    selected, selector_args = select(r.elaborator, symbol, steps[1:], span, may_be_open)
+    selected, selector_args = select(r.state.selections, symbol, steps[1:], span, may_be_open)
     if may_be_open:
         return Target(selected, frame)
     check_arity(steps[0].name, len(symbol.params), len(steps[0].args), steps[0].span, symbol.span)
@@ -206,10 +201,10 @@ def _no_lambda(node: tree.Lambda) -> ir.Expr:
 
 def unknown(r: Resolver, name: str, known: list[str], span: Span) -> SemanticError:
     """Build the error for an unknown name, with the most specific hint available."""
-    hint = r.elaborator.later_definition(name, span) or r.elaborator.hidden_definition(name)
+    hint = r.state.later_definition(name, span) or r.state.hidden_definition(name)
     if hint is None and r.is_checked:
         homes = [module for module, rows in BUILT_IN_MODULES.items() if any(row.name == name for row in rows)]
-        home = homes[0] if homes else r.elaborator.home_of(name)
+        home = homes[0] if homes else r.state.home_of(name)
         if home is not None:
             hint = f"`{name}` is an operator of module {home}: add it to EXTENDS"
     if hint is None and name in ("WF", "SF"):
@@ -236,12 +231,12 @@ def _substituted(r: Resolver, symbol: Substituted, span: Span) -> Target:
                 scope,
                 {p.name: _as_local(x) for p, x in zip(symbol.own_params, r.frame[depth - own : depth], strict=True)},
             )
-        site = r.elaborator.resolver(symbol.site, site_frame, symbol.module)
+        site = substitution_resolver(r.elaborator, symbol, site_frame)
         target = locate(site, value, scope, is_operator=bool(symbol.params))
         if not (symbol.is_variable and isinstance(target.symbol, ir.Constant | Operator | NodeOperator)):
             return target
     elif isinstance(value, tree.Number | tree.String) and not symbol.is_variable:
-        literal = r.elaborator.resolver(symbol.site, site_frame, symbol.module).expr(value, symbol.scope)
+        literal = substitution_resolver(r.elaborator, symbol, site_frame).expr(value, symbol.scope)
         return Target(replace(literal, span=span), r.frame)
     # Even a constant that is substituted for a variable gets a definition, so that ENABLED can tell which variable it
     # stands for (see `enabled`).
@@ -294,7 +289,7 @@ def operator_argument(r: Resolver, target: Target, arity: int, span: Span) -> ir
     """Resolve an operator that is passed as an argument. Wrap it in a LAMBDA if it also needs leading arguments."""
     symbol = target.symbol
     if isinstance(symbol, Operator):
-        return ir.OperatorRef(span, stand_in(r.elaborator.stand_ins, symbol, span) or symbol)
+        return ir.OperatorRef(span, stand_in(r.state.stand_ins, symbol, span) or symbol)
     if isinstance(symbol, ir.Constant | ir.Local):
         return ir.OperatorRef(span, symbol)
     if isinstance(symbol, Defined | Substituted) and not target.extra:
@@ -320,12 +315,12 @@ def apply(r: Resolver, target: Target, args: tuple[ir.Argument, ...], span: Span
         case ir.Local():
             if symbol.arity:
                 return ir.Call(span, symbol, args)
-            recursive = r.elaborator.recursive_functions
+            recursive = r.state.recursive_functions
             if symbol in recursive:
                 recursive[symbol] = True
             return ir.LocalRef(span, symbol, target.stands_for)
         case Operator():
-            definition = stand_in(r.elaborator.stand_ins, symbol, span)
+            definition = stand_in(r.state.stand_ins, symbol, span)
             return ir.Builtin(span, symbol, args) if definition is None else ir.Call(span, definition, args)
         case NodeOperator():
             return _node(r, symbol.name, args, span)

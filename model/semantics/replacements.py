@@ -29,7 +29,7 @@ def copies(elaborator: Elaborator, root: tree.Module, names: ModuleNames) -> Cal
 
     def found(definition: ir.Definition, replacement: str | None = None) -> Iterator[Copy]:
         name = definition.name.rpartition("!")[2]
-        for universe in list(elaborator.instances):
+        for universe in list(elaborator.state.instances):
             module = universe.modules.get(definition.module)
             symbol = None if module is None else module.scope.names.get(name)
             if isinstance(symbol, Defined) and symbol.span == definition.span:
@@ -42,7 +42,7 @@ def copies(elaborator: Elaborator, root: tree.Module, names: ModuleNames) -> Cal
 
     def checked(definition: ir.Definition, replacement: str | None = None) -> list[Copy]:
         result = list(found(definition, replacement))
-        elaborator.check_levels()
+        elaborator.state.check_levels()
         return result
 
     return checked
@@ -52,10 +52,10 @@ def in_module(elaborator: Elaborator) -> Callable[[str, str], list[ir.Definition
     """Return a function that finds a definition by its module and name, even if the root module cannot refer to it."""
 
     def found(home: str, name: str) -> list[ir.Definition]:
-        universes = (elaborator.root, elaborator.shared, *elaborator.instances)
+        universes = (elaborator.state.root, elaborator.state.shared, *elaborator.state.instances)
         symbols = [one.modules[home].scope.names.get(name) for one in universes if home in one.modules]
         definitions = [elaborator.definition(symbol) for symbol in symbols if isinstance(symbol, Defined)]
-        elaborator.check_levels()
+        elaborator.state.check_levels()
         return definitions
 
     return found
@@ -65,7 +65,7 @@ def _resolved_in_instance(
     elaborator: Elaborator, root: tree.Module, names: ModuleNames, universe: Universe, name: str
 ) -> ir.Definition | None:
     """Resolve the root module's definition `name` with the substitutions of an instance of a module that it extends."""
-    declared = elaborator.root.declared
+    declared = elaborator.state.root.declared
     substitutions = {
         other: one
         for other, one in (universe.substitutions or {}).items()
@@ -78,7 +78,7 @@ def _resolved_in_instance(
     within.substitutions = {
         other: replace(substitutions[other], universe=within, definition=None)
         if other in substitutions
-        else _identity_substitution(one, names, elaborator.root, within)
+        else _identity_substitution(one, names, elaborator.state.root, within)
         for other, one in declared.items()
     }
     within.variables = {one.variable for one in within.substitutions.values() if one.variable is not None}

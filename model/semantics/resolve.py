@@ -10,10 +10,12 @@ from ..structs import replace
 from ..syntax import tree
 from . import ir
 from .elaborate import Elaborator
-from .expressions import Resolver
 from .operators import Operator
 from .replacements import copies, in_module
+from .resolved import ResolvedModule
+from .resolver import Resolver
 from .stand_ins import Key, make_stand_in
+from .state import State
 from .symbols import Defined, InstanceName, ModuleNames, Scope, ScopeKind, Symbol
 from .units import elaborate_module, outermost
 
@@ -38,7 +40,7 @@ class Definitions(Mapping[str, ir.Definition]):
 
     def __getitem__(self, name: str) -> ir.Definition:
         definition = self._elaborator.definition(self._symbols[name])
-        self._elaborator.check_levels()
+        self._elaborator.state.check_levels()
         return definition
 
     def __iter__(self) -> Iterator[str]:
@@ -57,7 +59,7 @@ def resolve(
     home_of: Callable[[str], str | None] = lambda name: None,
     companions: Collection[str] = (),
     stand_ins: Mapping[Key, ir.Definition] | None = None,
-) -> ir.ResolvedModule:
+) -> ResolvedModule:
     """Resolve the module `root`. `modules` has the syntax trees of it and all its dependencies, by name.
 
     `home_of` returns a module that defines a given name, for hints. `companions` names the modules that are bundled
@@ -68,10 +70,11 @@ def resolve(
         UnsupportedError: the module uses a construct that the IR cannot represent.
     """
     sys.setrecursionlimit(max(sys.getrecursionlimit(), RECURSION_LIMIT))
-    elaborator = Elaborator(modules, home_of, companions)
-    elaborator.stand_ins = stand_ins or {}
-    names = elaborate_module(elaborator, root, elaborator.root, *outermost())
-    elaborator.check_levels()
+    state = State(modules, home_of, companions)
+    state.stand_ins = stand_ins or {}
+    elaborator = Elaborator(state)
+    names = elaborate_module(elaborator, root, state.root, *outermost())
+    state.check_levels()
 
     def define(name: str, body: tree.Expr, more: Mapping[str, ir.Constant | ir.Local]) -> ir.Definition:
         added = {
@@ -79,39 +82,39 @@ def resolve(
             for other, symbol in more.items()
             if isinstance(symbol, ir.Local) or names.scope.lookup(other) is None
         }
-        resolver = Resolver(elaborator, elaborator.root, (), True, root.name.name, names.modules)
+        resolver = Resolver(elaborator, state.root, (), True, root.name.name, names.modules)
         scope = Scope(names.scope, dict(added), ScopeKind.DEFINITION)
         definition = ir.Definition(name, (), body.span, root.name.name, resolver.expr(body, scope))
-        elaborator.check_levels()
-        elaborator.levels.check(definition)
+        state.check_levels()
+        state.levels.check(definition)
         return definition
 
-    def with_stand_ins(keys: Collection[Key]) -> ir.ResolvedModule:
-        made = {key: make_stand_in(key, elaborator.instanced_in_let.get(key), root.name.span) for key in keys}
+    def with_stand_ins(keys: Collection[Key]) -> ResolvedModule:
+        made = {key: make_stand_in(key, state.instanced_in_let.get(key), root.name.span) for key in keys}
         again = resolve(root, modules, home_of, companions, made)
         return replace(module, **{name: getattr(again, name) for name in resolved})
 
     # `with_stand_ins` replaces only these fields, which hold IR. The others do not change, and the loader sets some.
     resolved: dict[str, Any] = {
-        "constants": elaborator.constants,
-        "variables": elaborator.variables,
+        "constants": state.constants,
+        "variables": state.variables,
         "definitions": Definitions(elaborator, names),
         "assumptions": names.assumptions,
         "theorems": names.theorems,
-        "levels": elaborator.levels,
+        "levels": state.levels,
         "define": define,
         "copies": copies(elaborator, root, names),
         "in_module": in_module(elaborator),
-        "stand_ins": elaborator.stand_ins,
+        "stand_ins": state.stand_ins,
     }
-    module = ir.ResolvedModule(
+    module = ResolvedModule(
         name=root.name.name,
         module_names=list(modules),
         operators={name: symbol for name, symbol in names.scope.names.items() if isinstance(symbol, Operator)},
-        warnings=elaborator.warnings,
+        warnings=state.warnings,
         exported=frozenset(names.exported),
-        instanced_in_let=elaborator.instanced_in_let.keys(),
-        substituted_in_let=elaborator.substituted_in_let,
+        instanced_in_let=state.instanced_in_let.keys(),
+        substituted_in_let=state.substituted_in_let,
         with_stand_ins=with_stand_ins,
         **resolved,
     )

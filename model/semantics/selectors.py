@@ -6,16 +6,13 @@ the new definition, outermost first.
 
 from __future__ import annotations
 
-from typing import TYPE_CHECKING, Any, cast
+from typing import Any, cast
 
 from ..diagnostics import SemanticError, UnsupportedError
 from ..source import Span
 from ..structs import Struct, field, replace
 from ..syntax import tree
 from .symbols import Defined
-
-if TYPE_CHECKING:
-    from .elaborate import Elaborator
 
 FIRST, LAST = "<<", ">>"
 
@@ -43,11 +40,15 @@ class _Path(Struct, frozen=False):
 
 
 def select(
-    elaborator: Elaborator, symbol: Defined, steps: list[tree.Selector], span: Span, is_open: bool
+    selections: dict[tuple[Defined, str], Defined],
+    symbol: Defined,
+    steps: list[tree.Selector],
+    span: Span,
+    is_open: bool,
 ) -> tuple[Defined, list[tree.Argument]]:
     """Return a definition for the part of `symbol` that `steps` select, and the arguments for its bound variables.
 
-    With `is_open` the steps give no arguments, and the caller supplies them later.
+    With `is_open` the steps give no arguments, and the caller supplies them later. `selections` caches the results.
     """
     if symbol.unit is None or symbol.local_frame is not None:
         raise UnsupportedError(f"a part of `{symbol.name}` cannot be selected here", span)
@@ -57,7 +58,7 @@ def select(
     for step in steps:
         _step(path, step)
     name = "!".join([symbol.name, *(step.name for step in steps)])
-    cached = elaborator.selections.get((symbol, name))
+    cached = selections.get((symbol, name))
     if cached is None:
         if not isinstance(path.node, tree.Node):
             raise UnsupportedError(f"the selection `{name}` is not an expression", span)
@@ -76,7 +77,7 @@ def select(
             is_local=True,
             original=None,
         )
-        elaborator.selections[(symbol, name)] = cached
+        selections[(symbol, name)] = cached
     return cached, path.args
 
 

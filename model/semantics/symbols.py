@@ -249,6 +249,11 @@ def is_declaration(symbol: Symbol) -> bool:
     return isinstance(symbol, ir.Variable | ir.Constant | Substituted)
 
 
+def is_statement(symbol: Symbol) -> bool:
+    """Return True for a named ASSUME or THEOREM."""
+    return isinstance(symbol, Defined) and isinstance(symbol.unit, tree.Theorem | tree.Assumption)
+
+
 def module_of(symbol: Symbol) -> str | None:
     """Return the name of the module that defines a symbol, or None if it is not a definition or module operator."""
     return symbol.module if isinstance(symbol, Defined | Operator) else None

@@ -2,18 +2,17 @@
 
 from __future__ import annotations
 
-from typing import TYPE_CHECKING
-
 from ..diagnostics import SemanticError
 from ..source import Span
-from ..structs import Struct, field
 from ..syntax import tree
 from . import ir
 from .declarations import placeholders
-from .expressions import Resolver, clash
-from .instances import instance
+from .instances import built_in_instance, imported_instance, instance_universe
+from .levels import Levels
 from .operators import STANDARD_VARIABLES, exported_rows
 from .references import count
+from .resolver import Elaboration, Resolver, clash
+from .sites import Site
 from .symbols import (
     LANGUAGE_SCOPE,
     Defined,
@@ -26,68 +25,15 @@ from .symbols import (
     Universe,
     arity_of,
     is_declaration,
+    is_statement,
     module_of,
 )
-
-if TYPE_CHECKING:
-    from .elaborate import Elaborator
-
-
-class Site(Struct, frozen=False):
-    """The module or LET whose units are being processed. A LET has the enclosing definition's `resolver`."""
-
-    elaborator: Elaborator
-    universe: Universe
-    scope: Scope
-    module: str
-    modules: dict[str, InnerModule]
-    names: ModuleNames | None = None
-    resolver: Resolver | None = None
-    undefined: dict[str, Defined] = field(default_factory=dict)
-    """The operators that are declared RECURSIVE but not yet defined."""
-
-    @property
-    def is_checked(self) -> bool:
-        """True if name clashes are reported and definitions are resolved immediately."""
-        return self.universe.is_checked if self.resolver is None else self.resolver.is_checked
-
-    def add(self, name: str, symbol: Symbol, span: Span, is_local: bool) -> None:
-        """Bind a name. If it is already bound to a symbol of the same kind and arity, keep the first binding."""
-        previous = self.scope.taken(name)
-        if previous is not None and previous is not symbol:
-            if self.is_checked:
-                self._repeated(name, previous, symbol, span)
-            if name in self.scope.names:
-                return
-        self.scope.define(name, symbol)
-        if self.names is not None and not is_local:
-            self.names.exported[name] = symbol
-
-    def _repeated(self, name: str, previous: Symbol, symbol: Symbol, span: Span) -> None:
-        """Report a second binding of a name as SANY does (tla2sany/semantic/SymbolTable.java, addSymbol).
-
-        A different kind or arity is an error. Otherwise it is a warning, unless both come from the same definition.
-        """
-        if _kind(previous) != _kind(symbol) or arity_of(previous) != arity_of(symbol) or isinstance(symbol, ir.Local):
-            raise clash(name, previous, span)
-        if isinstance(previous, Defined) and isinstance(symbol, Defined) and previous.unit is symbol.unit:
-            return
-        self.elaborator.warnings.append(f"{span}: `{name}` is declared or defined more than once; the first is used")
-
-
-def _kind(symbol: Symbol) -> str:
-    if is_declaration(symbol):
-        return "variable" if isinstance(symbol, ir.Variable) else "constant"
-    if isinstance(symbol, InstanceName):
-        return "instance"
-    return "statement" if _is_statement(symbol) else "definition"
-
 
 # --- modules ---------------------------------------------------------------------------------------------------------
 
 
 def elaborate_module(
-    e: Elaborator, node: tree.Module, universe: Universe, around: Scope, modules: dict[str, InnerModule]
+    e: Elaboration, node: tree.Module, universe: Universe, around: Scope, modules: dict[str, InnerModule]
 ) -> ModuleNames:
     """Process all units of a module. An inner module sees the scope `around` and the inner `modules` before it."""
     names = ModuleNames(node.name.name, Scope(around))
@@ -113,10 +59,66 @@ def outermost() -> tuple[Scope, dict[str, InnerModule]]:
     return LANGUAGE_SCOPE, {}
 
 
+def _resolve_module(e: Elaboration, name: str, universe: Universe) -> ModuleNames:
+    """Resolve a top-level module once per universe. A module without declarations uses the shared universe."""
+    if e.state.declarations.is_parameter_free(name):
+        universe = e.state.shared
+    found = universe.modules.get(name)
+    if found is None:
+        found = elaborate_module(e, e.state.modules[name], universe, *outermost())
+        universe.modules[name] = found
+    return found
+
+
+def _resolve_named(e: Elaboration, name: str, universe: Universe) -> ModuleNames:
+    """Resolve a top-level module for a named INSTANCE. It is never shared, because its names get a prefix."""
+    found = elaborate_module(e, e.state.modules[name], universe, *outermost())
+    universe.modules[name] = found
+    return found
+
+
+def _resolve_inner(e: Elaboration, inner: InnerModule, universe: Universe) -> ModuleNames:
+    """Resolve an inner module in `universe`."""
+    return elaborate_module(e, inner.module, universe, inner.scope, inner.visible)
+
+
+def _is_constant_module(e: Elaboration, module: str | InnerModule) -> bool:
+    """Return True if the module has no variables and only constant-level definitions.
+
+    The first call for a module also checks it on its own, without substitutions.
+    """
+    node = e.state.modules[module] if isinstance(module, str) else module.module
+    found = e.state.constant_modules.get(node)
+    if found is None:
+        if isinstance(module, str) and e.state.declarations.is_parameter_free(module):
+            names = _resolve_module(e, module, e.state.shared)
+        elif isinstance(module, str):
+            names = elaborate_module(e, node, Universe("", is_checked=True), *outermost())
+        else:
+            names = _resolve_inner(e, module, module.universe)
+        constant = [_is_constant(e.state.levels, symbol) for symbol in names.scope.names.values()]
+        found = all(constant)
+        e.state.constant_modules[node] = found
+    return found
+
+
+def _is_constant(levels: Levels, symbol: Symbol) -> bool:
+    if isinstance(symbol, Defined) and symbol.definition is not None:
+        levels.check(symbol.definition)
+        return symbol.definition.level == ir.Level.CONSTANT
+    return not isinstance(symbol, ir.Variable)
+
+
+def _is_constant_inner(e: Elaboration, inner: InnerModule) -> bool:
+    """Apply `_is_constant_module` to an inner module, in a universe of its own."""
+    universe = Universe("", inner.universe.captured, inner.universe.params, is_checked=True)
+    return _is_constant_module(e, InnerModule(inner.module, inner.scope, universe, inner.visible))
+
+
 def _extend(site: Site, extended: tree.Ident) -> None:
     e = site.elaborator
     assert site.names is not None
-    if e.declarations.is_built_in(extended.name) and extended.name not in site.modules:
+    if site.state.declarations.is_built_in(extended.name) and extended.name not in site.modules:
         for row in exported_rows(extended.name):
             _merge(site, row.name, row, extended.span)
         for variable in STANDARD_VARIABLES.get(extended.name, ()):
@@ -124,10 +126,10 @@ def _extend(site: Site, extended: tree.Ident) -> None:
         return
     inner = site.modules.get(extended.name)
     if inner is not None:
-        other = e.inner_module(inner, site.universe)
+        other = _resolve_inner(e, inner, site.universe)
     else:
-        e.require_module(extended)
-        other = e.module(extended.name, site.universe)
+        site.state.require_module(extended)
+        other = _resolve_module(e, extended.name, site.universe)
     for name, symbol in other.exported.items():
         is_redefinable = name in other.scope.redefinable or _is_reexport(site, extended.name, symbol)
         _merge(site, name, symbol, extended.span, is_redefinable=is_redefinable)
@@ -143,7 +145,7 @@ def _is_reexport(site: Site, module: str, symbol: Symbol) -> bool:
     Some versions of these modules export such names and others do not. To accept specifications written for either, the
     name is available but may be redefined.
     """
-    return module in site.elaborator.companions and module_of(symbol) not in (None, module)
+    return module in site.state.companions and module_of(symbol) not in (None, module)
 
 
 def _merge(site: Site, name: str, symbol: Symbol, span: Span, *, is_redefinable: bool = False) -> None:
@@ -162,27 +164,19 @@ def _merge(site: Site, name: str, symbol: Symbol, span: Span, *, is_redefinable:
     elif is_redefinable and not was_redefinable:
         return
     elif previous is not symbol and site.universe.is_checked:
-        if is_declaration(previous) != is_declaration(symbol) or _is_statement(previous) != _is_statement(symbol):
+        if is_declaration(previous) != is_declaration(symbol) or is_statement(previous) != is_statement(symbol):
             raise clash(name, previous, span)
         if not (isinstance(previous, Defined) and isinstance(symbol, Defined) and previous.unit is symbol.unit):
-            site.elaborator.warnings.append(
-                f"{span}: `{name}` comes from two of the modules extended; the first is used"
-            )
-
-
-def _is_statement(symbol: Symbol) -> bool:
-    return isinstance(symbol, Defined) and isinstance(symbol.unit, tree.Theorem | tree.Assumption)
+            site.state.warnings.append(f"{span}: `{name}` comes from two of the modules extended; the first is used")
 
 
 def _inner_module(site: Site, node: tree.Module) -> None:
     name = node.name.name
-    e = site.elaborator
     if site.is_checked and name in site.modules:
         raise SemanticError(f"module `{name}` is already defined", node.name.span)
     inner = InnerModule(node, site.scope, site.universe, dict(site.modules))
     if site.is_checked:
-        own = Universe("", captured=site.universe.captured, params=site.universe.params, is_checked=True)
-        e.is_constant_module(InnerModule(node, site.scope, own, inner.visible))
+        _is_constant_inner(site.elaborator, inner)  # checks the module even if nothing uses it
     site.modules[name] = inner
     if site.names is not None:
         site.names.modules[name] = inner
@@ -202,20 +196,20 @@ def _variables(site: Site, unit: tree.Variables) -> None:
 
 
 def _declare(site: Site, name: str, params: tuple[tree.Parameter, ...], span: Span, *, is_variable: bool) -> None:
-    e = site.elaborator
+    state = site.state
     universe = site.universe
     if universe.substitutions is not None and name in universe.substitutions:
         site.add(name, universe.substitutions[name], span, is_local=False)
         return
     symbol = universe.declared.get(name)
     if symbol is None or isinstance(symbol, ir.Variable) != is_variable or arity_of(symbol) != len(params):
-        symbol = ir.Variable(name, len(e.variables), span) if is_variable else ir.Constant(name, len(params), span)
+        symbol = ir.Variable(name, len(state.variables), span) if is_variable else ir.Constant(name, len(params), span)
     site.add(name, symbol, span, is_local=False)
-    if universe is e.root and name not in universe.declared:
+    if universe is state.root and name not in universe.declared:
         if isinstance(symbol, ir.Variable):
-            e.variables.append(symbol)
+            state.variables.append(symbol)
         else:
-            e.constants[name] = symbol
+            state.constants[name] = symbol
     universe.declared[name] = symbol
 
 
@@ -322,8 +316,8 @@ def _statement(site: Site, unit: tree.Assumption | tree.Theorem) -> None:
         r = Resolver(site.elaborator, site.universe, site.universe.captured, True, site.module, site.modules)
         kind = ScopeKind.OTHER if unit.name is None else ScopeKind.DEFINITION
         expr = r.expr(unit.body, Scope(site.scope, kind=kind))
-        site.elaborator.check_levels()
-        level = site.elaborator.levels.level_of(expr)
+        site.state.check_levels()
+        level = site.state.levels.level_of(expr)
         if is_assumption and level > ir.Level.CONSTANT:
             raise SemanticError(
                 "an assumption must be a constant formula",
@@ -343,8 +337,24 @@ def _statement(site: Site, unit: tree.Assumption | tree.Theorem) -> None:
 # --- INSTANCE and LET ------------------------------------------------------------------------------------------------
 
 
+def _resolve_instance(site: Site, unit: tree.Instance) -> InstanceName:
+    """Resolve the module of an INSTANCE statement with its substitutions, and return the imported definitions."""
+    e = site.elaborator
+    inner = site.modules.get(unit.module.name)
+    if inner is not None:
+        universe = instance_universe(site, unit, inner, _is_constant_inner(e, inner))
+        return imported_instance(site.state, unit, universe, _resolve_inner(e, inner, universe))
+    name = unit.module.name
+    if site.state.declarations.is_built_in(name):
+        return built_in_instance(site, unit)
+    site.state.require_module(unit.module)
+    universe = instance_universe(site, unit, name, _is_constant_module(e, name))
+    names = _resolve_module(e, name, universe) if unit.name is None else _resolve_named(e, name, universe)
+    return imported_instance(site.state, unit, universe, names)
+
+
 def _instance(site: Site, unit: tree.Instance) -> None:
-    found = instance(site.elaborator, site, unit)
+    found = _resolve_instance(site, unit)
     if unit.name is None:
         for name, symbol in found.exported.items():
             # SANY imports the definitions `I!Op` of a named instance, but does not reserve the name `I`.
@@ -360,9 +370,9 @@ def _instance(site: Site, unit: tree.Instance) -> None:
     site.add(unit.name.name, found, unit.name.span, unit.is_local)
 
 
-def process_let(e: Elaborator, r: Resolver, units: tuple[tree.Unit, ...], scope: Scope) -> None:
+def process_let(r: Resolver, units: tuple[tree.Unit, ...], scope: Scope) -> None:
     """Process the units of a LET, and add their names to `scope`."""
-    site = Site(e, r.universe, scope, r.module, r.inner_modules, resolver=r)
+    site = Site(r.elaborator, r.universe, scope, r.module, r.inner_modules, resolver=r)
     for unit in units:
         _UNITS[type(unit)](site, unit)
     _check_recursive(site)

@@ -13,6 +13,7 @@ from typing import Any, Final, Protocol, TypeVar
 
 from ..semantics import ir
 from ..semantics.operators import Operator
+from ..semantics.resolved import ResolvedModule
 from ..source import Span
 from ..structs import Struct, field
 from ..values.core import Domain, Value
@@ -67,7 +68,7 @@ class Model(Protocol):
     """The parts of a `Problem` that the interpreter reads."""
 
     @property
-    def module(self) -> ir.ResolvedModule: ...
+    def module(self) -> ResolvedModule: ...
     @property
     def constants(self) -> Mapping[ir.Constant, object]: ...
 

@@ -9,7 +9,7 @@ from dataclasses import replace
 from typing import Any
 
 from ....model.diagnostics import TraceError, did_you_mean
-from ....model.semantics import ir
+from ....model.semantics.resolved import ResolvedModule
 from ..mapping import NODE, OPEN, Mapping, Rule
 from ..trace import Event, Trace
 from .formats import field_at
@@ -17,7 +17,7 @@ from .formats import field_at
 PLAIN_KEY = re.compile(r"\w+")
 
 
-def mapped(trace: Trace, mapping: Mapping, module: ir.ResolvedModule) -> Trace:
+def mapped(trace: Trace, mapping: Mapping, module: ResolvedModule) -> Trace:
     """Return the trace with arguments and observations filled in. Raises TraceError if an observed field is missing."""
     rules = {name: rule for name, rule in mapping.events.items() if rule.observe or rule.before or mapping.log}
     if trace.is_mapped or not rules:
@@ -27,7 +27,7 @@ def mapped(trace: Trace, mapping: Mapping, module: ir.ResolvedModule) -> Trace:
     return replace(trace, events=events, is_mapped=True)
 
 
-def _arguments(rule: Rule, module: ir.ResolvedModule) -> list[str]:
+def _arguments(rule: Rule, module: ResolvedModule) -> list[str]:
     """Return the names of the fields that supply arguments to the rule's actions."""
     names: dict[str, None] = {}
     for member in (member for alternative in rule.alternatives for member in alternative):

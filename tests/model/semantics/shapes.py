@@ -7,6 +7,7 @@ from typing import Any
 from comitia.model.semantics import ir
 from comitia.model.semantics.operators import Operator
 from comitia.model.semantics.resolve import resolve
+from comitia.model.semantics.resolved import ResolvedModule
 from comitia.model.source import Source
 from comitia.model.structs import values_of
 from comitia.model.syntax import tree
@@ -18,7 +19,7 @@ def parsed(name: str, body: str) -> tree.Module:
     return parse_module(Source(f"{name}.tla", f"---- MODULE {name} ----\n{body}\n===="))
 
 
-def resolved(body: str, **others: str) -> ir.ResolvedModule:
+def resolved(body: str, **others: str) -> ResolvedModule:
     """Resolve a module named Root with this body. `others` gives the bodies of further modules by name."""
     modules = {name: parsed(name, text) for name, text in {"Root": body, **others}.items()}
     return resolve(modules["Root"], modules)

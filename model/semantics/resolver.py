@@ -1,0 +1,157 @@
+"""The context in which the expressions of one definition are resolved.
+
+A `Resolver` holds the definition's universe and its frame, the extra leading parameters that come from enclosing
+instances. `symbols` explains both terms.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Callable, Iterable
+from typing import Any, Protocol
+
+from ..diagnostics import SemanticError, UnsupportedError
+from ..source import Span
+from ..syntax import tree
+from . import ir
+from .state import State
+from .symbols import (
+    LANGUAGE_SCOPE,
+    Defined,
+    Frame,
+    InnerModule,
+    Scope,
+    ScopeKind,
+    Substituted,
+    Symbol,
+    Universe,
+    describe,
+    describe_one,
+    span_of,
+)
+
+Rule = Callable[["Resolver", Any, Scope], ir.Expr]
+"""Translates one class of syntax nodes to IR."""
+
+MAX_DEPTH = 1_000
+"""The deepest nesting of expressions allowed in a definition. Later passes recurse over them."""
+
+
+def too_deep(span: Span) -> UnsupportedError:
+    """Build the error for an expression that is nested more than MAX_DEPTH deep."""
+    hint = "move parts of it into separate definitions"
+    return UnsupportedError(f"expressions are nested more than {MAX_DEPTH:,} deep", span, hint=hint)
+
+
+class Elaboration(Protocol):
+    """The recursive steps of name resolution, which `elaborate.Elaborator` implements.
+
+    An expression may contain a LET or use a definition that is not yet resolved, and both contain expressions in turn.
+    """
+
+    state: State
+    rules: dict[type[tree.Node], Rule]
+
+    def definition(self, symbol: Defined, is_checked: bool = False) -> ir.Definition: ...
+    def substituted_definition(self, symbol: Substituted) -> ir.Definition: ...
+    def define_local(self, r: Resolver, symbol: Defined) -> None: ...
+    def let_units(self, r: Resolver, units: tuple[tree.Unit, ...], scope: Scope) -> None: ...
+
+
+class Resolver:
+    """Resolves the expressions of one definition."""
+
+    __slots__ = (
+        "depth",
+        "elaborator",
+        "frame",
+        "inner_modules",
+        "is_checked",
+        "let_definitions",
+        "module",
+        "state",
+        "universe",
+    )
+
+    def __init__(
+        self,
+        elaborator: Elaboration,
+        universe: Universe,
+        frame: Frame,
+        is_checked: bool,
+        module: str,
+        inner_modules: dict[str, InnerModule],
+    ) -> None:
+        self.elaborator = elaborator
+        self.state = elaborator.state
+        self.universe = universe
+        self.frame = frame
+        self.is_checked = is_checked
+        self.let_definitions = universe.let_definitions
+        self.module = module
+        self.inner_modules = inner_modules
+        self.depth = 0
+        """The nesting depth of the expression that is being resolved."""
+
+    def expr(self, node: tree.Expr, scope: Scope) -> ir.Expr:
+        """Resolve an expression in `scope`."""
+        return self.exprs((node,), scope)[0]
+
+    def exprs(self, nodes: Iterable[tree.Expr], scope: Scope) -> tuple[ir.Expr, ...]:
+        """Resolve sibling expressions in `scope`."""
+        self.depth += 1
+        if self.depth > MAX_DEPTH:
+            raise too_deep(next(iter(nodes)).span)
+        rules = self.elaborator.rules
+        found = tuple([rules[type(node)](self, node, scope) for node in nodes])
+        self.depth -= 1
+        return found
+
+    def declare(self, scope: Scope, name: str, symbol: Symbol, span: Span) -> None:
+        """Bind a parameter or bound variable in `scope`. It must not shadow another name."""
+        if self.is_checked:
+            previous = scope.taken(name)
+            if previous is not None:
+                raise clash(name, previous, span)
+        scope.names[name] = symbol
+
+    def parameters(self, params: Iterable[tree.Parameter | tree.Ident], scope: Scope) -> tuple[ir.Local, ...]:
+        """Create a local for each formal parameter, and declare it in `scope`."""
+        out: list[ir.Local] = []
+        for param in params:
+            local = ir.Local(param.name, param.arity if isinstance(param, tree.Parameter) else 0, param.span)
+            self.declare(scope, param.name, local, param.span)
+            out.append(local)
+        return tuple(out)
+
+    def bounds(self, bounds: Iterable[tree.Bound], scope: Scope) -> tuple[tuple[ir.Bound, ...], Scope]:
+        r"""Resolve bounds such as `x \in S`, and return them with a new scope for their variables.
+
+        The sets are resolved in the outer scope, so they cannot refer to these variables.
+        """
+        inner = Scope(scope, kind=ScopeKind.BOUND)
+        out: list[ir.Bound] = []
+        for bound in bounds:
+            assert bound.set is not None
+            values = self.expr(bound.set, scope)
+            out.append(ir.Bound(bound.span, self.parameters(bound.names, inner), values, bound.is_tuple))
+        return tuple(out), inner
+
+
+def substitution_resolver(elaborator: Elaboration, symbol: Substituted, frame: Frame) -> Resolver:
+    """Return a resolver for the value substituted for `symbol`. It skips the checks that the INSTANCE has made."""
+    return Resolver(elaborator, symbol.site, frame, False, symbol.module, {})
+
+
+def clash(name: str, previous: Symbol, span: Span) -> SemanticError:
+    """Build the error for a name that is defined twice."""
+    if LANGUAGE_SCOPE.names.get(name) is previous:
+        return SemanticError(f"`{name}` is a built-in operator and cannot be redefined", span)
+    kind = describe(previous)
+    where = span_of(previous)
+    return SemanticError(
+        f"`{name}` is already defined",
+        span,
+        expected="a name that is not yet defined",
+        got=f"the name of {describe_one(previous)}",
+        notes=[(f"the {kind} `{name}` is here", where)] if where else (),
+    )

@@ -1,0 +1,75 @@
+"""The module or LET whose units are being processed, and the rules for binding a name in it."""
+
+from __future__ import annotations
+
+from ..source import Span
+from ..structs import Struct, field
+from . import ir
+from .resolver import Elaboration, Resolver, clash
+from .state import State
+from .symbols import (
+    Defined,
+    InnerModule,
+    InstanceName,
+    ModuleNames,
+    Scope,
+    Symbol,
+    Universe,
+    arity_of,
+    is_declaration,
+    is_statement,
+)
+
+
+class Site(Struct, frozen=False):
+    """The module or LET whose units are being processed. A LET has the enclosing definition's `resolver`."""
+
+    elaborator: Elaboration
+    universe: Universe
+    scope: Scope
+    module: str
+    modules: dict[str, InnerModule]
+    names: ModuleNames | None = None
+    resolver: Resolver | None = None
+    undefined: dict[str, Defined] = field(default_factory=dict)
+    """The operators that are declared RECURSIVE but not yet defined."""
+
+    @property
+    def state(self) -> State:
+        return self.elaborator.state
+
+    @property
+    def is_checked(self) -> bool:
+        """True if name clashes are reported and definitions are resolved immediately."""
+        return self.universe.is_checked if self.resolver is None else self.resolver.is_checked
+
+    def add(self, name: str, symbol: Symbol, span: Span, is_local: bool) -> None:
+        """Bind a name. If it is already bound to a symbol of the same kind and arity, keep the first binding."""
+        previous = self.scope.taken(name)
+        if previous is not None and previous is not symbol:
+            if self.is_checked:
+                self._repeated(name, previous, symbol, span)
+            if name in self.scope.names:
+                return
+        self.scope.define(name, symbol)
+        if self.names is not None and not is_local:
+            self.names.exported[name] = symbol
+
+    def _repeated(self, name: str, previous: Symbol, symbol: Symbol, span: Span) -> None:
+        """Report a second binding of a name as SANY does (tla2sany/semantic/SymbolTable.java, addSymbol).
+
+        A different kind or arity is an error. Otherwise it is a warning, unless both come from the same definition.
+        """
+        if _kind(previous) != _kind(symbol) or arity_of(previous) != arity_of(symbol) or isinstance(symbol, ir.Local):
+            raise clash(name, previous, span)
+        if isinstance(previous, Defined) and isinstance(symbol, Defined) and previous.unit is symbol.unit:
+            return
+        self.state.warnings.append(f"{span}: `{name}` is declared or defined more than once; the first is used")
+
+
+def _kind(symbol: Symbol) -> str:
+    if is_declaration(symbol):
+        return "variable" if isinstance(symbol, ir.Variable) else "constant"
+    if isinstance(symbol, InstanceName):
+        return "instance"
+    return "statement" if is_statement(symbol) else "definition"

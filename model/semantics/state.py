@@ -1,0 +1,99 @@
+"""The tables and results that all steps of name resolution share."""
+
+from __future__ import annotations
+
+from collections.abc import Callable, Collection, Mapping
+
+from ..diagnostics import SemanticError
+from ..source import Span
+from ..syntax import tree
+from . import ir
+from .declarations import Declarations
+from .levels import Levels
+from .symbols import Defined, Scope, Universe
+
+
+class State:
+    """Holds the state of resolving one specification.
+
+    `modules` has the syntax tree of every module that was read from a file. `home_of` returns a module that defines a
+    given name, for the hint to add it to EXTENDS.
+    """
+
+    def __init__(
+        self,
+        modules: Mapping[str, tree.Module],
+        home_of: Callable[[str], str | None] = lambda name: None,
+        companions: Collection[str] = (),
+    ) -> None:
+        self.modules = modules
+        self.home_of = home_of
+        self.companions = companions
+        """The names of the modules that are bundled with Comitia."""
+        self.declarations = Declarations(modules)
+        self.levels = Levels()
+        self.stand_ins: Mapping[tuple[str, str], ir.Definition] = {}
+        """See `ResolvedModule.stand_ins`."""
+        self.instanced_in_let: dict[tuple[str, str], tuple[tree.Parameter, ...]] = {}
+        """The parameters of the definitions that an INSTANCE in a LET uses, by module and name."""
+        self.substituted_in_let: set[Span | None] = set()
+        """The declarations for which an INSTANCE in a LET substitutes something else."""
+        self.root = Universe("", is_checked=True)
+        self.shared = Universe("", is_checked=True)
+        self.variables: list[ir.Variable] = []
+        self.constants: dict[str, ir.Constant] = {}
+        self.instances: list[Universe] = []
+        """The universes of all INSTANCE statements outside a LET."""
+        self.warnings: list[str] = []
+        self.recursive_functions: dict[ir.Local, bool] = {}
+        """The function definitions in progress. The value is True once a body has referred to its own function."""
+        self.labels: dict[Scope, set[str]] = {}
+        """The labels seen so far directly within each definition or label, to detect duplicates."""
+        self.selections: dict[tuple[Defined, str], Defined] = {}
+        """The definitions made for subexpression names such as `Op!1`, by the symbol of `Op` and the full name."""
+        self.pending: list[ir.Definition] = []
+        """The resolved definitions whose levels have not been checked yet."""
+        self.constant_modules: dict[tree.Module, bool] = {}
+        """For each module that has been checked on its own, True if it is a constant module."""
+
+    def check_levels(self) -> None:
+        """Check the levels of all definitions resolved since the last call."""
+        pending, self.pending = self.pending, []
+        for definition in pending:
+            self.levels.check(definition)
+
+    def later_definition(self, name: str, span: Span) -> str | None:
+        """Return a hint if `name` is used in its own definition, or is defined later in the same file."""
+        for module in self.modules.values():
+            if module.span.source is not span.source:
+                continue
+            for unit in module.units:
+                if not isinstance(unit, tree.OperatorDefinition | tree.FunctionDefinition) or unit.name.name != name:
+                    continue
+                if unit.span.line <= span.line <= unit.span.end_line:
+                    underscores = ", ".join("_" for _ in getattr(unit, "params", ()))
+                    declaration = f"RECURSIVE {name}({underscores})" if underscores else f"RECURSIVE {name}"
+                    return f"declare a recursive operator before its definition: `{declaration}`"
+                return f"`{name}` is defined later, in line {unit.span.line}: move it up, or declare it RECURSIVE"
+        return None
+
+    def hidden_definition(self, name: str) -> str | None:
+        """Return a hint if `name` is a LOCAL definition of a loaded module."""
+        name = name.rpartition("!")[2]
+        for module in self.modules.values():
+            for unit in module.units:
+                if isinstance(unit, tree.OperatorDefinition | tree.FunctionDefinition) and unit.name.name == name:
+                    return f"`{name}` is LOCAL to module {module.name.name}" if unit.is_local else None
+        return None
+
+    def require_module(self, ident: tree.Ident) -> None:
+        """Raise a SemanticError unless `ident` names a module that was read from a file.
+
+        The caller has ruled out the visible inner modules, so any other name is that of an inner module defined later.
+        """
+        if ident.name not in self.modules:
+            raise SemanticError(
+                f"the inner module `{ident.name}` is not defined before this",
+                ident.span,
+                expected="a module that ends before this point",
+            )
