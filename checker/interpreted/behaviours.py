@@ -17,8 +17,9 @@ from ...model.semantics import ir
 from ..analysis.conjuncts import entered, is_next, variables_of
 from ..liveness.branches import Branch
 from ..liveness.check import LivenessViolation
+from ..liveness.digraph import BoolArray, Numbers
 from ..liveness.formula import Atom
-from ..liveness.graph import BehaviourGraph, BoolArray, Numbers, Valuation
+from ..liveness.graph import BehaviourGraph, Valuation
 from ..liveness.lasso import Lasso, find_lasso
 from ..liveness.product import product
 from ..result import Counterexample

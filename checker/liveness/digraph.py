@@ -8,13 +8,15 @@ from __future__ import annotations
 from typing import TYPE_CHECKING
 
 import numpy as np
+from numpy.typing import NDArray
 
 from ...model.structs import Struct
 
 if TYPE_CHECKING:
     from scipy.sparse import csr_matrix
 
-    from .graph import BoolArray, Numbers
+Numbers = NDArray[np.int64]
+BoolArray = NDArray[np.bool_]
 
 
 class Digraph(Struct, frozen=False):

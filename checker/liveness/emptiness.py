@@ -9,7 +9,7 @@ from __future__ import annotations
 import numpy as np
 
 from ...model.structs import Struct
-from .graph import BoolArray, Numbers
+from .digraph import BoolArray, Numbers
 from .product import Product
 
 

@@ -5,14 +5,10 @@ from __future__ import annotations
 from typing import Protocol
 
 import numpy as np
-from numpy.typing import NDArray
 
 from ...model.structs import Struct, field
-from .digraph import Digraph
+from .digraph import BoolArray, Digraph, Numbers
 from .formula import And, Atom, Formula, Kind, Literal, Or, is_of_states
-
-Numbers = NDArray[np.int64]
-BoolArray = NDArray[np.bool_]
 
 
 class BehaviourGraph(Struct, frozen=False):

@@ -8,9 +8,9 @@ from itertools import pairwise
 import numpy as np
 
 from ...model.structs import Struct
-from .digraph import Digraph
+from .digraph import BoolArray, Digraph, Numbers
 from .emptiness import FairComponents, fair_components
-from .graph import BehaviourGraph, BoolArray, Numbers
+from .graph import BehaviourGraph
 from .product import Product, with_root
 
 

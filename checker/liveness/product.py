@@ -8,9 +8,9 @@ from ...model.diagnostics import UnsupportedError
 from ...model.structs import Struct
 from . import formula as f
 from .branches import Branch
-from .digraph import Digraph
+from .digraph import BoolArray, Digraph, Numbers
 from .formula import is_of_states
-from .graph import BehaviourGraph, BoolArray, Numbers, Valuation
+from .graph import BehaviourGraph, Valuation
 from .tableau import Tableau, tableau
 
 MAX_EDGES = 60_000_000

@@ -26,8 +26,8 @@ from ...interpreted.recording import Recording
 from ...interpreted.search import Search, all_found
 from ...liveness.branches import Branch
 from ...liveness.check import LivenessViolation, violations
+from ...liveness.digraph import BoolArray, Numbers
 from ...liveness.formula import Atom
-from ...liveness.graph import BoolArray, Numbers
 from ...liveness.lasso import Lasso
 from ...result import Counterexample
 from ..generate.temporal import key_of

@@ -12,8 +12,9 @@ from random import Random
 import numpy as np
 from comitia.checker.liveness import formula as f
 from comitia.checker.liveness.branches import Branch
+from comitia.checker.liveness.digraph import BoolArray, Numbers
 from comitia.checker.liveness.formula import Always, And, Atom, Eventually, Formula, Kind, Literal, Or
-from comitia.checker.liveness.graph import BehaviourGraph, BoolArray, Numbers
+from comitia.checker.liveness.graph import BehaviourGraph
 from comitia.model.semantics import ir
 from comitia.model.source import Source, Span
 
