@@ -152,18 +152,18 @@ class Scoped(Expr):
         return (self.body,)
 
 
-def _operand(value: Expr | int | str) -> Expr:
-    return value if isinstance(value, Expr) else Const(value)
+def _expressions(operands: Iterable[Expr | int]) -> list[Expr]:
+    return [operand if isinstance(operand, Expr) else Const(operand) for operand in operands]
 
 
 def prim(form: str, *operands: Expr | int, op: str = "") -> Prim:
     """Apply the primitive that is spelled `form`. An integer operand stands for its literal."""
-    return Prim(form, [_operand(operand) for operand in operands], op)
+    return Prim(form, _expressions(operands), op)
 
 
 def join(separator: str, operands: Iterable[Expr | int]) -> Prim:
     """Combine operands with an infix operator, or with the comma of a list."""
-    items = [_operand(operand) for operand in operands]
+    items = _expressions(operands)
     return Prim(separator.join(["{}"] * len(items)), items, separator.strip())
 
 
@@ -171,8 +171,8 @@ def call(function: Expr | str, *arguments: Expr | int) -> Prim:
     """Call a function. A string names a function of the runtime, and becomes the `op` of the result."""
     places = ", ".join(["{}"] * len(arguments))
     if isinstance(function, str):
-        return prim(f"{function}({places})", *arguments, op=function)
-    return prim(f"{{}}({places})", function, *arguments, op="call")
+        return Prim(f"{function}({places})", _expressions(arguments), function)
+    return Prim(f"{{}}({places})", _expressions((function, *arguments)), "call")
 
 
 def subexpressions(expression: Expr) -> Iterator[Expr]:

@@ -13,7 +13,7 @@ from collections import Counter
 from collections.abc import Callable, Iterator, Mapping, Sequence
 from contextlib import contextmanager
 from types import CodeType, TracebackType
-from typing import Any
+from typing import Any, NamedTuple
 
 from ...model.diagnostics import SpecError, UnsupportedError
 from ...model.problem import Problem
@@ -60,6 +60,14 @@ Found = Callable[[tuple[State, int]], None]
 """Receives each state that is produced, with the index of the label of its action."""
 FoundStep = Callable[[tuple[State, int, tuple[Value, ...]]], None]
 """Like `Found`, but also receives the arguments of the action."""
+
+
+class _Frame(NamedTuple):
+    """A generated function in a traceback, and the place in the specification of its current line."""
+
+    code: CodeType
+    span: Span
+    calls: Sequence[ir.Call]
 
 
 class Program(Namespace):
@@ -214,7 +222,7 @@ class Program(Namespace):
         file = f"{GENERATED_FILE} {printed(name)} {id(self):x}>"
         lines = lines_of(emitter.writer.statements)
         text = source_of(lines)
-        self._files[file] = [line.place for line in lines]
+        self._files[file] = [place for _, _, place in lines]
         linecache.cache[file] = (len(text), None, text.splitlines(keepends=True), file)
         with warnings.catch_warnings():
             # Python warns about some errors in a spec, such as applying a string. They are reported when reached.
@@ -232,7 +240,7 @@ class Program(Namespace):
             return AssertionError(f"malformed code: {error}")
         places = self._files[file]
         line = error.lineno if isinstance(error, SyntaxError) and error.lineno else len(places)
-        span = next((place.span for place in reversed(places[:line]) if place.span is not None), None)
+        span = next((span for span, _ in reversed(places[:line]) if span is not None), None)
         return UnsupportedError("this is nested too deeply", span, hint="give parts of it definitions of their own")
 
     def compile_value(
@@ -326,7 +334,7 @@ class Program(Namespace):
     def locate(self, traceback: TracebackType | None) -> Span | None:
         """Return the span in the specification of the innermost generated line of a traceback."""
         lines = list(self._located(traceback))
-        return lines[-1][1].span if lines else None
+        return lines[-1].span if lines else None
 
     def calls(self, traceback: TracebackType | None) -> list[Span]:
         """Return the calls in the specification that led to the innermost generated line, innermost first.
@@ -336,29 +344,29 @@ class Program(Namespace):
         lines = list(self._located(traceback))
         if not lines:
             return []
-        evaluated = self._files[lines[0][0].co_filename][0].span
+        evaluated = self._files[lines[0].code.co_filename][0][0]
         found: list[Span | None] = []
-        for index, (code, place) in enumerate(lines):
+        for index, (code, _, calls) in enumerate(lines):
             if index and code.co_name.startswith((FUNCTION, LOCAL_FUNCTION)):
-                found.append(lines[index - 1][1].span)
-            found += [call.span for call in place.calls]
+                found.append(lines[index - 1].span)
+            found += [call.span for call in calls]
         return [span for span in reversed(list(dict.fromkeys(found))) if span is not None and span is not evaluated]
 
     def locate_recursion(self, traceback: TracebackType | None) -> Span | None:
         """Return the span of the outermost call in a traceback whose generated function is entered again."""
         lines = list(self._located(traceback))
-        entered = Counter(code for code, _ in lines)
-        return next((place.span for code, place in lines if entered[code] > 1), self.locate(traceback))
+        entered = Counter(line.code for line in lines)
+        return next((line.span for line in lines if entered[line.code] > 1), self.locate(traceback))
 
-    def _located(self, traceback: TracebackType | None) -> Iterator[tuple[CodeType, Place]]:
+    def _located(self, traceback: TracebackType | None) -> Iterator[_Frame]:
         """Yield the generated frames of a traceback that have a span in the specification, outermost first."""
         while traceback is not None:
             code = traceback.tb_frame.f_code
             places = self._files.get(code.co_filename)
             if places is not None and 0 < traceback.tb_lineno <= len(places):
-                place = places[traceback.tb_lineno - 1]
-                if place.span is not None:
-                    yield code, place
+                span, calls = places[traceback.tb_lineno - 1]
+                if span is not None:
+                    yield _Frame(code, span, calls)
             traceback = traceback.tb_next
 
     def show_state(self, state: State) -> str:

@@ -36,7 +36,7 @@ class Emitter(BaseEmitter[Py]):
 
     TRUE, FALSE = TRUE, FALSE
     AND, OR, NOT = " and ", " or ", "not ({})"
-    program: Namespace
+    program: Namespace  # pyright: ignore[reportIncompatibleVariableOverride]
     writer: Writer
 
     def __init__(self, program: Namespace, current_state: State, next_state: State) -> None:

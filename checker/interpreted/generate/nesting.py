@@ -20,7 +20,7 @@ PLACE = "BLOCK"
 def compiled(lines: Sequence[Line], text: str, file: str) -> CodeType:
     """Compile `lines`, whose source is `text`. Raise the same errors as `compile`."""
     """The code of what has been written, whose `text` is known. Raises what `compile` raises."""
-    if max(line.indent for line in lines) <= MAX_LEVELS:
+    if max(indent for indent, _, _ in lines) <= MAX_LEVELS:
         return compile(text, file, "exec")
     module = ast.Module([], [])
     waiting: list[tuple[list[ast.stmt], int, int]] = [(module.body, 0, len(lines))]
@@ -34,15 +34,16 @@ def compiled(lines: Sequence[Line], text: str, file: str) -> CodeType:
 
 def _parsed(lines: Sequence[Line], start: int, end: int, file: str) -> tuple[ast.Module, dict[int, int]]:
     """Parse a range of lines without the blocks that are too deep. Also return the end of each such block by start."""
-    first = lines[start].indent
+    first = lines[start][0]
     texts: list[str] = [""] * start  # keeps the line numbers right
     deeper: dict[int, int] = {}
     opened = None
     for number in range(start, end):
-        level = lines[number].indent - first
+        indent, text, _ = lines[number]
+        level = indent - first
         if level <= MAX_LEVELS:
             opened = None
-            texts.append(INDENT * level + lines[number].text)
+            texts.append(INDENT * level + text)
         elif opened is None:
             opened = number
             texts.append(INDENT * level + PLACE)

@@ -248,7 +248,8 @@ def _lazy_function(emitter: Emitter, node: ir.FunctionConstructor, factors: Sequ
 def record(emitter: Emitter, node: ir.Record, context: Context) -> Py:
     fields = {name: emitter.value(item, context).code for name, item in node.fields}
     domain = domain_of(frozenset(fields))
-    return Py(prim("({}, {})", emitter.program.name_of(domain), join(", ", map(fields.get, domain.keys_in_order))))
+    items = [fields[name] for name in domain.keys_in_order]
+    return Py(prim("({}, {})", emitter.program.name_of(domain), join(", ", items)))
 
 
 @emits_value(ir.RecordSet)

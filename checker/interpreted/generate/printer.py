@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 from collections.abc import Sequence
-from typing import NamedTuple
 
 from ....model.semantics import ir
 from ....model.source import Span
@@ -14,17 +13,10 @@ MAX_BRACKETS = 60
 """An expression with more opening brackets than this gets its own statement, because each use would add more."""
 
 
-class Place(NamedTuple):
-    """The span in the specification that a statement comes from, and the inlined calls that enclose it."""
-
-    span: Span | None
-    calls: Sequence[ir.Call] = ()
-
-
-class Line(NamedTuple):
-    indent: int
-    text: str
-    place: Place
+Place = tuple[Span | None, Sequence[ir.Call]]
+"""The span in the specification that a statement comes from, and the inlined calls that enclose it."""
+Line = tuple[int, str, Place]
+"""The level of indentation, the text and the place. Plain tuples are much faster to create than named ones."""
 
 
 class When(Statement):
@@ -59,13 +51,13 @@ def lines_of(statements: Sequence[Statement]) -> list[Line]:
         indent = len(stack) - 1
         for statement in stack[-1]:
             if isinstance(statement, Block):
-                lines.append(Line(indent, _header(statement), statement.place))
+                lines.append((indent, _header(statement), statement.place))
                 if statement.statements:
                     stack.append(iter(statement.statements))
                     break
-                lines.append(Line(indent + 1, "pass", statement.place))
+                lines.append((indent + 1, "pass", statement.place))
             elif text := _line(statement):
-                lines.append(Line(indent, text, statement.place))
+                lines.append((indent, text, statement.place))
         else:
             stack.pop()
     return lines

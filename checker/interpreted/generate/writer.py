@@ -9,7 +9,7 @@ from ....model.semantics import ir
 from ....model.source import Span
 from ...codegen.tree import Block, Do, Expr, Func, Loop, Name, Statement, call, prim
 from ...codegen.writer import BaseWriter
-from .printer import Place, When
+from .printer import When
 
 BREAK = prim("break")
 CONTINUE = prim("continue")
@@ -24,7 +24,7 @@ class Writer(BaseWriter):
         self.calls: Sequence[ir.Call] = ()
 
     def add(self, statement: Statement) -> None:
-        statement.place = Place(self.span, self.calls)
+        statement.place = self.span, self.calls
         self.statements.append(statement)
 
     def when(self, condition: Expr, statement: Statement) -> None:
