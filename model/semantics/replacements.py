@@ -53,6 +53,8 @@ def in_module(elaborator: Elaborator) -> Callable[[str, str], list[ir.Definition
 
     def found(home: str, name: str) -> list[ir.Definition]:
         universes = (elaborator.state.root, elaborator.state.shared, *elaborator.state.instances)
+        if not any(home in one.modules for one in universes):  # only an INSTANCE in a LET uses the module
+            universes = tuple(elaborator.state.standalone)
         symbols = [one.modules[home].scope.names.get(name) for one in universes if home in one.modules]
         definitions = [elaborator.definition(symbol) for symbol in symbols if isinstance(symbol, Defined)]
         elaborator.state.check_levels()

@@ -44,6 +44,8 @@ class State:
         self.constants: dict[str, ir.Constant] = {}
         self.instances: list[Universe] = []
         """The universes of all INSTANCE statements outside a LET."""
+        self.standalone: list[Universe] = []
+        """The universes in which instanced modules were checked on their own, without substitutions."""
         self.warnings: list[str] = []
         self.recursive_functions: dict[ir.Local, bool] = {}
         """The function definitions in progress. The value is True once a body has referred to its own function."""

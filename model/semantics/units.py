@@ -93,7 +93,9 @@ def _is_constant_module(e: Elaboration, module: str | InnerModule) -> bool:
         if isinstance(module, str) and e.state.declarations.is_parameter_free(module):
             names = _resolve_module(e, module, e.state.shared)
         elif isinstance(module, str):
-            names = elaborate_module(e, node, Universe("", is_checked=True), *outermost())
+            universe = Universe("", is_checked=True)
+            e.state.standalone.append(universe)
+            names = _resolve_module(e, module, universe)
         else:
             names = _resolve_inner(e, module, module.universe)
         constant = [_is_constant(e.state.levels, symbol) for symbol in names.scope.names.values()]

@@ -285,6 +285,12 @@ REPLACEMENTS = {
         "invariant",
         "Most == 2\nLow == u <= Most",
     ),
+    "an unused definition of an instance in a LET": Corner(
+        COUNT + "One == 1\nInv == LET I == INSTANCE Inner WITH u <- x, v <- y IN I!Low",
+        INVARIANT + " CONSTANT Most <- [Inner]One Least = [Inner]1",
+        "pass 13 9 5",
+        "Most == 2\nLeast == 0\nLow == u <= 2",
+    ),
     "a definition that an instance in a LET brings": Corner(
         COUNT + "One == 1\nInv == LET I == INSTANCE Inner WITH u <- x, v <- y IN x <= I!Most",
         INVARIANT + " CONSTANT Most <- [Inner]One",
