@@ -19,6 +19,8 @@ from queue import SimpleQueue
 from threading import Event, Lock
 from typing import Any
 
+from comitia.checker.codegen.optimisations import Optimisations
+
 from .generator.specs import FOCUSES, Spec, generate
 from .runner.bench import RUNS, UNCOMPILED, Bench, Setup
 from .runner.comparison import TLC, Difference, differences, with_workarounds
@@ -78,6 +80,8 @@ class Campaign:
     def _checked(self, seed: int, bench: Bench) -> Record:
         spec = generate(seed, self.options.focus)
         bench.seconds.clear()
+        if self.options.disable_each:
+            bench.disabled = Optimisations._fields[seed % len(Optimisations._fields)]
         # Decoding of values from C++ is reached only by running a program, so compile the specs that use TLCSet.
         is_compiled = self.options.coverage and "TLCSet" in "".join(spec.files.values())
         outcomes = bench.run(spec, [*self.options.runs, *["compiled"] * is_compiled])
@@ -105,7 +109,7 @@ class Campaign:
 
     def _report(self, seed: int, spec: Spec, found: Difference, outcomes: dict[str, Outcome], bench: Bench) -> None:
         name, folder = f"{found.run}: {found.kind}", self.options.out / str(seed)
-        print(f"seed {seed}: {name}", flush=True)
+        print(f"seed {seed}: {name}" + (f" (without {bench.disabled})" if bench.disabled else ""), flush=True)
         _write(spec, outcomes, name, folder)
         if sum(record["difference"] == name for record in self.records) < self.options.shrink:
             runs, cause = {found.run, found.reference}, _cause(outcomes, found)
@@ -192,6 +196,7 @@ def parsed(arguments: list[str]) -> argparse.Namespace:
     add("--scratch", type=Path, help="a folder that keeps the compiled runtime; by default a temporary one")
     add("--shrink", type=int, default=3, help="shrink this many differences of each kind")
     add("--trials", type=int, default=250, help="the most candidates that shrinking tries")
+    add("--disable-each", action="store_true", help="switch off one optimisation for each seed, in turn")
     add("--no-confirm", action="store_true", help="do not confirm differences in a new JVM")
     add("--coverage", action="store_true", help="measure branch coverage, without TLC and compiling few specs")
     return parser.parse_args(arguments)

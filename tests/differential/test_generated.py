@@ -14,6 +14,7 @@ from dataclasses import asdict, replace
 from pathlib import Path
 
 import pytest
+from comitia.checker.codegen.optimisations import Optimisations
 from comitia.model.diagnostics import InputError
 
 from . import campaign
@@ -63,6 +64,17 @@ def test_a_sample_has_the_results_of_tlc(bench: Bench, regenerate: bool, request
         is_compiled = seed % COMPILED_ONE_IN == 0 or request.config.getoption("--all-cases")
         outcomes = {TLC: Outcome(**fields)} | bench.run(spec, RUNS[1:] if is_compiled else ["interpreted", "traces"])
         found += [f"seed {seed}, {one.run}: {one.kind}" for one in differences(spec, outcomes) if one.rule is None]
+    assert found == []
+
+
+def test_the_sample_has_the_same_results_with_each_optimisation_off(bench: Bench) -> None:
+    found: list[str] = []
+    for line in ANSWERS.read_text(encoding="utf-8").splitlines():
+        seed, _, fields = json.loads(line)
+        spec, (turn, index) = generate(seed), divmod(seed, len(Optimisations._fields))
+        bench.disabled = Optimisations._fields[index]
+        outcomes = {TLC: Outcome(**fields)} | bench.run(spec, ["interpreted", "translated" if turn else "compiled"])
+        found += [f"seed {seed} without {bench.disabled}: {one}" for one in differences(spec, outcomes) if not one.rule]
     assert found == []
 
 

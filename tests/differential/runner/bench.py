@@ -11,6 +11,7 @@ from collections.abc import Collection
 from dataclasses import asdict, dataclass
 from pathlib import Path
 
+from comitia.checker.codegen.optimisations import DISABLE_VARIABLE
 from comitia.checker.compiled.toolchain.build import FLAGS_VARIABLE
 from comitia.checker.compiled.toolchain.cache import PROGRAM
 from comitia.model.caching import CACHE_VARIABLE
@@ -49,12 +50,16 @@ class Bench:
         self._workers = {end: Comitia(list(setup.python), seed, environment) for end, seed in HASH_SEEDS.items()}
         self._tlc: Tlc | None = None
         self.seconds: Counter[str] = Counter()
+        self.disabled = ""
+        """The optimisation that is switched off in the next runs, if any."""
 
     def run(self, spec: Spec, runs: Collection[str], *, is_tlc_alone: bool = False) -> dict[str, Outcome]:
         """Run the spec in these ways. Only a spec whose focus is `trace` has its traces validated."""
         outcomes: dict[str, Outcome] = {}
         with tempfile.TemporaryDirectory(dir=self._setup.scratch) as name:
             folder = spec.write(Path(name)).parent
+            if self.disabled:
+                (folder / DISABLE_VARIABLE).write_text(self.disabled, encoding="utf-8")
             if TLC in runs:
                 start = time.monotonic()
                 outcomes[TLC] = self.tlc.check_alone(folder) if is_tlc_alone else self._cached_tlc(spec, folder)

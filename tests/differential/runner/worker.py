@@ -10,6 +10,7 @@ import functools
 import gc
 import hashlib
 import json
+import os
 import resource
 import signal
 import sys
@@ -21,6 +22,7 @@ from typing import Any
 from unittest import mock
 
 from comitia.checker.catalog import find_target
+from comitia.checker.codegen.optimisations import DISABLE_VARIABLE
 from comitia.checker.compiled.toolchain import build, translation
 from comitia.checker.conformance.trace import read_trace
 from comitia.checker.conformance.validation import Validator
@@ -187,7 +189,9 @@ def main() -> None:
     for line in sys.stdin:
         folder, runs = json.loads(line)
         signal.setitimer(signal.ITIMER_PROF, CPU_SECONDS)
-        answer(Path(folder), runs)
+        switch = Path(folder, DISABLE_VARIABLE)
+        with mock.patch.dict(os.environ, {DISABLE_VARIABLE: switch.read_text()} if switch.exists() else {}):
+            answer(Path(folder), runs)
         signal.setitimer(signal.ITIMER_PROF, 0)
         problem_in.cache_clear()
         print("\n@@EXIT 0", flush=True)
