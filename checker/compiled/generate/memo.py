@@ -141,6 +141,8 @@ class KeyBuilder:
         """The words of variables, and the values of bound names."""
         self.parts: dict[Expr, tuple[Expr, ...]] = {}
         """For each part of a variable, such as `x[i]`, the words that determine it. The variable comes first."""
+        self._added: set[tuple[Deferred, bool]] = set()
+        """The arguments and LET definitions whose words are in the key already, with or without a prime."""
 
     def words(self) -> list[Expr]:
         """Return the key. If it has a whole variable, each part of that variable is replaced by its arguments."""
@@ -191,6 +193,9 @@ class KeyBuilder:
             case ThunkParameter():
                 self.whole[prim("{}->value", binding.name)] = None  # the runtime stores nothing while this is unset
             case Deferred():
+                if (binding, within.primed) in self._added:
+                    return True
+                self._added.add((binding, within.primed))
                 return self.add(binding.expr, binding.context.primed_if(within.primed))
             case InlineOperator():
                 outer = binding.context.bind(dict.fromkeys(binding.params, INNER))
