@@ -48,11 +48,8 @@ class Expr:
     def __repr__(self) -> str:
         return f"{type(self).__name__}({self._printed!r})"
 
-    def __format__(self, specification: str) -> str:
-        return self._printed
-
     def __str__(self) -> str:
-        return format(self)
+        raise TypeError(f"{self!r} was formatted as text, which hides its names; pass it to `prim` as an operand")
 
 
 def printed(expression: Expr) -> str:
