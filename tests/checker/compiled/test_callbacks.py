@@ -309,7 +309,7 @@ def test_a_search_that_uses_registers_is_not_handed_over(tmp_path: Path, both: B
     result = AutoEngine(patience_seconds=0).check(posed, Limits(), None, Options(vacuity=False))
     assert (result.engine, result.stats.distinct) == ("interpreted", expected.stats.distinct)
     assert _written(tmp_path) == written
-    assert any("depends on what was evaluated before" in warning for warning in result.warnings)
+    assert any("depends on evaluation order" in warning for warning in result.warnings)
 
 
 def test_other_specifications_get_no_callback_code(tmp_path: Path) -> None:
