@@ -3,18 +3,17 @@
 from __future__ import annotations
 
 from collections.abc import Callable, Iterable, Sequence
-from typing import Any
+from typing import Any, NamedTuple
 
 from ...model.diagnostics import UnsupportedError
 from ...model.semantics import ir
 from ...model.semantics.levels import TOO_DEEP
 from ...model.semantics.names import bound_by
 from ...model.semantics.operators import Operator
-from ...model.structs import Struct, replace
 from ..operators import Effect, effect_of
 
 
-class Facts(Struct, eq=True):
+class Facts(NamedTuple):
     """A summary of an expression, including the bodies of the definitions that it calls."""
 
     free: frozenset[object] = frozenset()
@@ -107,7 +106,7 @@ class Analysis:
     def _body(self, definition: ir.Definition) -> Facts:
         inner = self.facts(definition.body)
         free = inner.free - frozenset(definition.params) - {definition}
-        return replace(inner, free=free, impure=max(inner.impure, effect_of(definition)))
+        return inner._replace(free=free, impure=max(inner.impure, effect_of(definition)))
 
     def is_closed(self, node: ir.Node) -> bool:
         """Test whether a node has the same value in every state and context."""
@@ -125,6 +124,8 @@ class Analysis:
         match node:
             case ir.Literal():
                 return _NOTHING
+            case ir.FunctionApplication():  # the most frequent compound node, which adds nothing to its children
+                return _combined((self.facts(node.function), self.facts(node.arg)))
             case ir.LocalRef():
                 self._uses.setdefault(node.local, set()).add(id(node))
                 return Facts(free=frozenset({node.local}))
@@ -137,26 +138,25 @@ class Analysis:
         found = _combined(list(map(self.facts, ir.children(node))))
         match node:
             case ir.Builtin() if (effect := effect_of(node.operator)) > found.impure:
-                found = replace(found, impure=effect)
+                found = found._replace(impure=effect)
             case ir.ActionSubscript():
                 subscript = self.facts(node.subscript)
                 primed_reads, under_prime = found.primed_reads | subscript.reads, found.under_prime | subscript.free
-                found = replace(found, primed_reads=primed_reads, under_prime=under_prime)
+                found = found._replace(primed_reads=primed_reads, under_prime=under_prime)
             case ir.Prime() | ir.Unchanged() | ir.Fairness():
-                found = replace(found, primed_reads=found.reads, under_prime=found.free | found.under_prime)
+                found = found._replace(primed_reads=found.reads, under_prime=found.free | found.under_prime)
             case ir.Enabled():
                 nothing: frozenset[Any] = frozenset()
                 own = found.own | found.under_prime
-                found = replace(found, primed_reads=nothing, under_prime=nothing, own=own, enabled=found.free)
+                found = found._replace(primed_reads=nothing, under_prime=nothing, own=own, enabled=found.free)
             case ir.TemporalOperator() if node.args:
-                found = replace(found, own=found.own | found.free)
+                found = found._replace(own=found.own | found.free)
             case _:
                 pass
-        bound = set(bound_by(node))
-        if bound:
+        if names := bound_by(node):
+            bound = set(names)
             values = bound - _operator_params(node)  # the arguments for these parameters may not be known here
-            found = replace(
-                found,
+            found = found._replace(
                 free=found.free - bound,
                 under_prime=found.under_prime - values,
                 own=found.own - values,
@@ -171,10 +171,10 @@ class Analysis:
     def _referring(self, found: Facts, target: object, args: Sequence[ir.Argument]) -> Facts:
         """Return the facts of a call of `target`, given the combined facts of its arguments."""
         if isinstance(target, ir.Local):
-            return replace(found, free=found.free | {target}, size=found.size + 1)
+            return found._replace(free=found.free | {target}, size=found.size + 1)
         resolved = self._resolve(target)
         if not isinstance(resolved, ir.Definition):
-            return replace(found, size=found.size + 1)
+            return found._replace(size=found.size + 1)
         body = self.body(resolved)
         free, shared, impure = found.free, found.shared, body.impure
         if resolved in self._let_bound:
@@ -270,7 +270,7 @@ class Analysis:
 
 def _effects(facts: Facts) -> Facts:
     """Return the facts that a recursive call contributes to its caller."""
-    return replace(facts, free=frozenset(), shared=frozenset(), size=1)
+    return facts._replace(free=frozenset(), shared=frozenset(), size=1)
 
 
 def _combined(parts: Iterable[Facts]) -> Facts:

@@ -8,7 +8,7 @@ If a closure needs one, it gets a thunk.
 from __future__ import annotations
 
 from abc import ABC, abstractmethod
-from collections.abc import Callable, Iterator, Sequence
+from collections.abc import Callable, Iterable, Iterator, Sequence
 from contextlib import contextmanager
 from typing import Any, Generic, NamedTuple, Protocol, TypeVar
 
@@ -217,12 +217,12 @@ class Binder(ABC, Generic[T]):
 
     def captured(self, emit: Callable[[], Result]) -> tuple[Result, list[Any], dict[object, Expr]]:
         """Run `emit` for conditional code. Return its result, its statements and the values it remembered."""
-        scope: dict[object, Expr] = {}
-        self.writer.scopes.append(scope)
-        with self.writer.capture() as statements:
-            result = emit()
-        self.writer.scopes.pop()
-        return result, statements, scope
+        writer = self.writer
+        writer.scopes.append({})
+        outside, writer.statements = writer.statements, []
+        result = emit()
+        statements, writer.statements = writer.statements, outside
+        return result, statements, writer.scopes.pop()
 
     @contextmanager
     def another_step(self, *, from_same_state: bool = False) -> Iterator[None]:
@@ -318,7 +318,7 @@ class Binder(ABC, Generic[T]):
                         yield Needed((binding, primed), binding.expr, inner, name, binding)
                 elif isinstance(binding, ThunkParameter):
                     yield Needed(binding, ir.Literal(node.span, True), within)
-            for definition in sorted(self.analysis.facts(node).shared, key=stable_key):
+            for definition in _in_stable_order(self.analysis.facts(node).shared):
                 body = self.analysis.body(definition)
                 if body.state and not body.primed and (definition, within.primed) not in seen:
                     seen.add((definition, within.primed))
@@ -327,7 +327,7 @@ class Binder(ABC, Generic[T]):
     def _names(self, node: ir.Node, within: Context) -> Iterator[tuple[object, bool]]:
         """Yield the free names of an expression, each with whether it is primed. A name may occur in both ways."""
         facts = self.analysis.facts(node)
-        for name in sorted(facts.free, key=stable_key):
+        for name in _in_stable_order(facts.free):
             yield name, within.primed
             if name in facts.under_prime and not within.primed:
                 yield name, True
@@ -605,6 +605,16 @@ class Binder(ABC, Generic[T]):
             case _:
                 return False
         return all(not isinstance(part, (ir.Lambda, ir.OperatorRef)) and self.is_safe(part, context) for part in parts)
+
+
+def _in_stable_order(names: frozenset[Result]) -> Iterable[Result]:
+    """Sort by `stable_key`. Its span is slow to format, so it is used only if two names are spelled the same."""
+    if len(names) < 2:
+        return names
+    by_spelling = {getattr(name, "name", ""): name for name in names}
+    if len(by_spelling) < len(names):
+        return sorted(names, key=stable_key)
+    return [by_spelling[spelling] for spelling in sorted(by_spelling)]
 
 
 def stable_key(name: object) -> tuple[str, str]:

@@ -10,7 +10,7 @@ from __future__ import annotations
 
 from abc import abstractmethod
 from collections.abc import Callable, Sequence
-from contextlib import AbstractContextManager, ExitStack
+from contextlib import AbstractContextManager
 from typing import Any, ClassVar
 
 from ...model.semantics import ir
@@ -76,7 +76,7 @@ class BaseEmitter(Binder[T]):
         operator, writer = self.AND if is_and else self.OR, self.writer
         parts = [emitters[0]()]
         result: Name | None = None
-        blocks = ExitStack()
+        blocks: list[AbstractContextManager[None]] = []
         for emit in emitters[1:]:
             condition, statements, scope = self.captured(emit)
             if not statements:
@@ -86,7 +86,8 @@ class BaseEmitter(Binder[T]):
                 result = self.name("q", self.TRUTH_TYPE, is_mutable=True)
                 writer.let(result, self.FALSE if is_and else self.TRUE)
             so_far = join(operator, parts)
-            blocks.enter_context(writer.if_(so_far if is_and else prim(self.NOT, so_far)))
+            blocks.append(writer.if_(so_far if is_and else prim(self.NOT, so_far)))
+            blocks[-1].__enter__()
             writer.scopes[-1].update(scope)
             writer.replay(statements)
             parts = [condition]
@@ -94,7 +95,8 @@ class BaseEmitter(Binder[T]):
         if result is None:
             return joined
         writer.set(result, joined)
-        blocks.close()
+        while blocks:
+            blocks.pop().__exit__(None, None, None)
         return result
 
     def guard(self, node: ir.Expr, context: Context, fail: Any, action: str | None = None) -> None:

@@ -9,8 +9,9 @@ Each target language has its own primitives, and a printer for statements that d
 
 from __future__ import annotations
 
-from collections.abc import Iterable, Iterator, Sequence
+from collections.abc import Callable, Iterable, Iterator, Sequence
 from enum import Enum
+from operator import attrgetter
 from typing import Any, TypeGuard
 
 
@@ -52,9 +53,8 @@ class Expr:
         raise TypeError(f"{self!r} was formatted as text, which hides its names; pass it to `prim` as an operand")
 
 
-def printed(expression: Expr) -> str:
-    """Return the source text of an expression. Only printers need it."""
-    return expression._printed
+printed: Callable[[Expr], str] = attrgetter("_printed")
+"""Returns the source text of an expression. Only printers need it."""
 
 
 class Name(Expr):
@@ -124,7 +124,7 @@ class Prim(Expr):
     __slots__ = ("_operands", "form", "op")
 
     def __init__(self, form: str, operands: Sequence[Expr], op: str = "") -> None:
-        self._printed = form.format(*[operand._printed for operand in operands])
+        self._printed = form.format(*map(printed, operands))
         self._operands = operands
         self.form = form
         self.op = op
@@ -155,7 +155,10 @@ def _expressions(operands: Iterable[Expr | int]) -> list[Expr]:
 
 def prim(form: str, *operands: Expr | int, op: str = "") -> Prim:
     """Apply the primitive that is spelled `form`. An integer operand stands for its literal."""
-    return Prim(form, _expressions(operands), op)
+    for operand in operands:
+        if not isinstance(operand, Expr):
+            return Prim(form, _expressions(operands), op)
+    return Prim(form, operands, op)  # pyright: ignore[reportArgumentType]
 
 
 def join(separator: str, operands: Iterable[Expr | int]) -> Prim:

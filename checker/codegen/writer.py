@@ -12,6 +12,23 @@ CLOSURE = "closure"
 ELSE = prim("else")
 
 
+class _OpenBlock:
+    """Returns a writer to the enclosing block on exit. Blocks are frequent, and `contextmanager` is slower."""
+
+    __slots__ = ("loops", "statements", "writer")
+
+    def __init__(self, writer: BaseWriter) -> None:
+        self.writer, self.statements, self.loops = writer, writer.statements, writer.loops
+
+    def __enter__(self) -> None:
+        return None
+
+    def __exit__(self, error: type[BaseException] | None, *_details: object) -> None:
+        if error is None:  # after an error the writer is discarded, and its scopes may be those of another step
+            self.writer.scopes.pop()
+            self.writer.statements, self.writer.loops = self.statements, self.loops
+
+
 class BaseWriter:
     """Appends statements to the innermost open block. Each generator adds the statements of its language."""
 
@@ -45,16 +62,13 @@ class BaseWriter:
     def else_(self) -> AbstractContextManager[None]:
         return self._open(Block(ELSE), self.loops)
 
-    @contextmanager
-    def _open(self, block: Block, loops: int, closure: Name | None = None) -> Iterator[None]:
+    def _open(self, block: Block, loops: int, closure: Name | None = None) -> AbstractContextManager[None]:
         """Append a block and write into it. Values that are evaluated in it are forgotten when it ends."""
         self.add(block)
-        outside = self.statements, self.loops
+        opened = _OpenBlock(self)
         self.statements, self.loops = block.statements, loops
         self.scopes.append({} if closure is None else {CLOSURE: closure})
-        yield
-        self.scopes.pop()
-        self.statements, self.loops = outside
+        return opened
 
     @contextmanager
     def capture(self) -> Iterator[list[Statement]]:

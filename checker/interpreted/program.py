@@ -56,6 +56,7 @@ GENERATED_FILE = "<comitia"
 """The prefix of the file names of generated code."""
 TOO_MANY: Value = object()
 """Replaces the value of a constant that has too many elements to be built."""
+LEAVES = frozenset({ir.Literal, ir.LocalRef, ir.VariableRef})
 Found = Callable[[tuple[State, int]], None]
 """Receives each state that is produced, with the index of the label of its action."""
 FoundStep = Callable[[tuple[State, int, tuple[Value, ...]]], None]
@@ -99,7 +100,7 @@ class Program(Namespace):
     # --- constants ----------------------------------------------------------------------------------------------------
 
     def constant(self, node: ir.Expr) -> Py | None:
-        if isinstance(node, (ir.Literal, ir.LocalRef, ir.VariableRef)):
+        if type(node) in LEAVES:
             return None
         value = self.constant_value(node)
         if value is None:
@@ -221,6 +222,7 @@ class Program(Namespace):
             scopes.verify(emitter.writer.statements)
         file = f"{GENERATED_FILE} {printed(name)} {id(self):x}>"
         lines = lines_of(emitter.writer.statements)
+        emitter.writer.statements.clear()  # frees the tree now, although the emitter may be part of a reference cycle
         text = source_of(lines)
         self._files[file] = [place for _, _, place in lines]
         linecache.cache[file] = (len(text), None, text.splitlines(keepends=True), file)

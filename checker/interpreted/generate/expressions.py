@@ -8,8 +8,8 @@ engine runs fast code, and runs checked code only to explain a failure.
 from __future__ import annotations
 
 from abc import abstractmethod
-from collections.abc import Callable, Iterator, Sequence
-from contextlib import AbstractContextManager, contextmanager
+from collections.abc import Callable, Sequence
+from contextlib import AbstractContextManager
 
 from ....model.semantics import ir
 from ....model.values.core import Value
@@ -22,7 +22,7 @@ from ...operators import Row, native_of
 from .namespace import Namespace
 from .operands import FALSE, NONE, TRUE, UNSET, Py, Walrus, literal, tuple_of, with_temporaries
 from .printer import has_many_brackets
-from .writer import Writer
+from .writer import Located, Writer
 
 MAX_LOOPS = 14
 """Beyond this many nested `for` blocks, a new function is started. CPython allows twenty in one function."""
@@ -110,13 +110,8 @@ class Emitter(BaseEmitter[Py]):
         name = self.name()
         return Walrus(name, py.code), name
 
-    @contextmanager
-    def at(self, node: ir.Node, context: Context) -> Iterator[None]:
-        writer = self.writer
-        outside = writer.span, writer.calls
-        writer.span, writer.calls = node.span, context.calls
-        yield
-        writer.span, writer.calls = outside
+    def at(self, node: ir.Node, context: Context) -> AbstractContextManager[None]:
+        return Located(self.writer, node.span, context.calls)
 
     def unpack(self, locals_: Sequence[ir.Local], name: Name, env: dict[object, Binding]) -> None:
         """Check that `name` holds a tuple of the right length, and bind `locals_` to its components in `env`."""

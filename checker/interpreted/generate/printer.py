@@ -76,16 +76,13 @@ def _header(block: Block) -> str:
 
 
 def _line(statement: Statement) -> str:
-    match statement:
-        case Let():
-            return "" if statement.value is None else f"{printed(statement.name)} = {printed(statement.value)}"
-        case Do():
-            return printed(statement.effect)
-        case Set():
-            return f"{printed(statement.target)} = {printed(statement.value)}"
-        case Return():
-            return "return" if statement.value is None else f"return {printed(statement.value)}"
-        case When():
-            return f"if {printed(statement.condition)}: {_line(statement.statement)}"
-        case _:
-            raise AssertionError(f"Python has no statement {type(statement).__name__}")
+    if type(statement) is Let:
+        return "" if statement.value is None else f"{printed(statement.name)} = {printed(statement.value)}"
+    if type(statement) is Do:
+        return printed(statement.effect)
+    if type(statement) is Set:
+        return f"{printed(statement.target)} = {printed(statement.value)}"
+    if type(statement) is Return:
+        return "return" if statement.value is None else f"return {printed(statement.value)}"
+    assert type(statement) is When, f"Python has no statement {type(statement).__name__}"
+    return f"if {printed(statement.condition)}: {_line(statement.statement)}"

@@ -50,3 +50,20 @@ class Writer(BaseWriter):
     def function(self, name: Name, *parameters: Name) -> AbstractContextManager[None]:
         """Open a function. It can read the names around it, but not assign to them."""
         return self._open(Func(name, call(name, *parameters), parameters), 0, name)
+
+
+class Located:
+    """Sets the place of a writer's statements. After an error the place stays, so that the error can report it."""
+
+    __slots__ = ("outside", "writer")
+
+    def __init__(self, writer: Writer, span: Span | None, calls: Sequence[ir.Call]) -> None:
+        self.writer, self.outside = writer, (writer.span, writer.calls)
+        writer.span, writer.calls = span, calls
+
+    def __enter__(self) -> None:
+        return None
+
+    def __exit__(self, error: type[BaseException] | None, *_details: object) -> None:
+        if error is None:
+            self.writer.span, self.writer.calls = self.outside
