@@ -11,7 +11,7 @@ from typing import TypeGuard
 from .config import Assignment, ConfigName, Expression, ModelConfig, Replacement
 from .config_warnings import config_warnings
 from .diagnostics import ConfigError, SemanticError, UnsupportedModelError, did_you_mean
-from .pluscal.staleness import UNTRANSLATED, is_untranslated
+from .pluscal.algorithm import UNTRANSLATED, is_untranslated
 from .problem import NamedExpr, Possible, Problem
 from .properties import add_property, add_specification
 from .semantics import ir
@@ -28,7 +28,7 @@ from .tables import tabulated
 from .values import model_value
 from .values.core import BOOLEANS, FALSE, TRUE
 from .values.sets import STRING
-from .verifier import Verifier, is_verifying
+from .verifying import is_verifying
 
 
 def build_problem(module: ResolvedModule, config: ModelConfig) -> Problem:
@@ -74,6 +74,8 @@ def build_problem(module: ResolvedModule, config: ModelConfig) -> Problem:
     _check_complete(problem, config)
     problem.warnings += config_warnings(problem, config)
     if is_verifying():
+        from .verifier import Verifier
+
         Verifier(problem).verify_problem()
     return problem
 

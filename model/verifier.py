@@ -9,7 +9,6 @@ The verifier shares no code with the analyses that it checks: it expands each ca
 
 from __future__ import annotations
 
-import os
 from collections.abc import Collection, Iterable, Mapping, Set
 from typing import NamedTuple
 
@@ -20,13 +19,6 @@ from .semantics.names import Name, bound_by, referent
 from .semantics.operators import Operator
 from .semantics.stand_ins import stand_in
 from .structs import Struct
-
-VERIFY_VARIABLE = "COMITIA_VERIFY_IR"
-
-
-def is_verifying() -> bool:
-    """Test whether the environment asks for the IR to be verified."""
-    return os.environ.get(VERIFY_VARIABLE, "0") not in ("", "0")
 
 
 class InvalidIr(AssertionError):

@@ -14,7 +14,7 @@ from comitia.checker.engine import Engine
 from comitia.checker.runs.compiled import CompiledEngine
 from comitia.checker.runs.interpreted import InterpretedEngine
 from comitia.model.caching import CACHE_VARIABLE
-from comitia.model.verifier import VERIFY_VARIABLE
+from comitia.model.verifying import VERIFY_VARIABLE
 
 pytest_plugins = ["tests.tiers"]
 

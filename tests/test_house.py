@@ -20,7 +20,7 @@ from .imports import (
 
 LAYERS = (
     ("specs",),
-    ("model/structs", "model/caching", "model/gc_pause", "model/writing"),
+    ("model/structs", "model/caching", "model/gc_pause", "model/writing", "model/verifying"),
     ("model/source",),
     ("model/diagnostics",),
     ("model/files", "model/pluscal"),

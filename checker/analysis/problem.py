@@ -10,7 +10,7 @@ from ...model.problem import Problem
 from ...model.semantics import ir
 from ...model.values import sets
 from ...model.values.core import Value
-from ...model.verifier import Verifier, is_verifying
+from ...model.verifying import is_verifying
 from .branching import Branching
 from .facts import Analysis
 from .strings import StringAnalysis
@@ -23,7 +23,11 @@ class AnalysedProblem(ABC):
         self.problem = problem
         self.analysis = Analysis(self.resolve)
         # The verifier has its own analysis, so that verifying cannot change the generated code.
-        self._verifier = (Verifier(problem), Analysis(self.resolve)) if is_verifying() else None
+        self._verifier = None
+        if is_verifying():
+            from ...model.verifier import Verifier
+
+            self._verifier = Verifier(problem), Analysis(self.resolve)
         self.strings = StringAnalysis(self.resolve)
         self.branching = Branching(self.resolve)
         self.variable_count = len(problem.module.variables)

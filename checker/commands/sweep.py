@@ -61,7 +61,9 @@ def sweep(
         columns = _columns(result)
         rows.append({"constants": values, **columns, "error": result.error and error_object(result.error)})
         if json_file != STANDARD_OUTPUT:
-            cells = [f"{cell:,}" if isinstance(cell, int) else str(cell or "") for cell in columns.values()]
+            cells = [
+                f"{cell:,}" if isinstance(cell, int) else "" if cell is None else str(cell) for cell in columns.values()
+            ]
             click.echo(_line([*values.values(), *cells], widths))
         code = code or (result.exit_code if result.error is not None else 0)
         is_found = result.verdict not in NOTHING_VIOLATED

@@ -25,7 +25,7 @@ from ...model.values.core import Value
 from ...model.values.enumeration import announce_enumeration
 from ...model.values.order import NewString, frozen_strings, string_count
 from ...model.values.text import brief
-from ...model.verifier import is_verifying
+from ...model.verifying import is_verifying
 from ..codegen import scopes
 from ..codegen.bindings import CURRENT, LOCAL_FUNCTION, Context, Evaluated
 from ..codegen.bindings import State as StateCode

@@ -13,7 +13,6 @@ from ...model.diagnostics import excerpt
 from ...model.values.text import brief
 from ..difference import Change, state_changes
 from ..result import CheckResult, Counterexample, Fingerprints, Stats, Step, Verdict
-from .coverage import coverage_lines, why_lines
 from .styled import Printer, Style, Text
 
 HEADLINES = {
@@ -63,9 +62,13 @@ def print_result(stream: TextIO, result: CheckResult, model: str, *, changes_onl
     if result.stats.fingerprints is not None:
         printer.print(collision_line(result.stats.fingerprints))
     if result.coverage is not None:
+        from .coverage import coverage_lines
+
         for line in coverage_lines(result.stats, result.coverage):
             printer.print(line)
     if result.why is not None:
+        from .coverage import why_lines
+
         for line in why_lines(result.why):
             printer.print(line)
 

@@ -9,7 +9,6 @@ from ...model.problem import NamedExpr
 from ...model.structs import replace
 from ...model.values.core import FALSE, TRUE
 from ...model.values.text import brief
-from ..interpreted.arguments import with_arguments
 from ..interpreted.failures import constant_value
 from ..interpreted.program import Program
 from ..interpreted.search import UNNAMED_ACTION, Search
@@ -88,6 +87,10 @@ def action_report(name: str, search: Search) -> ActionReport:
 
 def with_display_states(program: Program, result: CheckResult) -> CheckResult:
     """Add the arguments of actions to the counterexamples, and apply the ALIAS to their states."""
+    if result.counterexample is None and not result.violations:
+        return result
+    from ..interpreted.arguments import with_arguments
+
     result = with_arguments(program, result)
     if program.problem.alias is None or result.counterexample is None:
         return result

@@ -6,7 +6,7 @@ from collections.abc import Sequence
 from pathlib import Path
 
 from ..diagnostics import SemanticError
-from ..pluscal.staleness import UNTRANSLATED, is_untranslated, staleness_warnings
+from ..pluscal.algorithm import UNTRANSLATED, has_algorithm, is_untranslated
 from ..semantics.resolve import resolve
 from ..semantics.resolved import ResolvedModule
 from .closure import load_closure
@@ -40,6 +40,9 @@ def load_module(path: Path, library: Sequence[Path] = ()) -> ResolvedModule:
     places = {name: place for place, name in enumerate(tables.variables())}
     module.comparison_order = [one.index for one in sorted(module.variables, key=lambda one: places[one.name])]
     module.startup_values = tables.startup_values()
-    # Remove duplicates, which arise when one file holds several modules.
-    module.warnings += dict.fromkeys(warning for source in module.sources for warning in staleness_warnings(source))
+    if algorithms := [source for source in module.sources if has_algorithm(source)]:
+        from ..pluscal.staleness import staleness_warnings
+
+        # Remove duplicates, which arise when one file holds several modules.
+        module.warnings += dict.fromkeys(warning for source in algorithms for warning in staleness_warnings(source))
     return module

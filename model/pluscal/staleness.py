@@ -13,9 +13,8 @@ from itertools import pairwise
 from zlib import crc32
 
 from ..source import Source, Span
+from .algorithm import ALGORITHM, BEGIN
 
-ALGORITHM = re.compile(r"--(?:fair[ \t]+)?algorithm[ \t\n]+\w+")
-BEGIN = re.compile(r"^[^\n]*\\\*+[ \t]*BEGIN[ \t]+TRANSLATION\b([^\n]*)\n", re.MULTILINE)
 END = re.compile(r"^[^\n]*\\\*+[ \t]*END[ \t]+TRANSLATION\b", re.MULTILINE)
 CHECKSUM = re.compile(r'ch(?:ec)?ksum\((p(?:lus)?cal|tla\+?)\)\s*=\s*"([0-9a-f]+)"', re.IGNORECASE)
 TOKEN = re.compile(r'(?P<string>"(?:[^"\\\n]|\\.)*")|(?P<comment>\\\*[^\n]*)|(?P<word>\w+)|\(\*|\*\)|\\\w+|:=|\S')
@@ -23,13 +22,6 @@ KEYWORDS = re.compile(
     "algorithm|assert|await|begin|call|define|do|either|else|elsif|end|fair|goto|if|macro|or|print|procedure|process"
     "|return|skip|then|variables?|when|while|with|TRUE|FALSE"
 )
-UNTRANSLATED = "the PlusCal algorithm of this module is not translated; `java -cp tla2tools.jar pcal.trans` does that"
-"""A note for errors about undefined names, which the missing translation may explain."""
-
-
-def is_untranslated(source: Source) -> bool:
-    """Test whether a module contains a PlusCal algorithm but no translation."""
-    return ALGORITHM.search(source.text) is not None and BEGIN.search(source.text) is None
 
 
 def staleness_warnings(source: Source) -> Iterator[str]:
@@ -38,7 +30,7 @@ def staleness_warnings(source: Source) -> Iterator[str]:
     As in TLC, a part without a checksum is not checked: authors delete the checksum to mark a change as intended.
     """
     algorithm = ALGORITHM.search(source.text)
-    begin = BEGIN.search(source.text)
+    begin = re.search(BEGIN, source.text)
     end = END.search(source.text, begin.end()) if begin else None
     if algorithm is None or begin is None or end is None:
         return

@@ -13,7 +13,8 @@ from comitia.checker.runs.interpreted import InterpretedEngine
 from comitia.model import build
 from comitia.model.semantics import enabled, references, substitute
 from comitia.model.semantics.levels import Levels
-from comitia.model.verifier import VERIFY_VARIABLE, InvalidIr
+from comitia.model.verifier import InvalidIr
+from comitia.model.verifying import VERIFY_VARIABLE
 
 FOLDER = Path(__file__).parent.parent / "testdata" / "verdicts"
 

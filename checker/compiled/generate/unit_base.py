@@ -17,7 +17,7 @@ from ....model.structs import Struct
 from ....model.values import core, sets
 from ....model.values.core import ModelValue, Value, boolean, domain_of
 from ....model.values.order import rank_of
-from ....model.verifier import is_verifying
+from ....model.verifying import is_verifying
 from ...codegen.bindings import Context
 from ...codegen.coverage import Coverage, Point
 from ...codegen.optimisations import Optimisations

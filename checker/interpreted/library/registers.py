@@ -14,8 +14,9 @@ import time
 from collections import Counter
 from collections.abc import Callable, Iterable, Iterator, Sequence
 from contextlib import contextmanager
+from functools import cached_property
 from pathlib import Path
-from typing import Protocol, cast
+from typing import TYPE_CHECKING, Protocol, cast
 
 from ....model.diagnostics import EvaluationError
 from ....model.problem import POSSIBLE_REGISTER, NamedExpr, Problem
@@ -36,7 +37,9 @@ from ....model.values.sets import FunctionSet, Interval, LazySet, Product, Recor
 from ....model.values.text import brief, show
 from ...result import Counterexample, Stats, Step
 from ..runtime import as_function, pairs_of, truth
-from .files import Files
+
+if TYPE_CHECKING:
+    from .files import Files
 
 NAMED_PREFIX = "s:"
 """The prefix of named registers. TLCGet treats strings without a prefix as queries about the run."""
@@ -87,7 +90,6 @@ class Registers:
         self.seed = seed
         self.random = random.Random(seed)
         self.started = time.monotonic()
-        self.files = Files()
         self.problem: Problem | None = None
         self.actions: Callable[[], Iterable[tuple[str, Span | None]]] = lambda: ()
         self.run: Run | None = None
@@ -113,7 +115,13 @@ class Registers:
         """Record the problem and its actions. Only the first call has an effect."""
         if self.problem is None:
             self.problem, self.actions = problem, actions
-            self.files.folder = _folder(problem)
+
+    @cached_property
+    def files(self) -> Files:
+        """The operators that read and write files. Few specifications use them, so they load on demand."""
+        from .files import Files
+
+        return Files(None if self.problem is None else _folder(self.problem))
 
     @contextmanager
     def searching(self, run: Run) -> Iterator[None]:

@@ -1,0 +1,21 @@
+"""Finds the PlusCal algorithm of a module. Most modules have none, and never load the rest of this package."""
+
+from __future__ import annotations
+
+import re
+
+from ..source import Source
+
+ALGORITHM = re.compile(r"--(?:fair[ \t]+)?algorithm[ \t\n]+\w+")
+BEGIN = r"(?m)^[^\n]*\\\*+[ \t]*BEGIN[ \t]+TRANSLATION\b([^\n]*)\n"
+UNTRANSLATED = "the PlusCal algorithm of this module is not translated; `java -cp tla2tools.jar pcal.trans` does that"
+"""A note for errors about undefined names, which the missing translation may explain."""
+
+
+def has_algorithm(source: Source) -> bool:
+    return ALGORITHM.search(source.text) is not None
+
+
+def is_untranslated(source: Source) -> bool:
+    """Test whether a module contains a PlusCal algorithm but no translation."""
+    return has_algorithm(source) and re.search(BEGIN, source.text) is None
