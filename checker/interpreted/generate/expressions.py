@@ -36,11 +36,10 @@ class Emitter(BaseEmitter[Py]):
 
     TRUE, FALSE = TRUE, FALSE
     AND, OR, NOT = " and ", " or ", "not ({})"
-    program: Namespace  # pyright: ignore[reportIncompatibleVariableOverride]
     writer: Writer
 
     def __init__(self, program: Namespace, current_state: State, next_state: State) -> None:
-        self.program = program
+        self.program: Namespace = program  # pyright: ignore[reportIncompatibleVariableOverride]
         self.analysis = program.analysis
         self.optimisations = program.optimisations
         self.checked = program.checked
