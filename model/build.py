@@ -81,7 +81,7 @@ def build_problem(module: ResolvedModule, config: ModelConfig) -> Problem:
 
 
 def _needed_stand_ins(module: ResolvedModule, config: ModelConfig) -> list[tuple[str, str]]:
-    """List the (module, name) keys of overridden operators that need a stand-in definition.
+    """List the (module, name) of each overridden operator that needs a placeholder definition to override.
 
     These are built-in operators, and definitions reached through an INSTANCE in a LET.
     """
@@ -91,9 +91,9 @@ def _needed_stand_ins(module: ResolvedModule, config: ModelConfig) -> list[tuple
 
 
 def _let_keys(module: ResolvedModule, name: str, home: str | None) -> list[tuple[str, str]]:
-    """List the keys under which an INSTANCE in a LET uses a replaced definition.
+    """List the keys of the placeholder definitions needed to override `name` where an INSTANCE in a LET uses it.
 
-    As in TLC, `I!Op` itself is replaced only if the configuration names the module.
+    As in TLC, the imported copy `I!name` is overridden only if the configuration names the module (`home`).
     """
     keys: list[tuple[str, str]] = []
     if home is not None:
@@ -104,7 +104,10 @@ def _let_keys(module: ResolvedModule, name: str, home: str | None) -> list[tuple
 
 
 def _builtin_key(module: ResolvedModule, name: str, home: str | None) -> tuple[str, str] | None:
-    """Return the stand-in key if `name` is a built-in operator, else None. `home` limits the lookup to one module."""
+    """If `name` is a built-in operator, return the key of the placeholder definition that lets it be overridden.
+
+    Otherwise return None. `home` limits the lookup to one module.
+    """
     if home is None:
         row = module.operators.get(name)
         return None if row is None or row.module is None else (row.module, row.name)
@@ -139,7 +142,7 @@ NO_PRIMES = "the initial predicate assigns variables without a prime: write `x :
 
 
 def _definition(problem: Problem, name: ConfigName, use: str, max_level: Level) -> ir.Definition:
-    """Look up a definition that the configuration uses: it needs no parameters and a level of at most `max_level`."""
+    """Look up a definition that the configuration names. It must have no parameters and at most level `max_level`."""
     definition = _lookup(problem, name.name, name.span, use)
     if definition.params:
         raise ConfigError(
@@ -179,7 +182,7 @@ def _kind(module: ResolvedModule, name: str) -> str | None:
 
 
 def _lookup(problem: Problem, name: str, span: Span, use: str, *, is_value: bool = False) -> ir.Definition:
-    """Return the definition of `name`, or its override. With `is_value`, also accept a built-in operator."""
+    """Return the definition of `name`, or the one that overrides it. With `is_value`, `name` may also be built in."""
     module = problem.module
     if name not in module.definitions:
         row = module.operators.get(name)
@@ -225,7 +228,7 @@ def _assign(problem: Problem, assignment: Assignment, config: ModelConfig) -> No
 
 
 def _assign_table(problem: Problem, lines: Sequence[Assignment], config: ModelConfig) -> None:
-    """Apply all the `name(arguments) = value` lines of one operator."""
+    """Apply all the configuration lines `name(arguments) = value` that together define one operator."""
     first = lines[0]
     if other := next((a for a in config.assignments if a.name == first.name and not a.arguments), None):
         notes = [("the value for all arguments is here", other.span)]
@@ -248,7 +251,7 @@ def _put(problem: Problem, key: Key, value: object) -> None:
 
 
 def _assigned(problem: Problem, assignment: Assignment) -> Iterator[Key]:
-    """Yield the constants and definitions that an assignment sets. Warn if the name is unknown."""
+    """Yield the constants and definitions that a configuration line `name = value` sets. Warn if `name` is unknown."""
     module, name, home = problem.module, assignment.name, assignment.module
     if home is None and name in module.constants:
         yield module.constants[name]
@@ -276,7 +279,8 @@ def _keys(problem: Problem, name: str, home: str | None, span: Span) -> Sequence
 def _applies_to_copies(key: Key, home: str | None) -> TypeGuard[ir.Definition]:
     """Test whether overriding a definition also overrides its copies in all instances of its module.
 
-    As in TLC, a definition that an INSTANCE imports into the root module is overridden only there.
+    As in TLC, if the configuration names a copy that an INSTANCE imported into the root module, only that copy is
+    overridden.
     """
     return isinstance(key, ir.Definition) and (home is not None or not key.is_instanced)
 
@@ -287,7 +291,10 @@ def _arity(key: Key) -> int:
 
 
 def _ignoring_arguments(value: object, key: Key) -> object:
-    """Give an expression that replaces an operator unused parameters: as in TLC, it ignores the arguments."""
+    """Add unused parameters to `value`, so that it has the arity of the operator `key` that it replaces.
+
+    As in TLC, the replaced operator then returns the same value for all arguments.
+    """
     if not isinstance(value, ir.Definition):
         return value
     span = value.span or value.body.span
@@ -299,7 +306,7 @@ def _ignoring_arguments(value: object, key: Key) -> object:
 
 
 def _with_instance_params(replacement: ir.Definition, key: Key) -> ir.Definition:
-    """Wrap `replacement` so that it accepts and ignores the instance parameters of the definition it replaces."""
+    """Add unused leading parameters to `replacement`, to match a definition from an instance with parameters."""
     if not isinstance(key, ir.Definition) or key.leading == replacement.leading:
         return replacement
     params = tuple(ir.Local(p.name, p.arity, p.span) for p in key.params)
@@ -350,9 +357,10 @@ def _mentions(node: ir.Node, constant: ir.Constant) -> bool:
 
 
 def _check_acyclic(problem: Problem, config: ModelConfig) -> None:
-    """Reject an override that depends on the name it replaces.
+    """Reject an override whose replacement depends on the overridden name.
 
-    A cycle through an operator with parameters may terminate, so that override is only marked as recursive.
+    If the cycle passes through an operator with parameters, the recursion may terminate. Such an override is accepted,
+    and marked as recursive.
     """
     spans: dict[str, Span | None] = {a.name: a.value_span for a in config.assignments}
     spans.update({r.name: r.span for r in config.replacements})
@@ -378,11 +386,11 @@ class _Cycle:
         self.problem = problem
         self.goal = goal
         self.is_plain = True
-        """True if the chain passes only through constants and parameterless definitions."""
+        """True if the chain of references passes only through constants and definitions without parameters."""
         self._seen: set[ir.Definition] = set()
 
     def path(self, definition: ir.Definition) -> list[str] | None:
-        """Return the names on a chain from `definition` (excluded) to the goal, or None if there is no such chain."""
+        """Return the names on a chain of references from `definition` (excluded) to `goal`, or None."""
         if definition in self._seen:
             return None
         self._seen.add(definition)
@@ -438,7 +446,7 @@ def _replace(problem: Problem, replacement: Replacement, replaced: dict[str, Rep
 
 
 def _check_independent(problem: Problem, replacement: Replacement, definition: ir.Definition) -> None:
-    """Reject a replacement that uses a variable or constant for which an INSTANCE in a LET substitutes."""
+    """Reject `name <- definition` if the definition uses a variable or constant that an INSTANCE in a LET replaces."""
     for declared in (*problem.module.variables, *problem.module.constants.values()):
         if declared.span in problem.module.substituted_in_let and _Cycle(problem, declared).path(definition):
             raise UnsupportedModelError(
@@ -490,7 +498,7 @@ def _check_constants(problem: Problem, config: ModelConfig) -> None:
 
 
 def _overridden(problem: Problem, name: str, span: Span) -> ir.Definition:
-    """Return the definition or stand-in to override for a name of the root module."""
+    """Return the definition to override for a name of the root module, or a placeholder for a built-in operator."""
     module = problem.module
     if name in module.definitions:
         return module.definitions[name]
@@ -503,7 +511,7 @@ def _overridden(problem: Problem, name: str, span: Span) -> ir.Definition:
 
 
 def _of_module(problem: Problem, name: str, home: str, span: Span) -> list[ir.Definition]:
-    """Return the definitions or the stand-in to override for `name` in module `home` only."""
+    """Return the definitions to override for `name` in module `home`, or a placeholder for a built-in operator."""
     module = problem.module
     if home not in module.module_names:
         raise ConfigError(
@@ -555,7 +563,7 @@ def _restrictions(problem: Problem, config: ModelConfig) -> None:
 
 
 def _add_possible(problem: Problem, name: ConfigName) -> None:
-    """Add a _POSSIBLE predicate after all other constraints, as TLC's `processConfigPossible` does."""
+    """Add a predicate of TLC's _POSSIBLE statement after all constraints, as TLC's `processConfigPossible` does."""
     predicate = _named(problem, name, "_POSSIBLE", Level.ACTION).expr
     level = problem.levels.level_of(predicate)
     if level == Level.CONSTANT:

@@ -45,7 +45,7 @@ def cache_folders() -> Iterator[Path]:
 
 
 def _temporary_folder() -> Path | None:
-    """Return this user's folder in the temporary directory, or None if it is not private.
+    """Return this user's cache folder in the temporary directory, or None if another user owns it or can write it.
 
     Anyone can create a folder of that name, so its owner and permissions are checked.
     """
@@ -72,10 +72,12 @@ def is_writable(folder: Path) -> bool:
 
 
 def cached(name: str, key: bytes, make: Callable[[], bytes]) -> bytes:
-    """Return the result of `make()`, cached in the file `name`. The entry is valid if it is intact and has this `key`.
+    """Return the result of `make()`, cached in the file `name`.
 
-    If no cache folder is writable, `make` is called every time. A file holds a checksum of the rest, the length of the
-    key, the key, and the result.
+    The file is used only if it is intact and was written with the same `key`.
+
+    If no cache folder is writable, `make` is called every time. A file starts with a checksum of the remaining bytes,
+    which hold the length of the key, the key, and the result.
     """
     head = len(key).to_bytes(WORD_BYTES, "big") + key
     for folder in cache_folders():

@@ -47,7 +47,7 @@ def _weak_properties(problem: Problem, config: ModelConfig) -> Iterator[str]:
 
 
 def _shadowing(problem: Problem, config: ModelConfig) -> Iterator[str]:
-    """Warn about model values that have the name of a constant, definition or operator, which may have been meant."""
+    """Warn if a model value has the same name as a constant, definition or operator: the user may have meant that."""
     reported: set[str] = set()
     for line in config.assignments:
         for name in _model_values(line.value):
@@ -71,7 +71,10 @@ def _model_values(value: object) -> Iterator[str]:
 
 
 def _meaning(problem: Problem, name: str) -> str | None:
-    """Describe the module's own meaning of `name`. Return None if it has none, or is set to that model value."""
+    """Describe what `name` means in the module, for a warning that a model value shadows it.
+
+    Return None if the module has no such name, or if the configuration assigns it the model value of the same name.
+    """
     module = problem.module
     if name in module.constants:
         constant = module.constants[name]

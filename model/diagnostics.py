@@ -1,4 +1,4 @@
-"""Errors in the user's input, and their rendering: location, expected, got and hint, never a traceback.
+"""Errors in the user's input. A message shows the location, what was expected and found, and a hint, not a traceback.
 
 A `SpecError` is the user's error. Any other exception is a bug in Comitia, which the command line wraps in an
 `InternalError`. Each class has the exit code that TLC uses for it (tlc2/output/EC.java, ExitStatus).
@@ -88,7 +88,7 @@ class ConfigError(SpecError):
 
 
 class EvaluationError(SpecError):
-    """Evaluating an expression fails, as it would in TLC. The exit code is 75 in Init or Next, 76 in a property."""
+    """An expression cannot be evaluated, in TLC either. The exit code is 75 in Init or Next, and 76 in a property."""
 
     kind = "evaluation"
     exit_code = 75
@@ -110,7 +110,7 @@ TRACEBACK_VARIABLE = "COMITIA_TRACEBACK"
 
 
 class InternalError(SpecError):
-    """A bug in Comitia, as the command reports it."""
+    """A bug in Comitia. The command line wraps any unexpected exception in this class to report it."""
 
     kind = "internal"
     exit_code = 255
@@ -133,7 +133,7 @@ class InternalError(SpecError):
 
 
 class TraceError(SpecError):
-    """A trace that is malformed, empty or checks nothing."""
+    """A recorded trace cannot be validated: it is malformed or empty, or validating it would check nothing."""
 
     kind = "trace"
     exit_code = 2

@@ -73,6 +73,8 @@ def decode(data: bytes, name: str, path: Path | None = None) -> Source:
 
 
 def _in_windows_1252(escaped: re.Match[str]) -> str:
-    """Decode one escaped byte as Windows-1252. Its five unassigned bytes become control characters, as in browsers."""
+    """Decode one escaped byte as Windows-1252. The five bytes that this encoding leaves unassigned become control
+    characters, as in browsers.
+    """
     byte = bytes([ord(escaped[0]) - _BYTE_OF_ESCAPED])
     return byte.decode("cp1252", errors="ignore") or byte.decode("latin-1")

@@ -12,7 +12,7 @@ from .structs import Struct, field
 
 
 class NamedExpr(Struct, frozen=False):
-    """A predicate or formula under the name the configuration gave it."""
+    """A predicate or formula, with the name by which the configuration refers to it."""
 
     name: str
     expr: Expr
@@ -20,15 +20,15 @@ class NamedExpr(Struct, frozen=False):
 
 
 POSSIBLE_REGISTER = "s:_possible"
-"""The named TLC register that counts how often each _POSSIBLE predicate was TRUE."""
+"""The TLCGet/TLCSet register that counts how often each predicate of the _POSSIBLE statement was TRUE."""
 
 
 class Possible(NamedExpr, frozen=False):
-    """A _POSSIBLE predicate: at least one state or step of the model must satisfy it.
+    """A predicate from TLC's _POSSIBLE statement: at least one state or step of the model must satisfy it.
 
-    It is appended to the constraints, so it is evaluated only if they all hold, but it excludes nothing. `expr` is
-    `predicate => TRUE`, and the engine records when the left side holds. If the specification can read
-    POSSIBLE_REGISTER, the right side updates that register instead.
+    It is checked as one more constraint, `predicate => TRUE`, which is stored in `expr`. That constraint excludes
+    nothing, and is evaluated only if all others hold. The engine records when its left side is TRUE. If the
+    specification can read POSSIBLE_REGISTER, the right side is an update of that register instead of TRUE.
     """
 
     @property
@@ -42,8 +42,8 @@ class Problem(Struct, frozen=False):
 
     `constants` maps each declared constant to a TLA+ value (`model.values`) or to the definition that replaces it (`C
     <- Def`). `overrides` maps each definition that the configuration replaces (`Op <- Other`) to its replacement, which
-    engines evaluate instead. For a built-in operator (`Nat <- MyNat`) the key is its stand-in definition
-    (`ResolvedModule.stand_ins`).
+    engines evaluate instead. For a built-in operator (`Nat <- MyNat`) the key is the placeholder definition that stands
+    for the operator (`ResolvedModule.stand_ins`).
     """
 
     module: ResolvedModule
@@ -56,12 +56,14 @@ class Problem(Struct, frozen=False):
     invariants: list[NamedExpr] = field(default_factory=list)
     """State predicates from INVARIANT, and from each `[]P` in a PROPERTY."""
     action_properties: list[NamedExpr] = field(default_factory=list)
-    """The `[][A]_v` parts of each PROPERTY. Each expr is `[A]_v` and must hold for every transition. If v depends on
-    enclosing quantifiers or LETs, the expr includes them."""
+    """The conjuncts `[][A]_v` of each PROPERTY. Each `expr` is `[A]_v` and must hold for every transition.
+
+    If v uses names from enclosing quantifiers or LETs, `expr` is wrapped in those quantifiers and LETs.
+    """
     initial_properties: list[NamedExpr] = field(default_factory=list)
     """The parts of each PROPERTY that are state predicates. They must hold in every initial state."""
     temporal_properties: list[NamedExpr] = field(default_factory=list)
-    """The remaining parts of each PROPERTY, which need the liveness check."""
+    """The conjuncts of each PROPERTY that need the liveness check: all but initial predicates, `[]P` and `[][A]_v`."""
     fairness: list[Expr] = field(default_factory=list)
     constraints: list[NamedExpr] = field(default_factory=list)
     action_constraints: list[NamedExpr] = field(default_factory=list)
@@ -79,7 +81,10 @@ class Problem(Struct, frozen=False):
 
     @property
     def counts_possible(self) -> bool:
-        """Test whether the specification may read POSSIBLE_REGISTER. Maintaining it needs an ordered search."""
+        """Test whether the specification may read POSSIBLE_REGISTER, the count of satisfied _POSSIBLE predicates.
+
+        Keeping that count requires a search that visits the states in order.
+        """
         module = self.module
         return "_Possible" in module.module_names or not {POSSIBLE_REGISTER, "all:named"}.isdisjoint(module.strings)
 
@@ -98,7 +103,7 @@ class Problem(Struct, frozen=False):
                 return target
 
     def formulas(self) -> Iterator[tuple[Expr, Level]]:
-        """Yield every formula that a check evaluates, with the highest level that its role allows."""
+        """Yield every formula that a check evaluates, with the highest TLA+ level allowed for it."""
         named = {
             Level.CONSTANT: [*self.constant_conjuncts, self.symmetry, *self.postconditions],
             Level.STATE: [*self.invariants, *self.initial_properties, *self.constraints, self.view],

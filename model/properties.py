@@ -26,7 +26,7 @@ def _bare(expr: ir.Expr) -> ir.Expr:
 
 
 def called_definition(problem: Problem, call: ir.Call) -> ir.Definition | None:
-    """Return the definition that a call refers to after overrides, or None if it refers to a value."""
+    """Return the definition that a call invokes after the configuration's overrides, or None if it became a value."""
     value = problem.resolve(call.target)
     return value if isinstance(value, ir.Definition) else None
 
@@ -133,7 +133,7 @@ class _Specification(Struct, frozen=False):
 
 
 def _variables(problem: Problem, expr: ir.Expr, out: set[ir.Variable]) -> None:
-    """Add the variables of a subscript to `out`, looking through tuples, LETs and definitions."""
+    """Add the variables in the subscript v of `[A]_v` to `out`, looking inside tuples, LETs and definitions."""
     match expr:
         case ir.VariableRef():
             out.add(expr.variable)
@@ -159,13 +159,16 @@ def add_property(problem: Problem, formula: ir.Expr, name: ConfigName) -> None:
 
 
 class _Part(Struct):
-    """The name under which part of a property is reported: that of the property, or of a definition it conjoins."""
+    """The name under which a conjunct of a property is reported: the property's, or that of a definition it calls."""
 
     name: str
     is_conjunct: bool = False
 
     def named(self, definition: ir.Definition) -> _Part:
-        """Name a conjunct after the definition it calls, unless that has parameters: many properties may share it."""
+        """Return the name under which to report a conjunct that calls `definition`.
+
+        A definition with parameters does not give its name to the conjunct, because many properties may share it.
+        """
         return _Part(definition.name) if self.is_conjunct and not definition.params else self
 
 
@@ -174,7 +177,7 @@ class _Property(Struct, frozen=False):
     config_name: ConfigName
 
     def add(self, expr: ir.Expr, part: _Part, wrap: Wrap) -> None:
-        """Classify one part of the property, splitting it further if possible."""
+        """Classify one conjunct of a PROPERTY by the check that it needs, splitting it further if possible."""
         match expr:
             case ir.Call():
                 definition = called_definition(self.problem, expr)
@@ -246,8 +249,8 @@ def _quantified(node: ir.Quantifier, wrap: Wrap) -> Wrap:
 def _wrapped_step(square: ir.ActionSubscript, wrap: Wrap) -> ir.Expr:
     """Wrap `[A]_v` in its enclosing quantifiers and LETs.
 
-    If v uses none of their names, they move inside the brackets: `\\A x : [A]_v` becomes `[\\A x : A]_v`, a form that
-    engines can cache.
+    If v uses none of the names that they bind, they move inside the brackets: `\\A x : [A]_v` becomes `[\\A x : A]_v`,
+    a form that engines can cache.
     """
     if set(free_names(square.subscript)) <= set(free_names(wrap(square.subscript))):
         return replace(square, action=wrap(square.action))

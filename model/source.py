@@ -1,4 +1,4 @@
-"""Source texts and spans in them. Diagnostics, IR nodes and coverage counts all refer to these."""
+"""Source texts, and ranges (spans) of them. Error messages, IR nodes and coverage counters locate code by spans."""
 
 from __future__ import annotations
 

@@ -1,6 +1,6 @@
 """`Struct`: a replacement for dataclasses that is fifty times faster to define.
 
-A command defines nearly two hundred such classes at start-up. As dataclasses they took a third of the time needed to
+Comitia defines nearly two hundred such classes at start-up. As dataclasses, they took a third of the time needed to
 check a small model, mostly to generate methods that are never called. Structs share their methods, and a class gets its
 `__init__` only when it is first instantiated.
 """
@@ -77,7 +77,7 @@ def _hash(self: Any) -> int:
 
 @dataclass_transform(eq_default=False, frozen_default=True, field_specifiers=(field,))
 class Struct:
-    """Base class whose annotations declare its fields, in order, after those of its own base class.
+    """Base class for records, like a dataclass. A subclass's annotations declare its fields, after any inherited ones.
 
     Instances compare by identity, or by value with `eq=True`. Fields are read-only unless `frozen=False`, but only the
     type checker enforces that.
@@ -85,7 +85,8 @@ class Struct:
 
     __match_args__ = ()
 
-    # With a metaclass the fields could be slots, but `isinstance` and `match` would take three times as long.
+    # A metaclass could turn the fields into `__slots__`, but `isinstance` and `match` would then take three times as
+    # long.
     def __init_subclass__(cls, *, eq: bool = False, frozen: bool = True) -> None:
         kind: Any = cls
         own = cls.__annotations__

@@ -14,10 +14,10 @@ from .values import show
 
 
 def tabulated(problem: Problem, lines: Sequence[Assignment], values: Sequence[object], arity: int) -> ir.Definition:
-    """Build a CASE definition from the lines of a table. The first matching line wins; no match is an error.
+    """Build a CASE definition from configuration lines such as `F(1) = 2`.
 
-    `values` has the right side of each line, a TLA+ value or a definition. Raises ConfigError if a line does not have
-    `arity` arguments.
+    The first line that matches the arguments gives the result; if none does, the call is an error. `values` has the
+    right side of each line, a TLA+ value or a definition. Raises ConfigError if a line does not have `arity` arguments.
     """
     first = lines[0]
     params = tuple(ir.Local(f"a{i + 1}", 0, first.span) for i in range(arity))

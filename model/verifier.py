@@ -29,14 +29,14 @@ class InvalidIr(AssertionError):
 
 
 class Use(NamedTuple):
-    """A reference to a variable or other name, with the variables of instanced modules that it is substituted for."""
+    """A reference to a name, and the variables of instanced modules that the reference was substituted for."""
 
     target: object
     stands_for: tuple[ir.Variable, ...]
 
 
 class Effects(NamedTuple):
-    """Lower bounds on an expression's level, on the variables it reads, and on those it reads primed."""
+    """Lower bounds on an expression's TLA+ level, on the set of variables it reads, and on the set it reads primed."""
 
     level: Level = Level.CONSTANT
     reads: frozenset[Use] = frozenset()
@@ -58,7 +58,7 @@ _TEMPORAL_NODES = (ir.Box, ir.Diamond, ir.LeadsTo, ir.Fairness)
 
 
 class Verifier:
-    """Verifies expressions of one problem. Each method raises InvalidIr."""
+    """Checks that the IR expressions of one model are well formed. Each method raises InvalidIr if one is not."""
 
     def __init__(self, problem: Problem) -> None:
         self.problem = problem
@@ -68,14 +68,17 @@ class Verifier:
         self._active: set[ir.Expr] = set()
 
     def verify_problem(self) -> None:
-        """Verify each formula of the problem, and that its level fits its role."""
+        """Verify the IR of each formula of the model, and that its TLA+ level is allowed where it is used."""
         for expr, max_level in self.problem.formulas():
             level = self.verify(expr).level
             if level > max_level:
                 raise InvalidIr(f"a formula of {level.name} level is used at {max_level.name} level", expr)
 
     def verify(self, expr: ir.Expr, names: Iterable[object] = (), reads: Set[int] | None = None) -> Effects:
-        """Verify an expression in which `names` are bound. `reads` has the variable indices that an analysis found."""
+        """Verify an expression whose free names must be among `names`.
+
+        `reads` has the indices of the variables that an analysis says the expression reads. It must not miss any.
+        """
         self._check_scopes(expr, frozenset(), frozenset(names))
         found = self._evaluate(expr)
         level = self.problem.levels.level_of(expr)
@@ -87,7 +90,10 @@ class Verifier:
         return found
 
     def verify_next_values(self, action: ir.Expr, own: Collection[ir.Variable]) -> None:
-        """Verify the rewritten action of an ENABLED from a module whose variables are `own`."""
+        """Verify the action of an ENABLED in an instanced module, after its next values were given auxiliary variables.
+
+        `own` has the variables of that module.
+        """
         owners: dict[object, ir.Variable | None] = {}
         for target, stands_for in self._evaluate(action).primed:
             owner = next((one for one in reversed(stands_for) if one in own), None)
@@ -173,7 +179,11 @@ class Verifier:
         return self._operators.setdefault(definition, _Operator(definition.params, definition.body, {}))
 
     def _apply(self, operator: _Meaning, args: tuple[_Meaning, ...]) -> Effects:
-        """Compute the effects of a call. A recursive call adds none, so the cache is valid for one expression only."""
+        """Compute the level of a call and the variables that it reads.
+
+        A recursive call contributes nothing. Cached results may therefore be partial, and are valid for one expression
+        only.
+        """
         if isinstance(operator, Effects):
             return operator
         if (operator, args) in self._applied:

@@ -1,4 +1,7 @@
-"""The switch for the verifiers of the IR and of the code tree. It is separate, so that they load only on demand."""
+"""The switch that turns on consistency checks of the IR and of the tree of generated code.
+
+It has its own module so that the checks are imported only when they are on.
+"""
 
 import os
 
@@ -6,5 +9,5 @@ VERIFY_VARIABLE = "COMITIA_VERIFY_IR"
 
 
 def is_verifying() -> bool:
-    """Test whether the environment asks for verification."""
+    """Test whether the environment variable COMITIA_VERIFY_IR turns on the internal consistency checks."""
     return os.environ.get(VERIFY_VARIABLE, "0") not in ("", "0")

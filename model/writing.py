@@ -50,7 +50,7 @@ def open_output(path: Path, *, is_durable: bool = False) -> Iterator[BinaryIO]:
 
 
 def require_writable(path: Path) -> None:
-    """Raise now the OSError that `open_output` would raise, so a long run does not end with an unwritable result."""
+    """Raise the OSError that `open_output` would raise later, so that a long run fails before it starts, not after."""
     import tempfile  # slow to import
 
     status = _status(path)
@@ -63,7 +63,7 @@ def require_writable(path: Path) -> None:
 
 
 def require_writable_folder(folder: Path) -> None:
-    """Raise now the OSError that writing a file in `folder` would raise. The folder need not exist yet."""
+    """Raise the OSError that writing a file in `folder` would raise later. The folder need not exist yet."""
     import tempfile
 
     while _status(folder) is None:

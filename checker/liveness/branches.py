@@ -1,8 +1,8 @@
 r"""Splits a temporal formula into branches, each made of acceptance conditions and a remainder for the tableau.
 
 A behaviour satisfies the formula if it satisfies some branch. In a branch, the conjuncts []<>p, <>[]p and <>[]p \/
-[]<>q (for step predicates p and q) constrain the edges that a behaviour takes infinitely often. A []<>p that is nested
-in another formula gives two branches: one in which it holds and one in which it does not.
+[]<>q (for step predicates p and q) constrain the edges that a behaviour takes infinitely often. A subformula []<>p that
+is nested in another formula gives two branches: one assumes []<>p, the other its negation.
 """
 
 from __future__ import annotations
@@ -14,7 +14,10 @@ from . import formula as f
 from .formula import Always, And, Eventually, Formula, Or, is_immediate, is_suspendable
 
 MAX_BRANCHES = 256
-"""The limit on branches. A conjunction of disjunctions that would expand to more is left to the tableau."""
+"""The most branches (disjuncts) into which a formula is split.
+
+A conjunction of disjunctions that would expand to more stays as it is, and the tableau handles it.
+"""
 
 
 class StreettPair(Struct, eq=True):
@@ -25,9 +28,9 @@ class StreettPair(Struct, eq=True):
 
 
 class Branch(Struct, eq=True, frozen=False):
-    """A conjunction of acceptance conditions and the formula `rest`.
+    """One disjunct of a temporal formula: the conjunction of some acceptance conditions and the formula `rest`.
 
-    `rest` must hold for the whole behaviour or, if `is_anywhere` is set, for some suffix of it.
+    `rest` must hold for the whole behaviour or, if `is_anywhere` is set, for some suffix of the behaviour.
     """
 
     recurrent: list[Formula] = field(default_factory=list)
@@ -52,8 +55,9 @@ class Branch(Struct, eq=True, frozen=False):
 
 
 def branches(formula: Formula) -> Iterator[Branch]:
-    """Return the branches of a formula. There are none if it is trivially unsatisfiable."""
-    # Allow one branch for each instance of a quantified property. A joint tableau for all would be far larger.
+    """Split a formula into branches whose disjunction equals it. A trivially unsatisfiable formula has none."""
+    # A negated property `\A x \in S : F` has one disjunct per element of S. Raise the limit so that each can be a
+    # branch of its own, because one tableau for all of them would be far larger.
     parts = formula.parts if isinstance(formula, And) else (formula,)
     instances = max((len(part.parts) for part in parts if isinstance(part, Or)), default=0)
     return _branches(formula, max(MAX_BRANCHES, 2 * instances))
@@ -110,7 +114,7 @@ def _suspendable_within(formula: Formula) -> Formula | None:
 
 
 def _replaced(formula: Formula, condition: Formula, value: Formula) -> Formula:
-    """Substitute `value` for `condition`, a formula []<>p, and the negated value for its negation."""
+    """Replace the subformula `condition`, of the form []<>p, with `value`, and replace its negation with `~value`."""
     match formula:
         case _ if formula == condition:
             return value
@@ -129,7 +133,10 @@ def _replaced(formula: Formula, condition: Formula, value: Formula) -> Formula:
 
 
 def _conjunctions(formula: Formula, limit: int) -> list[list[Formula]]:
-    """Expand a formula into a disjunction of conjunct lists. Disjunctions that would exceed `limit` stay unexpanded."""
+    """Convert a formula to disjunctive normal form, as a list of lists of conjuncts.
+
+    A disjunction stays unexpanded if expanding it would give more than `limit` lists.
+    """
     if formula == f.FALSE:
         return []
     if isinstance(formula, And):
@@ -148,7 +155,7 @@ def _conjunctions(formula: Formula, limit: int) -> list[list[Formula]]:
 
 
 def _add_condition(branch: Branch, part: Formula) -> bool:
-    """Add a conjunct to a branch as an acceptance condition. Return False if it does not have such a form."""
+    """Add a conjunct to a branch as an acceptance condition. Return False if the conjunct cannot be written as one."""
     match part:
         case Always(Eventually(inner)) if is_immediate(inner):
             branch.recurrent.append(inner)

@@ -1,4 +1,4 @@
-"""Finds the behaviours that violate temporal properties. An engine calls this after its search."""
+"""Finds the behaviours that violate temporal properties, once an engine has explored the whole state graph."""
 
 from __future__ import annotations
 
@@ -28,9 +28,10 @@ class LivenessViolation(Struct, eq=True):
 def violations(
     obligations: Sequence[Obligation], find: Callable[[Branch], Lasso | None]
 ) -> Iterator[LivenessViolation]:
-    """Yield the violated properties in order, each name once. Raises SpecError if an evaluation fails.
+    """Yield a violation for each temporal property that fails, in order and at most once per property name.
 
-    `find` returns a behaviour that satisfies a branch, or None.
+    `find` takes one disjunct (branch) of a negated property, and returns a behaviour that satisfies it, or None. Raises
+    SpecError if an evaluation fails.
     """
     found: set[str] = set()
     for obligation in obligations:

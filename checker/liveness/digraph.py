@@ -48,7 +48,7 @@ class Digraph(Struct, frozen=False):
         return count, labels
 
     def breadth_first(self, start: int, edges: BoolArray | slice = slice(None)) -> tuple[Numbers, Numbers]:
-        """Return the nodes reachable from `start`, nearest first, and each node's predecessor on a shortest path."""
+        """Search breadth first from `start`. Return the nodes in the order reached, and the predecessor of each."""
         from scipy.sparse.csgraph import breadth_first_order
 
         return breadth_first_order(self._matrix(edges), start, directed=True, return_predecessors=True)

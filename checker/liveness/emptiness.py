@@ -1,7 +1,8 @@
 """Searches for fair cycles by computing strongly connected components and removing edges that no fair cycle can use.
 
-A component meets a recurrent condition if one of its edges does. If it lacks the response of a Streett pair, a fair
-cycle in it must avoid the pair's requests. Those edges are removed, and the remaining components are examined in turn.
+A component meets a condition []<>p if p holds on one of its edges. A Streett pair (strong fairness) says that
+infinitely many request edges require infinitely many response edges. So in a component without a response edge, a fair
+cycle must avoid the request edges. Those edges are removed, and the remaining components are examined in turn.
 """
 
 from __future__ import annotations
@@ -14,14 +15,20 @@ from .product import Product
 
 
 class FairComponents(Struct, frozen=False):
-    """Fair components: `edges` marks the edges within them, and `labels` gives each node's component."""
+    """The strongly connected components that contain a fair cycle.
+
+    `edges` marks the edges inside these components, and `labels` gives the component number of each node.
+    """
 
     edges: BoolArray
     labels: Numbers
 
 
 def fair_components(product: Product, allowed: BoolArray) -> FairComponents | None:
-    """Return components of allowed edges in which a cycle through all edges is fair, or None if there are none."""
+    """Find the strongly connected components that contain a fair cycle, using only the allowed edges.
+
+    In each of them, a cycle through all of its edges is fair. Return None if there is no such component.
+    """
     digraph = product.digraph
     alive = product.lasting & allowed
     while alive.any():
@@ -30,7 +37,7 @@ def fair_components(product: Product, allowed: BoolArray) -> FairComponents | No
         component = labels[digraph.sources]
 
         def among(edges: BoolArray, component: Numbers = component, count: int = count) -> BoolArray:
-            """Mark the components that contain at least one of these edges."""
+            """Mark the strongly connected components that contain at least one of the given edges."""
             found = np.zeros(count, bool)
             found[component[edges]] = True
             return found

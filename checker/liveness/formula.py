@@ -16,7 +16,7 @@ from ...model.structs import Struct, field
 
 
 class Kind(Enum):
-    """The kinds of predicate that an atom can be."""
+    """The kinds of atomic predicate in a temporal formula."""
 
     STATE = "state"
     STEP = "step"
@@ -25,7 +25,10 @@ class Kind(Enum):
 
 
 class Atom(Struct):
-    """A predicate that an engine evaluates. Atoms compare by identity; `translation` creates each one only once."""
+    """An atomic predicate of a temporal formula, which an engine evaluates on states or steps.
+
+    Atoms compare by identity, because the module `translation` creates each one only once.
+    """
 
     number: int
     kind: Kind
@@ -35,7 +38,10 @@ class Atom(Struct):
     conditions: tuple[Atom, ...] = ()
     """Guards: if any of them is FALSE, the atom is FALSE and its expression is not evaluated."""
     on_cycles: bool = False
-    """If set, the atom counts as FALSE on steps outside cycles, because only its infinite recurrence matters."""
+    """If True, the atom counts as FALSE on steps that lie on no cycle.
+
+    This is sound for an atom of which it only matters whether it holds infinitely often.
+    """
 
 
 class Literal(Struct, eq=True):
@@ -76,7 +82,7 @@ def is_immediate(formula: Formula) -> bool:
 
 
 def is_of_states(formula: Formula) -> bool:
-    """Return True if an immediate formula is a state predicate rather than a step predicate."""
+    """Return True if a formula without temporal operators is a state predicate, and False if it depends on a step."""
     match formula:
         case Literal():
             return formula.atom.kind is Kind.STATE
@@ -87,7 +93,7 @@ def is_of_states(formula: Formula) -> bool:
 
 
 def is_suspendable(formula: Formula) -> bool:
-    """Return True for a Boolean combination of []<>p and <>[]p, which has the same value throughout a behaviour."""
+    """Return True for a Boolean combination of []<>p and <>[]p. Such a formula is equally true in every suffix."""
     match formula:
         case Always(Eventually(inner)) | Eventually(Always(inner)):
             return is_immediate(inner)
@@ -98,7 +104,7 @@ def is_suspendable(formula: Formula) -> bool:
 
 
 def atoms(formula: Formula) -> Iterator[Atom]:
-    """Yield the atoms of a formula and their guards."""
+    """Yield the atomic predicates of a formula, and the conditions that guard their evaluation."""
     match formula:
         case Literal():
             yield formula.atom
@@ -179,7 +185,8 @@ def eventually(formula: Formula) -> Formula:
 def _infinitely_often(formula: Formula) -> Formula:
     """Rewrite []<>F as a Boolean combination of []<>p and <>[]p.
 
-    Once []G holds it holds for ever, and once <>G fails it fails for ever. So in the limit they equal <>[]G and []<>G.
+    Once []G holds it holds for ever, and once <>G fails it fails for ever. So, far enough into a behaviour, a
+    subformula []G of F equals <>[]G, and a subformula <>G equals []<>G.
     """
     match formula:
         case _ if is_immediate(formula):
@@ -193,7 +200,10 @@ def _infinitely_often(formula: Formula) -> Formula:
 
 
 def _settled(formula: Formula) -> Formula:
-    """Replace each temporal subformula by its value in the limit. Immediate parts stay unchanged."""
+    """Replace each subformula []G with <>[]G, and <>G with []<>G: their values far enough into a behaviour.
+
+    Subformulas without temporal operators stay unchanged.
+    """
     match formula:
         case Always():
             return negation(_infinitely_often(negation(formula.body)))
@@ -208,7 +218,10 @@ def _settled(formula: Formula) -> Formula:
 
 
 def _all_infinitely_often(parts: list[Formula]) -> Formula:
-    r"""Rewrite []<>(F /\ G /\ …) for results of `_settled`, distributing over disjunctions with temporal parts."""
+    r"""Rewrite []<>(F /\ G /\ …) as a Boolean combination of []<>p and <>[]p. F, G, … are results of `_settled`.
+
+    If a conjunct is a disjunction that contains temporal operators, the conjunction is distributed over it.
+    """
     whole = conjunction(parts)
     if not isinstance(whole, And) or is_immediate(whole):
         return _infinitely_often(whole)
@@ -222,7 +235,7 @@ def _all_infinitely_often(parts: list[Formula]) -> Formula:
 
 
 def _flattened(formulas: Iterable[Formula], kind: type[And] | type[Or]) -> list[Formula]:
-    """Flatten nested formulas of the given kind into one list without duplicates."""
+    """Flatten nested conjunctions, or nested disjunctions, into one list of operands without duplicates."""
     parts: dict[Formula, None] = {}
     for formula in formulas:
         inner = _flattened(formula.parts, kind) if isinstance(formula, kind) else [formula]
@@ -237,7 +250,7 @@ def _has_complements(parts: list[Formula]) -> bool:
 
 
 def _joined(parts: list[Formula], kind: type[And] | type[Or]) -> Formula:
-    """Join the parts into one formula, grouping the immediate ones so that they form a single step predicate."""
+    """Build a conjunction or disjunction. Operands without temporal operators are grouped into one step predicate."""
     immediate = [part for part in parts if is_immediate(part)]
     if len(immediate) > 1 and len(immediate) < len(parts):
         parts = [kind(tuple(immediate)), *(part for part in parts if not is_immediate(part))]

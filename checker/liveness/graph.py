@@ -20,7 +20,10 @@ class BehaviourGraph(Struct, frozen=False):
     parents: Numbers
     """Each state's predecessor on a shortest path from an initial state; -1 for initial states."""
     steps: BoolArray | None = None
-    """Under SYMMETRY or VIEW, marks the edges that are real steps. A self-loop may then lead to an equivalent state."""
+    """Marks the edges that are real steps and not added stuttering. It is set only under SYMMETRY or VIEW.
+
+    There, a self-loop may be a real step to a different but equivalent state.
+    """
 
     @property
     def initial(self) -> Numbers:
@@ -33,7 +36,10 @@ class BehaviourGraph(Struct, frozen=False):
 
 
 class Evaluator(Protocol):
-    """The interface through which an engine evaluates atoms. Its methods raise SpecError if an evaluation fails."""
+    """The interface through which an engine evaluates the atomic predicates of temporal formulas.
+
+    Its methods raise SpecError if an evaluation fails.
+    """
 
     def on_states(self, atom: Atom) -> BoolArray:
         """Evaluate a state predicate in every state."""
@@ -49,7 +55,10 @@ class Evaluator(Protocol):
 
 
 class Valuation(Struct, frozen=False):
-    """Evaluates non-temporal formulas to Boolean arrays over states or edges, caching the result of each atom."""
+    """Evaluates formulas without temporal operators on all states or edges at once, as Boolean arrays.
+
+    The array of each atomic predicate is cached.
+    """
 
     graph: BehaviourGraph
     evaluator: Evaluator

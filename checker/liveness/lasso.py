@@ -1,4 +1,4 @@
-"""Builds a short counterexample from fair components: a shortest path into one, then a small fair cycle in it."""
+"""Builds a short counterexample: a shortest path to a fair strongly connected component, and a fair cycle in it."""
 
 from __future__ import annotations
 
@@ -25,11 +25,14 @@ class Lasso(Struct, eq=True):
     stem: tuple[int, ...]
     cycle: tuple[int, ...]
     is_finite: bool = False
-    """True if the stem alone violates the property, however the behaviour continues."""
+    """True if the finite path before the cycle already violates the property, however the behaviour continues."""
 
 
 def find_lasso(product: Product, graph: BehaviourGraph, *, is_anywhere: bool) -> Lasso | None:
-    """Return a behaviour that the product accepts, or None. With `is_anywhere`, any prefix may precede its entry."""
+    """Return a behaviour that the product of graph and tableau accepts, or None if there is none.
+
+    With `is_anywhere`, the product only has to accept some suffix of the behaviour.
+    """
     prefix = None if product.satisfied is None else _shortest_entry_path(product, graph, product.satisfied, is_anywhere)
     if prefix is not None:
         return Lasso(prefix[1][0] % graph.size, _stem(product, graph, prefix[1]), (), is_finite=True)
@@ -42,7 +45,7 @@ def find_lasso(product: Product, graph: BehaviourGraph, *, is_anywhere: bool) ->
 
 
 def _lasso(product: Product, graph: BehaviourGraph, components: FairComponents, is_anywhere: bool) -> tuple[int, Lasso]:
-    """Return the length of a lasso into one of the components, and that lasso."""
+    """Build a lasso whose cycle lies in one of the fair `components`. Return the lasso's length and the lasso."""
     digraph = product.digraph
     targets = np.zeros(digraph.size, bool)
     targets[digraph.sources[components.edges]] = True
@@ -68,12 +71,17 @@ def _without_stuttering(graph: BehaviourGraph, edges: Numbers) -> Iterable[int]:
 def _shortest_entry_path(
     product: Product, graph: BehaviourGraph, goals: BoolArray, is_anywhere: bool
 ) -> tuple[int, list[int]] | None:
-    """Find a shortest path from an initial state to a goal. Return its length and its nodes from the entry on."""
+    """Find a shortest path from an initial state to one of the product nodes in `goals`, or return None.
+
+    Return the path's length and its product nodes. With `is_anywhere`, the path may take some steps in the behaviour
+    graph before it enters the product; the length counts those steps, but the node list omits them.
+    """
     digraph = product.digraph
     entries = np.flatnonzero(product.entries)
     first = entries
     if is_anywhere:
-        # To model the prefix before the entry, add a copy of the graph's breadth-first tree in front of the product.
+        # The path may enter the product at any state. To count the steps that lead to that state, put a copy of the
+        # behaviour graph's breadth-first tree in front of the product.
         children = np.flatnonzero(graph.parents >= 0)
         sources = [digraph.sources, graph.parents[children] + digraph.size, entries % graph.size + digraph.size]
         targets = [digraph.targets, children + digraph.size, entries]
@@ -98,7 +106,7 @@ def _edge(digraph: Digraph, source: int, target: int) -> int:
 
 
 def _fair_cycle(product: Product, edges: Numbers, start: int) -> Numbers:
-    """Return the edges of a fair cycle through `start`. `edges` are all edges of its component."""
+    """Return the edges of a fair cycle through `start`, given all `edges` of its strongly connected component."""
     inside = Digraph(product.digraph.size, product.digraph.sources[edges], product.digraph.targets[edges])
     needed = [condition[edges] for condition in product.recurrent]
     pairs = [(request[edges], response[edges]) for request, response in product.pairs]
@@ -111,7 +119,10 @@ def _fair_cycle(product: Product, edges: Numbers, start: int) -> Numbers:
 
 
 def _cycle(inside: Digraph, start: int, needed: list[BoolArray]) -> list[int]:
-    """Build a cycle that meets every needed condition, by always moving to the nearest edge that meets a new one."""
+    """Build a cycle through `start` that has an edge from each mask in `needed`.
+
+    The search is greedy: it always moves on to the nearest edge from a mask that the cycle still lacks.
+    """
     cycle: list[int] = []
     current = start
     while missing := [condition for condition in needed if not condition[cycle].any()]:

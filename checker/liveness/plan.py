@@ -1,4 +1,4 @@
-"""Prepares liveness checking before a search: turns each temporal property into the branches that violate it."""
+"""Prepares liveness checking before a search: negates each temporal property and splits it into disjuncts."""
 
 from __future__ import annotations
 
@@ -25,7 +25,9 @@ class Obligation(Struct, eq=True):
 
 
 def make_plan(problem: Problem, elements: Elements, constant_truth: ConstantTruth) -> list[Obligation]:
-    """Return an obligation for each temporal property. Raises UnsupportedError for a formula that cannot be checked.
+    """Return an `Obligation`, which lists the ways to violate it, for each temporal property.
+
+    Raises UnsupportedError for a formula that cannot be checked.
 
     `elements(bounds, values)` enumerates the bindings of a quantifier over constant sets. `constant_truth(expr,
     values)` returns the value of a constant predicate, or None if it is unknown.
@@ -44,7 +46,7 @@ def make_plan(problem: Problem, elements: Elements, constant_truth: ConstantTrut
 
 
 def atoms(obligations: Iterable[Obligation]) -> Iterator[Atom]:
-    """Yield each atom that the obligations depend on, once."""
+    """Yield, once each, the atomic predicates that an engine must evaluate to check these temporal properties."""
     found: dict[Atom, None] = {}
     for obligation in obligations:
         for branch in obligation.violations:

@@ -1,4 +1,4 @@
-"""Builds the product of the behaviour graph and a branch's tableau, with its acceptance conditions."""
+"""Builds the product of the behaviour graph and the tableau for one disjunct (branch) of a negated property."""
 
 from __future__ import annotations
 
@@ -14,15 +14,18 @@ from .graph import BehaviourGraph, Valuation
 from .tableau import Tableau, tableau
 
 MAX_EDGES = 60_000_000
-"""The largest supported product, which takes about three gigabytes."""
+"""The most edges that a product of graph and tableau may have. That many take about three gigabytes."""
 
 
 class Product(Struct, frozen=False):
-    """A product graph. Node `q * size + s` pairs tableau node q with state s; `steps` maps its edges to graph edges.
+    """The product of the behaviour graph and a tableau.
 
-    A path from an entry violates the property if it eventually takes only `lasting` edges, takes infinitely many edges
-    of each `recurrent` mask, and, for each pair, takes infinitely many of the second mask or finitely many of the
-    first.
+    Node `q * size + s` pairs tableau node q with state s. `steps` maps each product edge to its behaviour graph edge. A
+    path from an entry (initial) node violates the property if all of these hold:
+
+    - From some point on, the path takes only edges marked in `lasting`.
+    - It takes infinitely many edges from each mask in `recurrent`.
+    - For each Streett pair of masks, it takes finitely many edges from the first or infinitely many from the second.
     """
 
     digraph: Digraph
@@ -32,11 +35,14 @@ class Product(Struct, frozen=False):
     recurrent: list[BoolArray]
     pairs: list[tuple[BoolArray, BoolArray]]
     satisfied: BoolArray | None = None
-    """The nodes at which a path has violated the property however it continues; None if there can be none."""
+    """Marks the nodes at which a path has violated the property, however it continues.
+
+    None if no finite path can violate the property.
+    """
 
 
 def product(branch: Branch, graph: BehaviourGraph, valuation: Valuation) -> Product:
-    """Build the product for a branch. Nodes that are unreachable from the entries get no edges."""
+    """Build the product of the behaviour graph and the tableau of `branch`. Unreachable nodes get no edges."""
     satisfied: BoolArray | None = None
     if branch.rest == f.TRUE:
         digraph, steps = Digraph(graph.size, graph.sources, graph.targets), np.arange(len(graph.sources))
@@ -62,7 +68,7 @@ def product(branch: Branch, graph: BehaviourGraph, valuation: Valuation) -> Prod
 
 
 def _satisfied(automaton: Tableau, graph: BehaviourGraph, valuation: Valuation) -> BoolArray:
-    """Mark the product nodes that leave no obligation, not even on the next step."""
+    """Mark the product nodes at which the tableau's formula is satisfied, whatever the next and later steps are."""
     found = np.zeros(graph.size * len(automaton.nodes), bool)
     for number in automaton.last:
         literals = automaton.nodes[number].literals
@@ -74,7 +80,11 @@ def _satisfied(automaton: Tableau, graph: BehaviourGraph, valuation: Valuation) 
 def _joined(
     automaton: Tableau, branch: Branch, graph: BehaviourGraph, valuation: Valuation
 ) -> tuple[Digraph, Numbers, BoolArray]:
-    """Return the reachable product edges on which the literals hold, their graph edges, and the entry nodes."""
+    """Pair the steps of the behaviour graph with the tableau transitions whose literals they satisfy.
+
+    Return the reachable part of the resulting graph, the behaviour graph edge behind each of its edges, and a mask of
+    its initial nodes.
+    """
     size, count = graph.size, len(automaton.nodes)
     holds = [valuation.on_states(_part(node.literals, of_states=True)) for node in automaton.nodes]
     leaves = [_leaving(valuation, node.literals, graph) for node in automaton.nodes]
@@ -114,7 +124,7 @@ def _leaving(valuation: Valuation, literals: tuple[f.Formula, ...], graph: Behav
 
 
 def _reached(digraph: Digraph, entries: BoolArray) -> BoolArray:
-    """Mark the nodes that are reachable from an entry."""
+    """Mark the product nodes that are reachable from an initial node."""
     found = np.zeros(digraph.size + 1, bool)
     order, _ = with_root(digraph, np.flatnonzero(entries)).breadth_first(digraph.size)
     found[order] = True

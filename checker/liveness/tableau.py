@@ -27,11 +27,11 @@ class Tableau(Struct, frozen=False):
     initial: list[int] = field(default_factory=list)
     successors: list[list[int]] = field(default_factory=list)
     last: list[int] = field(default_factory=list)
-    """The nodes that leave no further obligations."""
+    """The tableau nodes that require nothing of the rest of the behaviour."""
 
     @property
     def eventualities(self) -> list[Formula]:
-        """The eventualities that at least one node postpones."""
+        """The formulas `<>F` that at least one tableau node postpones to a later step."""
         return list(dict.fromkeys(item for node in self.nodes for item in node.postponed))
 
 
@@ -40,7 +40,11 @@ def tableau(formula: Formula) -> Tableau:
 
 
 class _Cover(Struct, eq=True):
-    """One way to meet obligations, as bit masks of literals, remaining obligations and postponed eventualities."""
+    """One way to satisfy a set of formulas, as three bit masks.
+
+    They hold the literals that must be true now, the formulas that must hold from the next step on, and the
+    eventualities `<>F` that are postponed.
+    """
 
     literals: int
     obligations: int
@@ -109,7 +113,7 @@ class _Construction:
         return tuple(self.formulas[number] for number in _numbers(mask))
 
     def _enter(self, obligations: int) -> list[int]:
-        """Return the nodes that meet the obligations, omitting those that another node subsumes."""
+        """Return the tableau nodes for the ways to satisfy a set of formulas. Omit nodes that another one subsumes."""
         found = self.known.get(obligations)
         if found is not None:
             return found
@@ -132,7 +136,7 @@ class _Construction:
             if not todo:
                 yield cover
                 continue
-            # Expand formulas without a choice first, since they may decide the ones that have a choice.
+            # Expand the formulas that need no case split first. They may satisfy one that does, which saves the split.
             place = next((index for index, item in enumerate(todo) if not self.is_choice[item]), 0)
             head, rest = todo[place], todo[:place] + todo[place + 1 :]
             is_met = met >> head & 1 or (self.is_choice[head] and any(met >> part & 1 for part in self.parts[head]))
@@ -143,7 +147,7 @@ class _Construction:
                 pending.extend((rest + new, met, choice) for new, choice in self._choices(head, met, cover))
 
     def _choices(self, number: int, met: int, cover: _Cover) -> Iterable[tuple[list[int], _Cover]]:
-        """Return the ways to meet one formula, each as its additional obligations and the resulting cover."""
+        """List the ways to satisfy one formula. Each is the subformulas still to expand, and the updated `_Cover`."""
         parts, bit = [*self.parts[number]], 1 << number
         match self.formulas[number]:
             case And():

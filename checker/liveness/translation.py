@@ -1,4 +1,4 @@
-"""Translates temporal formulas from the IR into negation normal form over atoms.
+"""Translates temporal formulas from the IR into negation normal form over atomic predicates (atoms).
 
 Definitions are inlined, quantifiers over constant sets are expanded, and WF and SF are replaced by their definitions.
 An expression without temporal operators becomes one atom, and equal expressions share their atom.
@@ -29,7 +29,7 @@ MAX_INSTANCES = 10_000
 
 
 class Translation:
-    """Translates the temporal formulas of one problem.
+    """Translates the temporal formulas of one model into negation normal form.
 
     `elements(bounds, values)` yields one mapping of a quantifier's bound variables for each instance.
     `constant_truth(expr, values)` returns the value of a constant predicate, or None if it is unknown.
@@ -42,7 +42,7 @@ class Translation:
         self.atoms: dict[object, Atom] = {}
         self._built: dict[object, tuple[ir.Expr, tuple[object, ...]]] = {}
         self._forms: dict[object, int] = {}
-        # Cached, because every instance of a quantifier contains the same expressions.
+        # Cache `_form`, because every instance of a quantifier contains the same expressions.
         self._form_of = cache(self._form)
         self._level_of = cache(problem.levels.level_of)
 
@@ -165,7 +165,7 @@ class Translation:
         *,
         on_cycles: bool = False,
     ) -> Formula:
-        """Return the literal for an action. A named action is inlined, so that an engine can memoise its conjuncts."""
+        """Translate an action to a literal. A named action is inlined, so that an engine can memoise its conjuncts."""
         while isinstance(action, ir.Call):
             definition = called_definition(self.problem, action)
             if definition is None or definition.is_recursive:
@@ -208,7 +208,7 @@ class Translation:
         return expr
 
     def _form(self, expr: ir.Expr) -> tuple[int, set[Name]]:
-        """Return a number shared by all structurally equal expressions, and the expression's free names."""
+        """Return a number that identifies an expression up to structural equality, and the expression's free names."""
         return self._forms.setdefault(_key(expr, {}), len(self._forms)), set(free_names(expr))
 
 

@@ -1,4 +1,5 @@
-"""Consensus protocols specified in TLA+, checked, implemented, and held together by trace validation.
+"""Consensus protocols specified in TLA+, checked, implemented, and compared with their specifications by trace
+validation.
 
 This is the top-level package. Its subpackages `checker`, `impl`, `model` and `specs` are top-level folders of the
 source tree. The names exported here are imported on first use, so that `import comitia` stays fast.
@@ -8,9 +9,9 @@ from __future__ import annotations
 
 from importlib import import_module
 
-TYPE_CHECKING = False  # importing `typing` for this would slow down `import comitia`
+TYPE_CHECKING = False  # replaces `typing.TYPE_CHECKING`, because importing `typing` would slow down `import comitia`
 if TYPE_CHECKING:
-    # These paths exist only in the installed package.
+    # These relative imports resolve only in the installed package, not in the source tree.
     from .checker.api import Result, check, simulate  # pyright: ignore[reportMissingImports]
     from .model.diagnostics import SpecError  # pyright: ignore[reportMissingImports]
 

@@ -1,7 +1,7 @@
 """Parses the CONSTANT section of a configuration: replacements (`<-`) and assignments of values or expressions.
 
-An expression ends at the next configuration keyword, or at a name that directly follows an operand. No expression can
-continue that way, so the name starts the next assignment.
+An expression ends at the next configuration keyword, or at a name that directly follows an operand, like `M` in `N = 1
++ 2 M = 3`. That name cannot continue the expression, so it starts the next assignment.
 """
 
 from __future__ import annotations
@@ -36,7 +36,7 @@ class Constants:
         """The strings and model values seen so far, in order."""
         self._model_values: dict[str, None] = {}
         self._is_plain = True
-        """True if TLC also accepts the value being parsed."""
+        """True if the value being parsed uses only syntax that TLC also accepts in a configuration."""
         self._depth = 0
         """The number of sets and tuples that enclose the value being parsed."""
 
@@ -130,7 +130,11 @@ class Constants:
         self._config.assignments.append(assignment)
 
     def _record_words(self, first: int, *, is_expression: bool) -> None:
-        """Record the names and strings of a value that TLC would reject, from token `first` to the current one."""
+        """Record the names and strings in the tokens from `first` to the cursor, to give them a place in the string
+        order.
+
+        This is for values whose syntax TLC does not accept in a configuration.
+        """
         from ..syntax.build import unescape
 
         for token in self._cursor.tokens[first : self._cursor.at]:

@@ -2,7 +2,7 @@
 
 The differences from TLC are:
 
-- Text that TLC's scanner cannot read is an error here; TLC silently ignores the rest of the file.
+- Text that TLC's scanner cannot read is an error in Comitia; TLC silently ignores the rest of the file.
 - More values are accepted: negative numbers, ranges (`1..3`), tuples (`<<a, 1>>`) and any constant expression. Names of
   definitions may contain `!`.
 - _PERIODIC and _RL_REWARD are ignored with a warning.
@@ -80,7 +80,7 @@ class _Reader:
         self._config = ModelConfig()
         self._constants = Constants(self._cursor, self._config)
         self._single_keyword: str | None = None
-        """The keyword of the last statement, if it takes a single name."""
+        """The keyword of the statement that was just parsed, if that keyword takes exactly one name."""
 
     def read(self) -> ModelConfig:
         while not self._cursor.at_end():

@@ -10,7 +10,7 @@ from ..syntax import tree
 
 
 class ConfigName(Struct, eq=True):
-    """A name of the module that the configuration refers to."""
+    """A name in a configuration that refers to something in the module, such as an invariant."""
 
     name: str
     span: Span
@@ -26,7 +26,8 @@ class Expression(Struct, eq=True):
 class Assignment(Struct, eq=True):
     """`name = value` or `name = [module] value`. The value is a TLA+ value (`model.values`) or an `Expression`.
 
-    With `arguments` (also values) it is `name(arguments) = value`: one line of an operator's table.
+    With `arguments` (also values) it is `name(arguments) = value`: one of the lines that define an operator case by
+    case.
     """
 
     name: str
@@ -35,7 +36,7 @@ class Assignment(Struct, eq=True):
     module: str | None = None
     value_span: Span | None = None
     is_plain: bool = True
-    """True if TLC also accepts the value and the arguments."""
+    """True if the value and the arguments use only syntax that TLC also accepts in a configuration."""
     arguments: tuple[object, ...] = ()
 
 
@@ -71,21 +72,27 @@ class ModelConfig(Struct, eq=True, frozen=False):
     check_deadlock: bool | None = None
     """None if the file has no CHECK_DEADLOCK statement."""
     end: Span | None = None
-    """The end of the file, where errors about missing statements point."""
+    """The location of the end of the file. Errors about missing statements are reported there."""
     identifiers: list[str] = field(default_factory=list)
-    """All model values, and the strings in values that TLC accepts, in order of first appearance (TLC's order)."""
+    """The model values and strings of the configuration in order of first appearance, which is how TLC sorts them.
+
+    Strings inside values whose syntax TLC does not accept are in `expression_strings` instead.
+    """
     model_values: list[str] = field(default_factory=list)
     """The model values among `identifiers`. Expressions may refer to them."""
     expression_names: list[str] = field(default_factory=list)
-    """The names in values that TLC would reject. In the string order they come just before the root module's names, as
-    if a module extending the root defined these values."""
+    """The names inside assigned values whose syntax TLC does not accept, such as `N = M + 1`.
+
+    In the sort order of strings, they come just before the root module's names. TLC would put them there if a module
+    that extends the root defined these values.
+    """
     expression_strings: list[str] = field(default_factory=list)
-    """The strings in values that TLC would reject. In the string order they come after those of all modules."""
+    """The strings inside assigned values whose syntax TLC does not accept. They sort after all modules' strings."""
     warnings: list[str] = field(default_factory=list)
 
     @property
     def source(self) -> Source:
-        """The parsed text. For an embedded configuration, the rest of the .tla file is blanked out."""
+        """The configuration's source text. If it is embedded in a .tla file, the rest of that file is blanked out."""
         assert self.end is not None, "a configuration that was read has an end"
         return self.end.source
 
@@ -131,7 +138,7 @@ IGNORED_STATEMENTS = {
     "_PERIODIC": "Comitia does not evaluate an expression at each progress report",
     "_RL_REWARD": "Comitia has no reward-guided simulation",
 }
-"""Maps each ignored keyword to the reason given in the warning. Each takes one name."""
+"""Maps each keyword that Comitia ignores to the reason that its warning gives. Each keyword takes one name."""
 
 CONSTANT_STATEMENTS = ("CONSTANT", "CONSTANTS")
 KEYWORDS = (*CONSTANT_STATEMENTS, *SINGLE_STATEMENTS, *LIST_STATEMENTS, "CHECK_DEADLOCK", *IGNORED_STATEMENTS)

@@ -40,7 +40,7 @@ STRAY_SYMBOLS = {
 
 
 class Token(Struct, eq=True):
-    """One token; `kind` is a group of TOKEN, or END."""
+    """One token of a configuration. `kind` is END, or the name of the group of the regex TOKEN that matched."""
 
     kind: str
     text: str
@@ -119,7 +119,7 @@ class Cursor:
         return self.tokens[self.at]
 
     def near(self, distance: int) -> Token:
-        """Return the token `distance` positions ahead, or the END token if there are fewer."""
+        """Return the token `distance` positions ahead, or the END token if that is past the end."""
         return self.tokens[min(self.at + distance, len(self.tokens) - 1)]
 
     def advance(self) -> Token:
@@ -129,7 +129,7 @@ class Cursor:
         return token
 
     def accept(self, symbol: str) -> bool:
-        """Consume `symbol` if it is the current token, and return whether it was."""
+        """Consume the current token and return True if it is `symbol`. Otherwise return False."""
         if self.token.kind == "symbol" and self.token.text == symbol:
             self.at += 1
             return True

@@ -1,8 +1,8 @@
 """Loads a root module and everything that it extends or instances, parsing each file once.
 
 As in TLC, a module may also follow the root module in the root's file. Modules are discovered in SANY's order
-(tla2sany/modanalyzer/SpecObj.java, loadSpec): a missing module named by an EXTENDS always comes before one named by an
-INSTANCE.
+(tla2sany/modanalyzer/SpecObj.java, loadSpec): of the modules not yet loaded, one named by an EXTENDS always comes
+before one named by an INSTANCE.
 """
 
 from __future__ import annotations
@@ -113,7 +113,10 @@ def _parse(source: Source, name: str) -> tree.Module:
 
 
 def _embedded(root: tree.Module, name: str) -> Source | None:
-    """Return the source of a module that follows the root module in its file, or None. Line numbers are kept."""
+    """Return the source of a module that is written after the root module in the same file, or None.
+
+    Line numbers in the returned source are those of the whole file.
+    """
     source = root.span.source
     start = sum(len(line) + 1 for line in source.lines[: root.span.end_line])
     match = next((header for header in MODULE_HEADER.finditer(source.text, start) if header[1] == name), None)
@@ -155,7 +158,7 @@ def _instanced_by(closure: Closure, name: str) -> list[tree.Ident]:
 
 
 def _not_inherited(closure: Closure, module: tree.Module, wanted: list[tree.Ident]) -> list[tree.Ident]:
-    """Drop the names of inner modules that `module` inherits through EXTENDS."""
+    """Return the module names in `wanted`, except those of inner modules that `module` inherits through EXTENDS."""
     reached = [module]
     for one in reached:
         parents = (closure.modules.get(ident.name) for ident in one.extends)
@@ -165,9 +168,9 @@ def _not_inherited(closure: Closure, module: tree.Module, wanted: list[tree.Iden
 
 
 def _check_order(closure: Closure) -> None:
-    """Visit the modules in the order in which SANY analyses them, each after its dependencies.
+    """Reject cyclic dependencies, and an inner module that has the name of a module that SANY analyses earlier.
 
-    There must be no cycle, and no inner module may have the name of a module that was analysed earlier.
+    The modules are visited in SANY's order, each after its dependencies.
     """
     done: set[str] = set()
 
@@ -223,7 +226,7 @@ def _instances(module: tree.Module) -> Iterator[tree.Ident]:
         if isinstance(unit, tree.Module):
             yield from instanced(unit)
         elif isinstance(unit, tree.Instance) or "INSTANCE" in unit.span.text:
-            # The text test skips most units, so this tree walk is cheap.
+            # The syntax tree is walked only if its text contains "INSTANCE", which is rare, so this is cheap.
             yield from _instances_in(unit)
 
 

@@ -40,7 +40,8 @@ _ESCAPES = {'\\"': '"', "\\\\": "\\", "\\t": "\t", "\\n": "\n", "\\f": "\f", "\\
 def strings_of(closure: Closure) -> list[str]:
     """List the distinct tokens and string literals of a specification in TLC's order.
 
-    A bundled module contributes the names in TLC's version of it. The literals of Comitia's version come last.
+    For a module bundled with Comitia, the list has the tokens of TLC's version of that module. The string literals of
+    Comitia's own version are added at the end.
     """
     modules = closure.user_modules()
 
@@ -70,7 +71,7 @@ def strings_of(closure: Closure) -> list[str]:
 
 
 def _in_reading_order(root: str, dependencies: Callable[[str], Dependencies]) -> dict[str, Dependencies]:
-    """Return the dependencies of all modules, in the order in which SANY reads the modules (see `closure`)."""
+    """Return what each module extends and instances, with the modules in the order in which SANY reads them."""
     graph = {root: dependencies(root)}
 
     def missing(name: str, kind: int, seen: set[str]) -> Iterator[str]:

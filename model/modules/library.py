@@ -1,8 +1,8 @@
 """Finds modules: next to the root module, then in the library folders, then among the bundled modules.
 
-The community modules and a few others are bundled as .tla files in `standard/`. As in TLC, a user's file of the same
-name takes precedence, whatever it contains. For operators that TLC implements in Java, an engine may use its own
-implementation in place of the definition, in a bundled module or in the user's copy.
+The TLA+ community modules and a few others are bundled with Comitia as .tla files in `standard/`. As in TLC, a user's
+file of the same name takes precedence, whatever it contains. Where TLC implements an operator in Java, an engine may
+likewise use native code instead of the TLA+ definition. This also applies to a user's copy of a bundled module.
 """
 
 from __future__ import annotations
@@ -19,7 +19,7 @@ from ..semantics.operators import BUILT_IN_MODULES, EXPORTS, STANDARD_VARIABLES
 
 SUFFIX = ".tla"
 STANDARD_FOLDER = Path(__file__).parent / "standard"
-"""The folder of the bundled modules."""
+"""The folder of the TLA+ modules that are bundled with Comitia."""
 _DEFINITION = re.compile(r"^([A-Za-z]\w*)(?:\[[^\]]*\]|\([^=]*\))? ==", re.MULTILINE)
 
 
@@ -39,7 +39,7 @@ class Library:
         return None
 
     def names(self) -> Iterable[str]:
-        """List the names of all modules on the search path, and of the bundled ones."""
+        """List the names of all modules on the search path, and of those bundled with Comitia."""
         folders = [*self.folders, STANDARD_FOLDER]
         return [path.stem for folder in folders if folder.is_dir() for path in folder.glob(f"*{SUFFIX}")]
 
@@ -71,7 +71,10 @@ def _library_names() -> dict[str, dict[str, Any]]:
 
 @cache
 def library_module(name: str) -> LibraryModule:
-    """Describe a built-in or bundled module. If TLC does not ship it, only its public names are recorded."""
+    """Return the exports, tokens and strings of TLC's version of a built-in or bundled module.
+
+    For a module that TLC does not ship, only the public names are recorded.
+    """
     facts = _library_names().get(name)
     if facts is None:
         text = standard_text(name)

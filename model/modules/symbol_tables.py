@@ -26,21 +26,21 @@ class Kind(Enum):
     VALUE = auto()
     """A definition without parameters."""
     OTHER = auto()
-    """Any other name that an INSTANCE imports."""
+    """Any other name that an INSTANCE imports, such as an operator with parameters or a named theorem."""
     INSTANCE = auto()
-    """The name of an instance, which only a named INSTANCE imports."""
+    """The `I` of `I == INSTANCE M`. Another module imports this name only through an INSTANCE that is named too."""
     MODULE = auto()
 
 
 class Entry(NamedTuple):
-    """A symbol table entry. `module` and `position` determine when TLC first evaluates a constant or value."""
+    """A symbol table entry. `module` and `position` determine when TLC evaluates the constant or definition."""
 
     kind: Kind
     module: str
     position: int
     is_local: bool = False
     table: Table | None = None
-    """For an inner module, its own table, which is inherited through EXTENDS."""
+    """If the entry is an inner module, that module's symbol table. A module that extends it inherits the table."""
 
 
 Table = dict[str, Entry]
@@ -48,7 +48,7 @@ Table = dict[str, Entry]
 
 
 def java_hash(text: str) -> int:
-    """Compute `String.hashCode` without its sign bit."""
+    """Compute Java's `String.hashCode` without its sign bit."""
     result = 0
     for character in text:
         result = 31 * result + ord(character)
@@ -86,7 +86,7 @@ class SymbolTables:
     def startup_values(self) -> list[str]:
         """List the constants and the definitions without parameters in the order in which TLC evaluates them.
 
-        TLC takes the modules dependencies first, and in each the constants before the definitions
+        TLC takes each module after its dependencies. Within a module, it evaluates the constants before the definitions
         (tlc2/tool/impl/SpecProcessor.java, processConstantDefns).
         """
         root = self._table(self._closure.root.name.name, {})
@@ -102,7 +102,7 @@ class SymbolTables:
         return [name for name in reversed(hash_order(table)) if table[name].kind is kind]
 
     def _table(self, name: str, inner: Mapping[str, Table]) -> Table:
-        """Return the table of a module. `inner` has the tables of the inner modules in scope."""
+        """Return the symbol table of a module. `inner` has the symbol tables of the inner modules in scope."""
         if name in inner:
             return inner[name]
         if name not in self._tables:
@@ -140,8 +140,10 @@ class SymbolTables:
         return table
 
     def _entries(self, unit: tree.Unit, inner: Mapping[str, Table]) -> Iterator[tuple[str, Kind, Entry | None]]:
-        """Yield (name, kind, origin) for each name that a unit adds. `origin` is an entry that TLC already
-        evaluated."""
+        """Yield (name, kind, origin) for each name that a declaration, definition or INSTANCE adds to a symbol table.
+
+        `origin` is the existing entry under which TLC has already evaluated the name, or None.
+        """
         match unit:
             case tree.Variables():
                 yield from ((ident.name, Kind.VARIABLE, None) for ident in unit.names)

@@ -1,4 +1,4 @@
-"""Finds the PlusCal algorithm of a module. Most modules have none, and never load the rest of this package."""
+"""Finds the PlusCal algorithm in a TLA+ module. If there is none, as is usual, no other PlusCal code is imported."""
 
 from __future__ import annotations
 
@@ -9,7 +9,7 @@ from ..source import Source
 ALGORITHM = re.compile(r"--(?:fair[ \t]+)?algorithm[ \t\n]+\w+")
 BEGIN = r"(?m)^[^\n]*\\\*+[ \t]*BEGIN[ \t]+TRANSLATION\b([^\n]*)\n"
 UNTRANSLATED = "the PlusCal algorithm of this module is not translated; `java -cp tla2tools.jar pcal.trans` does that"
-"""A note for errors about undefined names, which the missing translation may explain."""
+"""A note added to errors about undefined names when the module's PlusCal algorithm has not been translated."""
 
 
 def has_algorithm(source: Source) -> bool:

@@ -1,8 +1,9 @@
 """Detects PlusCal algorithms that are untranslated or have changed since they were translated.
 
-The translator's checksum of an algorithm covers its syntax tree after translation, so this check compares words
-instead. Every word of an algorithm also appears in its translation, except keywords, labels, macros and the algorithm's
-name. This detects most changes and raises no false alarms.
+The checksum that the PlusCal translator stores for an algorithm is computed from its syntax tree after translation, so
+only the translator can recompute it. This check compares words instead. Every word of an algorithm also appears in its
+translation, except keywords, labels, macros and the algorithm's name. This detects most changes and raises no false
+alarms.
 """
 
 from __future__ import annotations
@@ -27,7 +28,8 @@ KEYWORDS = re.compile(
 def staleness_warnings(source: Source) -> Iterator[str]:
     """Yield one warning if the algorithm or its translation has changed since the translator ran.
 
-    As in TLC, a part without a checksum is not checked: authors delete the checksum to mark a change as intended.
+    As in TLC, an algorithm or translation that has no checksum is not checked: authors delete the checksum to mark a
+    change as intended.
     """
     algorithm = ALGORITHM.search(source.text)
     begin = re.search(BEGIN, source.text)
@@ -77,7 +79,7 @@ def _words(text: str, start: int) -> Iterator[re.Match[str]]:
 
 
 def _is_label(tokens: list[re.Match[str]], at: int) -> bool:
-    """Test whether a word is a label. The translation omits the label of a process that has only one."""
+    """Test whether the token at `at` is a label. The translation may lack it: a process's only label is omitted."""
     return at + 1 < len(tokens) and tokens[at + 1][0] == ":"
 
 

@@ -1,9 +1,9 @@
 """Resolves definitions on demand, and connects the mutually recursive steps of name resolution.
 
-A module and those that it extends are resolved together as one universe (see `symbols`). The root module and each
-instanced module are first resolved and checked in full, in source order, so a name cannot be used before its
-definition. Each INSTANCE then processes its module again with the substitutions applied, and resolves those definitions
-on first use. Modules without constants and variables are resolved once and shared.
+A module and those that it extends are resolved together, as one `symbols.Universe`. The root module and each instanced
+module are first resolved and checked in full, in source order, so a name cannot be used before its definition. Each
+INSTANCE then processes its module again with the substitutions applied, and resolves those definitions on first use.
+Modules without constants and variables are resolved once and shared.
 
 Differences from SANY (tla2sany/semantic/Generator.java): resolution stops at the first error, proofs are ignored, a LET
 may contain an unnamed INSTANCE, and an operator passed as an argument may include its instance's arguments.
@@ -31,7 +31,10 @@ class Elaborator:
         self.rules = RULES
 
     def definition(self, symbol: Defined, is_checked: bool = False) -> ir.Definition:
-        """Return the IR definition of a symbol, resolving it on first use. During recursion its body is still None."""
+        """Return the IR definition of a symbol, resolving it on first use.
+
+        If the definition is recursive and is still being resolved, its body is None.
+        """
         if symbol.original is not None:
             return self._instanced(symbol, symbol.original)
         if symbol.definition is None:
@@ -51,7 +54,7 @@ class Elaborator:
         if symbol.definition is None:
             definition = self.definition(original)
             if definition.body is None:
-                return definition  # still in progress: it is recursive through an operator passed to the instance
+                return definition  # still being resolved: it calls itself through an operator passed to the INSTANCE
             symbol.definition = replace(definition, is_instanced=True)
             self.state.pending.append(symbol.definition)
         return symbol.definition
@@ -114,7 +117,10 @@ class Elaborator:
             definition.body = r.expr(unit.body, scope)
 
     def substituted_definition(self, symbol: Substituted) -> ir.Definition:
-        """Return the definition `I!x` that holds the expression substituted for `x`. A plain name needs none."""
+        """Return a definition `I!x == e` for the substitution `x <- e` of an INSTANCE.
+
+        This is not needed if `e` is just a name.
+        """
         if symbol.definition is not None:
             return symbol.definition
         universe = symbol.universe

@@ -1,8 +1,8 @@
 """Rewrites ENABLED in an instanced module, where it binds the next values of that module's own variables.
 
-ENABLED A means that some next values satisfy A. In an instanced module those are bound values of the module's
-variables, so the substitution for x does not apply to x' as it does elsewhere (Lamport, Specifying Systems, section
-17.8). The rewriting gives such an x' a separate, auxiliary variable.
+ENABLED A means that some next values satisfy A. Inside an instanced module, ENABLED quantifies over the next values of
+that module's own variables. So a substitution `x <- e` does not turn x' into e' there, as it does elsewhere (Lamport,
+Specifying Systems, section 17.8). The rewriting gives such an x' a separate, auxiliary variable.
 """
 
 from __future__ import annotations
@@ -24,9 +24,10 @@ def with_own_variables(
 ) -> ir.Expr:
     """Rewrite the action of an ENABLED so that the next values of the `own` variables use auxiliary variables.
 
-    `resolve` applies the configuration's replacements, and `variable` returns the auxiliary variable for one of `own`.
-    None is needed for `x <- y` if the action uses the state variable y only as x, since renaming a bound variable
-    changes nothing. The free names of `action` must be bound to values.
+    `own` has the variables of the instanced module. `resolve` applies the configuration's replacements, and `variable`
+    returns the auxiliary variable for one of `own`. No auxiliary variable is needed for `x <- y` if the action uses the
+    state variable y only as x, since renaming a bound variable changes nothing. The free names of `action` must be
+    bound to values.
     """
     references = _References(own, resolve)
     references.add(action)
@@ -43,9 +44,12 @@ class _References:
         self.own = own
         self.resolve = resolve
         self.variables: dict[ir.Variable, set[ir.Variable | None]] = {}
-        """Maps each state variable to the `own` variables that it is substituted for. None marks a direct use."""
+        """Maps each state variable y to the instanced module's variables x that have the substitution `x <- y`.
+
+        The set also holds None if the action uses y directly.
+        """
         self.substituted: set[ir.Variable] = set()
-        """The `own` variables whose substitution is not a plain state variable."""
+        """The instanced module's variables x whose substitution `x <- e` has more than a state variable as `e`."""
         self._seen: set[ir.Definition] = set()
 
     def add(self, node: ir.Node) -> None:
@@ -62,18 +66,24 @@ class _References:
             self.add(child)
 
     def own_variable(self, node: ir.Node) -> ir.Variable | None:
-        """Return the `own` variable that a reference was substituted for, preferring the innermost instance."""
+        """Return the instanced module's variable that stood in place of this reference before substitution.
+
+        With nested instances, prefer the variable of the innermost one.
+        """
         if not isinstance(node, ir.VariableRef | ir.LocalRef | ir.Call):
             return None
         return next((one for one in reversed(node.stands_for) if one in self.own), None)
 
     def definition(self, node: ir.Node) -> ir.Definition | None:
-        """Return the definition that a node refers to after replacements, or None."""
+        """Return the definition that a node refers to after the configuration's replacements, or None."""
         target = self.resolve(node.target) if isinstance(node, ir.Call | ir.OperatorRef) else None
         return target if isinstance(target, ir.Definition) else None
 
     def needing_auxiliaries(self) -> Set[ir.Variable]:
-        """Return the `own` variables that need an auxiliary variable, because no state variable can represent them."""
+        """Return the instanced module's variables that need an auxiliary variable to hold their next value.
+
+        These are the ones that cannot simply be renamed to a state variable.
+        """
         shared = (one for known in self.variables.values() if len(known) > 1 for one in known if one is not None)
         return self.substituted.union(shared)
 

@@ -204,9 +204,9 @@ def _label(r: Resolver, node: tree.Label, scope: Scope) -> ir.Expr:
 
 
 def _check_label(r: Resolver, node: tree.Label, scope: Scope) -> None:
-    """Check a label's position and uniqueness, and that its parameters are the bound variables in scope.
+    """Check a TLA+ label `name(params) :: e`. It must be allowed at its position, and its name must be unique.
 
-    Only variables bound since the enclosing label or definition count.
+    Its parameters must be the variables that were bound since the enclosing label or definition.
     """
     bound: set[str] = set()
     home: Scope | None = scope

@@ -1,8 +1,8 @@
-"""Resolves INSTANCE statements: checks the substitutions, creates the universe and imports the definitions.
+"""Resolves INSTANCE statements: checks the substitutions, applies them and imports the definitions.
 
 A declaration that WITH omits is substituted by the same name in the scope of the INSTANCE (Specifying Systems, section
-17.5). Unless the module is a constant module, its constants require constant expressions and its variables require
-state functions.
+17.5). Unless the instanced module is a constant module, only constant expressions may be substituted for its constants,
+and only state functions for its variables.
 """
 
 from __future__ import annotations
@@ -22,11 +22,11 @@ from .state import State
 from .symbols import Defined, InnerModule, InstanceName, ModuleNames, Scope, Substituted, Symbol, Universe, arity_of
 
 NO_INDEX = -1
-"""The index of a variable of an instanced module, which is not part of the state."""
+"""The `index` given to a variable of an instanced module. Such a variable has no position in the state."""
 
 
 def instance_universe(site: Site, unit: tree.Instance, module: str | InnerModule, is_constant: bool) -> Universe:
-    """Check the substitutions of an INSTANCE of `module`, and return the universe in which to resolve the module."""
+    """Check the substitutions of an INSTANCE of `module`, and return the context (`Universe`) for resolving it."""
     universe = _universe(site, unit)
     declared = site.state.declarations.of(module, site.modules)
     scope = Scope(site.scope)
@@ -44,7 +44,7 @@ def instance_universe(site: Site, unit: tree.Instance, module: str | InnerModule
 
 
 def imported_instance(state: State, unit: tree.Instance, universe: Universe, names: ModuleNames) -> InstanceName:
-    """Record an INSTANCE whose module was resolved to `names`, and return the definitions that it imports."""
+    """Record a resolved INSTANCE, and return the definitions that it imports. `names` is its resolved module."""
     if universe.let_definitions is not None:
         assert universe.substitutions is not None
         state.substituted_in_let.update(one.span for one in universe.substitutions.values() if not _is_identity(one))
@@ -65,7 +65,10 @@ def _imported_into_let(symbol: Symbol) -> Symbol:
 
 
 def _is_identity(one: Substituted) -> bool:
-    """Return True if a declaration is substituted for itself, as happens in a module that extends the instanced one."""
+    """Return True for a substitution `x <- x` in which both sides are the same declaration.
+
+    This happens when a module both extends and instances another.
+    """
     found = one.scope.lookup(one.value.name) if isinstance(one.value, tree.Name) and not one.value.path else None
     return isinstance(found, ir.Variable | ir.Constant) and found.span == one.span
 
@@ -86,7 +89,8 @@ def _universe(site: Site, unit: tree.Instance) -> Universe:
             let_definitions=outer.let_definitions,
             param_limits=dict(outer.param_limits),
         )
-    # Inside a definition, the frame holds only that definition's own parameters.
+    # This INSTANCE is in a LET. The enclosing definition's instance arguments (its frame) are all parameters of that
+    # definition, so the cast is safe.
     captured = cast("tuple[ir.Local, ...]", site.resolver.frame)
     return Universe(prefix, captured, unit.params, let_definitions=site.resolver.let_definitions)
 
@@ -154,7 +158,8 @@ def _check(
 ) -> None:
     """Check that a substitution exists and has the arity and level that the declaration requires.
 
-    If its level depends on a parameter, limit the level of that parameter's arguments.
+    If the level of the substituted expression depends on a parameter, limit the level of the arguments that may be
+    passed for that parameter.
     """
     levels = resolver.state.levels
     value = substituted.value

@@ -46,7 +46,7 @@ class Constant(Struct, frozen=False):
 
 
 class Local(Struct, frozen=False):
-    """A locally bound name: a bound variable, `@`, a recursive function within its own body, or a parameter.
+    """A locally bound name: a bound variable, `@`, a parameter, or a recursive function's name within its own body.
 
     An operator parameter has arity > 0.
     """
@@ -65,13 +65,13 @@ class Definition(Struct, frozen=False):
     module: str
     body: Expr = None  # type: ignore[assignment]  # filled in after the definitions it may refer to exist
     level: Level = Level.CONSTANT
-    """The level before the configuration's replacements. `Problem.levels` gives the level after them."""
+    """The TLA+ level before the configuration's replacements are applied. `Problem.levels` gives it after them."""
     is_recursive: bool = False
     is_local: bool = False
     leading: int = 0
     """The number of leading parameters that belong to enclosing instances, like `p` of `I(p) == INSTANCE M`."""
     is_instanced: bool = False
-    """True for the copy that an INSTANCE imports. Code inside the instanced module calls the original instead."""
+    """True for the copy of a definition that an INSTANCE imports. The instanced module itself calls the original."""
 
     def __repr__(self) -> str:
         return f"Definition({self.name}/{len(self.params)})"
@@ -93,8 +93,9 @@ class Literal(Node):
 class VariableRef(Node):
     """A reference to a state variable.
 
-    `stands_for`, here and in the other references, lists the variables of instanced modules that this reference was
-    substituted for, innermost instance last. ENABLED needs them; see `enabled`.
+    If an INSTANCE substituted this reference for variables of instanced modules, `stands_for` lists those variables,
+    innermost instance last. `LocalRef` and `Call` have the same field. The module `enabled` needs it to rewrite
+    ENABLED.
     """
 
     variable: Variable
@@ -102,14 +103,14 @@ class VariableRef(Node):
 
 
 class LocalRef(Node):
-    """A reference to a local that is a value (arity 0), not an operator."""
+    """A reference to a bound variable or other local name that denotes a value, not an operator."""
 
     local: Local
     stands_for: tuple[Variable, ...] = ()
 
 
 class Call(Node):
-    """A definition (of a module or a LET), a declared constant, or an operator parameter, applied to its arguments.
+    """A call of a definition (from a module or a LET), a declared constant or an operator parameter.
 
     A reference to a definition or constant without parameters is a call without arguments; `len(args)` is the arity.
     """
@@ -290,7 +291,7 @@ class LeadsTo(Node):
 
 
 class Fairness(Node):
-    """`WF_v(A)` or `SF_v(A)`. `own` is `Enabled.own` for the ENABLED that the condition implies."""
+    """`WF_v(A)` or `SF_v(A)`. The condition contains an implicit ENABLED, so it has the `own` field of `Enabled`."""
 
     is_strong: bool
     subscript: Expr

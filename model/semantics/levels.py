@@ -1,8 +1,8 @@
 """Level checking: constant, state function, action or temporal formula (Specifying Systems, section 17.2).
 
 The level of an expression inside a definition depends on the arguments of that definition; `Info` records how. The
-algorithm is SANY's (tla2sany/semantic/LevelNode.java), without the part for the declarations of instanced modules,
-which are substituted before levels are computed.
+algorithm is SANY's (tla2sany/semantic/LevelNode.java), except that it ignores the constants and variables of instanced
+modules: Comitia substitutes them before it computes levels.
 """
 
 from __future__ import annotations
@@ -33,7 +33,7 @@ LEVELS_UP_TO = {
     ACTION: "an action, a state function or a constant",
     TEMPORAL: "a formula of any level",
 }
-"""The "expected" text of a level error, by the highest level allowed."""
+"""Maps the highest level allowed at some position to the words that describe it in a level error."""
 
 TEMPORAL_ROWS = {
     (None, r"\lnot"),
@@ -57,9 +57,10 @@ Parameter = ir.Local
 class Info(Struct, frozen=False):
     """The level of an expression, and its constraints on the parameters of the enclosing definitions.
 
-    `level` applies if all arguments are constants, and an argument for one of `params` can raise it. `limits` is the
-    highest level allowed for each parameter. For an operator parameter F, `argument_limits[F, k]` is the level that its
-    k-th argument must accept, and `(F, k, p)` is in `argument_params` if parameter p occurs in that argument.
+    `level` is the expression's level when all arguments are constants. A higher-level argument for one of `params`
+    raises it. `limits` is the highest level allowed for each parameter. For an operator parameter F,
+    `argument_limits[F, k]` is the level that the operator passed for F must accept as its k-th argument, and `(F, k,
+    p)` is in `argument_params` if parameter p occurs in that argument.
     """
 
     level: Level
@@ -68,7 +69,10 @@ class Info(Struct, frozen=False):
     argument_limits: dict[tuple[Parameter, int], Level] = field(default_factory=dict)
     argument_params: frozenset[tuple[Parameter, int, Parameter]] = frozenset()
     opaque: frozenset[Parameter] = frozenset()
-    """The parameters under a prime, ENABLED or a temporal operator, where equal values are not interchangeable."""
+    """The parameters that occur under a prime, ENABLED or a temporal operator.
+
+    Two arguments with equal current values may give different results for such a parameter.
+    """
 
     @property
     def is_plain(self) -> bool:
@@ -81,8 +85,8 @@ PLAIN = {level: Info(level) for level in Level}
 class OperatorInfo(Struct, frozen=False):
     """Level information for an operator.
 
-    For each parameter, `max_levels` has the highest level allowed, and `weights` says if it can raise the result's
-    level.
+    For each parameter, `max_levels` has the highest level allowed, and `weights` says whether the argument's level can
+    raise the level of the result.
     """
 
     params: tuple[Parameter, ...]
@@ -118,7 +122,7 @@ class Levels:
         self.is_checked = replacements is None
         self._known: dict[ir.Definition, OperatorInfo] = {}
         self._active: dict[ir.Definition, bool] = {}
-        """The definitions in progress. The value is True once a definition has been reached from its own body."""
+        """The definitions whose levels are being computed. The value becomes True if the definition calls itself."""
         self._estimates: dict[ir.Definition, OperatorInfo] = {}
         self._tracked: set[Parameter] = set()
         self._limits: dict[Parameter, Level] = {}
@@ -149,11 +153,14 @@ class Levels:
         return self.info(argument)
 
     def track(self, params: Iterable[Parameter]) -> None:
-        """Register `params` as parameters, on which levels depend. Other locals are bound variables and so constant."""
+        """Register `params` as parameters, whose level is that of their arguments.
+
+        Any other local name is treated as a bound variable, which has constant level.
+        """
         self._tracked.update(params)
 
     def limit(self, param: Parameter, level: Level) -> None:
-        """Limit the level of a parameter, in addition to the limits that its definition's body implies."""
+        """Allow only arguments of at most `level` for `param`, on top of the limits that follow from its uses."""
         self._limits[param] = min(level, self._limits.get(param, TEMPORAL))
 
     def is_leibniz(self, argument: ir.Argument) -> bool:
@@ -198,7 +205,7 @@ class Levels:
                 return found
             self._estimates[definition] = found
             while len(self._known) > count:
-                self._known.popitem()  # computed from the previous estimate
+                self._known.popitem()  # discard levels that were computed from the previous estimate
 
     def _check_unprimed(self, definition: ir.Definition, known: OperatorInfo) -> None:
         """Reject a recursive operator that primes a parameter, since a recursive call could prime it twice."""
@@ -220,7 +227,10 @@ class Levels:
         return OperatorInfo(params, info, limits, weights)
 
     def _operator_argument(self, node: ir.OperatorRef | ir.Lambda) -> tuple[Info, OperatorInfo | Parameter | None]:
-        """Return the level of an operator argument, and the limits on its own arguments (None if there are none)."""
+        """Return the level of an operator that is passed as an argument, and the level limits on its own parameters.
+
+        The second result is None if there are no limits.
+        """
         if isinstance(node, ir.Lambda):
             known = self._operator(node.params, node.body)
             return _without(known.body, node.params), known
@@ -328,7 +338,10 @@ class _Application:
         argument_limits: dict[tuple[Parameter, int], Level],
         argument_params: set[tuple[Parameter, int, Parameter]],
     ) -> None:
-        """Require the k-th argument of the operator parameter `op` to accept `level` and the levels of `params`."""
+        """Require the operator passed for parameter `op` to accept a k-th argument of level `level`.
+
+        That argument also contains `params`, so the operator's limit on its level is applied to them.
+        """
         position = self.index.get(op)
         actual = op if position is None else self.operators[position]
         if isinstance(actual, ir.Local):
@@ -354,7 +367,7 @@ def row_levels(row: Operator) -> tuple[Level, tuple[Level, ...]]:
 
 
 def _without(info: Info, params: tuple[Parameter, ...]) -> Info:
-    """Remove from `info` everything about `params`, for use outside the definition that binds them."""
+    """Remove all constraints on `params` from `info`, for use outside the definition that has these parameters."""
     if info.is_plain:
         return info
     gone = set(params)
@@ -379,7 +392,10 @@ def too_high(node: ir.Node, what: str, allowed: Level, got: Level) -> SemanticEr
 
 
 def combine(levels: Levels, own: Level, parts: list[Part], name: str) -> Info:
-    """Check the levels of an expression's parts and merge them. `own` is the level of the operator called `name`."""
+    """Check the levels of an expression's operands, and compute the expression's level from them.
+
+    `name` is the expression's operator, and `own` is the level of that operator itself.
+    """
     level = own
     is_plain = True
     for position, part in enumerate(parts):
@@ -430,7 +446,10 @@ def _bounds(levels: Levels, bounds: Iterable[ir.Bound]) -> list[Part]:
 
 
 def _parts(name: str, own: Level, *fields: tuple[str, Level, bool]) -> Rule:
-    """Build the level rule for a node class. Each field is (attribute, highest level allowed, `Part.counts`)."""
+    """Build the function that computes the level of one class of IR node from its operands.
+
+    Each operand is given as (attribute name, highest level allowed, True if it can raise the node's level).
+    """
 
     def rule(levels: Levels, node: Any) -> Info:
         parts = [

@@ -8,10 +8,10 @@ Name = ir.Local | ir.Definition
 
 
 def bound_by(node: ir.Node) -> list[Name]:
-    """List the names that a node binds in its children. The sets of its bounds cannot refer to them."""
+    r"""List the names that a node binds in its children. In `x \in S`, x is not in scope in S."""
     match node:
         case ir.Call() | ir.Builtin() | ir.Junction() | ir.FunctionApplication():
-            return []  # the most frequent nodes come first
+            return []  # the most frequent kinds of node are tested first, for speed
         case ir.Quantifier() | ir.SetMap():
             return [local for bound in node.bounds for local in bound.locals]
         case ir.FunctionConstructor():
@@ -53,7 +53,7 @@ def free_names(node: ir.Node) -> list[Name]:
 
 
 def within(let: ir.Let, expr: ir.Expr) -> ir.Expr:
-    """Wrap `expr`, a part of `let`, in a LET with only the definitions that it uses directly or indirectly."""
+    """Wrap `expr`, a subexpression of `let`, in a LET with only the definitions that `expr` depends on."""
     used: set[Name] = set()
     pending = [expr]
     while pending:

@@ -1,7 +1,7 @@
 """The table of built-in operators: those of the language and those of the standard modules.
 
-Each engine must implement or reject every row, which `tests/checker` verifies. Operators that bind names or change
-levels (quantifiers, `'`, ENABLED, [A]_v …) are IR nodes and have no row here.
+Each engine must either implement or explicitly reject every operator in the table, which `tests/checker` verifies.
+Operators that bind names or change levels (quantifiers, `'`, ENABLED, [A]_v …) are IR nodes and are not in the table.
 """
 
 from __future__ import annotations
@@ -123,9 +123,9 @@ FALLBACK: dict[str, list[Operator]] = {
 }
 """Modules that ship with other TLA+ tools. The built-in version is used only if no file of that name is found.
 
-Community modules written in TLA+ are bundled as source (`model.modules.library`). The ones here do I/O and have no TLA+
-definition. TLAPS defines the names of the proof system's provers, each equal to TRUE. Its theorem libraries are empty
-here, because only proofs cite them and proofs are skipped.
+Community modules written in TLA+ are bundled as source (`model.modules.library`). The community modules in this table
+do I/O and have no TLA+ definition. TLAPS defines the names of the proof system's provers, each equal to TRUE. Its
+theorem libraries are empty in Comitia, because only proofs cite them and proofs are skipped.
 """
 
 EXPORTS: dict[str, tuple[str, ...]] = {

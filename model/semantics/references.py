@@ -1,8 +1,8 @@
 """Resolves names and operator applications to IR, and checks their arguments.
 
-A compound name `I(a)!J!Op` is followed from instance to instance. The instances' arguments become the leading arguments
-(the frame) of the final definition. A constant or variable of an instanced module resolves to its substitution, in the
-scope of the INSTANCE statement.
+A compound name `I(a)!J!Op` is followed from instance to instance. The instances' arguments (called the frame) are
+passed to `Op` before its own arguments. A constant or variable of an instanced module resolves to its substitution, in
+the scope of the INSTANCE statement.
 """
 
 from __future__ import annotations
@@ -35,7 +35,7 @@ NUMBER_SETS = {"ℕ": "Nat", "ℤ": "Int", "ℝ": "Real"}
 
 
 class Target(Struct, frozen=False):
-    """The result of looking up a name: the symbol, and the frame of instance arguments that applies to it."""
+    """The result of looking up a name: its symbol, and any instance arguments, like `a` in `I(a)!Op`."""
 
     symbol: Symbol | ir.Expr
     frame: Frame
@@ -44,9 +44,12 @@ class Target(Struct, frozen=False):
     is_selection: bool = False
     """True for a subexpression name whose final arguments are already in `extra`."""
     open_params: tuple[ir.Local, ...] = ()
-    """Parameters for omitted instance arguments. `I!Op` may omit them when it is passed as an operator."""
+    """Fresh parameters that stand for omitted arguments of an instance.
+
+    With `I(p) == INSTANCE M`, the name `I!Op` may be passed as an operator without an argument for `p`.
+    """
     stands_for: tuple[ir.Variable, ...] = ()
-    """The variables of instanced modules that this symbol was substituted for."""
+    """The variables of instanced modules that an INSTANCE replaced with this symbol."""
 
 
 def reference(r: Resolver, name: tree.Name, args: tuple[tree.Argument, ...], scope: Scope, span: Span) -> ir.Expr:
@@ -56,7 +59,7 @@ def reference(r: Resolver, name: tree.Name, args: tuple[tree.Argument, ...], sco
     if target.is_selection:
         args = ()
     if isinstance(symbol, ir.Node):
-        # The name resolved to a substituted literal, which carries the location of this use.
+        # An INSTANCE substitutes a literal for this name. The literal already has the source location of this use.
         check_arity(printed(name), 0, len(args), span, None)
         return symbol
     if isinstance(symbol, InstanceName):
@@ -79,7 +82,7 @@ def reference(r: Resolver, name: tree.Name, args: tuple[tree.Argument, ...], sco
 
 
 def printed(name: tree.Name) -> str:
-    """Return the name as written, without the arguments of its instances."""
+    """Return a name for use in messages, omitting instance arguments: `I(a)!Op` becomes `I!Op`."""
     return "!".join([*(step.name for step in name.path), name.name]) if name.path else name.name
 
 
@@ -174,7 +177,7 @@ def _selected(
     span: Span,
     may_be_open: bool,
 ) -> Target:
-    """Resolve a subexpression name. `steps[0]` names the definition `symbol`, and the other steps select a part."""
+    """Resolve a subexpression name such as `Op!1!2`. `steps[0]` names `symbol`, and the other steps are selectors."""
     if not isinstance(symbol, Defined):
         raise SemanticError(
             f"`{steps[0].name}` is not an instance",
@@ -238,8 +241,8 @@ def _substituted(r: Resolver, symbol: Substituted, span: Span) -> Target:
     elif isinstance(value, tree.Number | tree.String) and not symbol.is_variable:
         literal = substitution_resolver(r.elaborator, symbol, site_frame).expr(value, symbol.scope)
         return Target(replace(literal, span=span), r.frame)
-    # Even a constant that is substituted for a variable gets a definition, so that ENABLED can tell which variable it
-    # stands for (see `enabled`).
+    # Put the substituted expression in a definition. For a variable this is done even if the expression is a literal,
+    # so that ENABLED can tell which variable the expression stands for (see the module `enabled`).
     r.elaborator.substituted_definition(symbol)
     return Target(symbol, r.frame)
 
@@ -286,7 +289,10 @@ def count(number: int, noun: str) -> str:
 
 
 def operator_argument(r: Resolver, target: Target, arity: int, span: Span) -> ir.Argument:
-    """Resolve an operator that is passed as an argument. Wrap it in a LAMBDA if it also needs leading arguments."""
+    """Resolve an operator that is passed as an argument.
+
+    If it also needs the arguments of an enclosing instance, wrap it in a LAMBDA that supplies them.
+    """
     symbol = target.symbol
     if isinstance(symbol, Operator):
         return ir.OperatorRef(span, stand_in(r.state.stand_ins, symbol, span) or symbol)
@@ -339,7 +345,7 @@ def _definition(r: Resolver, symbol: Defined | Substituted) -> ir.Definition:
 
 
 def _leading(symbol: Defined | Substituted, frame: Frame, span: Span) -> tuple[ir.Argument, ...]:
-    """Return the instance arguments in `frame` that a call of the definition must pass first."""
+    """Return the arguments of enclosing instances that a call of `symbol` must pass before its own arguments."""
     universe = symbol.universe
     if not universe.params or (isinstance(symbol, Defined) and symbol.local_frame is not None):
         return ()

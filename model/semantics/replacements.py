@@ -22,9 +22,10 @@ Copy = tuple[ir.Definition, ir.Definition | None]
 
 
 def copies(elaborator: Elaborator, root: tree.Module, names: ModuleNames) -> Callable[..., list[Copy]]:
-    """Return a function that lists a definition's copy in each instance of its module.
+    """Return a function that lists the copies of a definition, one for each instance of its module.
 
-    Each copy is paired with the root module's definition `replacement`, resolved with that instance's substitutions.
+    The function pairs each copy with what replaces it: the root module's definition `replacement`, with the
+    substitutions of that instance applied.
     """
 
     def found(definition: ir.Definition, replacement: str | None = None) -> Iterator[Copy]:
@@ -66,7 +67,10 @@ def in_module(elaborator: Elaborator) -> Callable[[str, str], list[ir.Definition
 def _resolved_in_instance(
     elaborator: Elaborator, root: tree.Module, names: ModuleNames, universe: Universe, name: str
 ) -> ir.Definition | None:
-    """Resolve the root module's definition `name` with the substitutions of an instance of a module that it extends."""
+    """Resolve the root module's definition `name` with the substitutions of one INSTANCE applied to it.
+
+    Only substitutions for constants and variables that the root module shares with the instanced module apply.
+    """
     declared = elaborator.state.root.declared
     substitutions = {
         other: one

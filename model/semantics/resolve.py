@@ -60,7 +60,7 @@ def resolve(
     companions: Collection[str] = (),
     stand_ins: Mapping[Key, ir.Definition] | None = None,
 ) -> ResolvedModule:
-    """Resolve the module `root`. `modules` has the syntax trees of it and all its dependencies, by name.
+    """Resolve the module `root`. `modules` has the syntax trees of the root and all its dependencies, by name.
 
     `home_of` returns a module that defines a given name, for hints. `companions` names the modules that are bundled
     with Comitia. For `stand_ins`, see `ResolvedModule.stand_ins`.
@@ -94,7 +94,8 @@ def resolve(
         again = resolve(root, modules, home_of, companions, made)
         return replace(module, **{name: getattr(again, name) for name in resolved})
 
-    # `with_stand_ins` replaces only these fields, which hold IR. The others do not change, and the loader sets some.
+    # The fields that hold IR. `with_stand_ins` resolves the module again and replaces only these. The other fields do
+    # not change, and some of them are set later by the loader.
     resolved: dict[str, Any] = {
         "constants": state.constants,
         "variables": state.variables,

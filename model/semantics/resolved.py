@@ -63,21 +63,25 @@ class ResolvedModule(Struct, frozen=False):
     define: Callable[[str, tree.Expr, Mapping[str, ir.Constant | ir.Local]], ir.Definition] = _no_scope
     """`define(name, body, more)` resolves `name == body` as if it were at the end of the root module.
 
-    `more` adds names to the scope: its locals always, its constants only if the name is free. Raises SemanticError or
-    UnsupportedError.
+    `more` adds names to the scope. A local name in it is always added, but a constant only if the module does not
+    already use that name. Raises SemanticError or UnsupportedError.
     """
     copies: Callable[..., list[tuple[ir.Definition, ir.Definition | None]]] = _no_copies
-    """Returns a definition's copy in each instance of its module, with its replacement. See `replacements.copies`."""
+    """Lists a definition's copies, one per instance of its module, each with the definition that replaces it.
+
+    See `replacements.copies`.
+    """
     in_module: Callable[[str, str], list[ir.Definition]] = _no_definitions
     """`in_module(module, name)` returns the definition in each instance of the module, even if it is LOCAL."""
     instanced_in_let: Collection[tuple[str, str]] = ()
     """The definitions that an INSTANCE in a LET uses, by module and name."""
     substituted_in_let: Collection[Span | None] = ()
-    """The source locations of the declarations for which an INSTANCE in a LET substitutes something else."""
+    """The source locations of the constants and variables that an INSTANCE in a LET replaces with something else."""
     stand_ins: Mapping[tuple[str, str], ir.Definition] = field(default_factory=dict)
-    """Placeholder definitions, by module and name, for replaced built-in operators and `instanced_in_let` entries.
+    """Placeholder definitions, by module and name, that give the configuration something to override.
 
-    The configuration replaces the placeholder. See the module `stand_ins`.
+    They stand for built-in operators, and for definitions that an INSTANCE in a LET uses. See the module `stand_ins`.
     """
     with_stand_ins: Callable[[Collection[tuple[str, str]]], ResolvedModule] = _no_modules
-    """Resolves the module again, with stand-ins under these keys."""
+    """Resolves the module again, with a placeholder definition for each given (module, name) so it can be overridden.
+    """

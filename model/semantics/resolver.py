@@ -1,7 +1,7 @@
 """The context in which the expressions of one definition are resolved.
 
-A `Resolver` holds the definition's universe and its frame, the extra leading parameters that come from enclosing
-instances. `symbols` explains both terms.
+A `Resolver` holds the `Universe` (the module or module instance) that the definition belongs to. It also holds the
+definition's frame: the extra leading parameters that come from enclosing instances. See the module `symbols`.
 """
 
 from __future__ import annotations
@@ -33,7 +33,7 @@ Rule = Callable[["Resolver", Any, Scope], ir.Expr]
 """Translates one class of syntax nodes to IR."""
 
 MAX_DEPTH = 1_000
-"""The deepest nesting of expressions allowed in a definition. Later passes recurse over them."""
+"""The deepest nesting of expressions allowed in a definition. It is limited because later passes are recursive."""
 
 
 def too_deep(span: Span) -> UnsupportedError:
@@ -45,7 +45,8 @@ def too_deep(span: Span) -> UnsupportedError:
 class Elaboration(Protocol):
     """The recursive steps of name resolution, which `elaborate.Elaborator` implements.
 
-    An expression may contain a LET or use a definition that is not yet resolved, and both contain expressions in turn.
+    Resolving an expression may require resolving a LET or another definition, which requires resolving expressions
+    again.
     """
 
     state: State
@@ -97,7 +98,7 @@ class Resolver:
         return self.exprs((node,), scope)[0]
 
     def exprs(self, nodes: Iterable[tree.Expr], scope: Scope) -> tuple[ir.Expr, ...]:
-        """Resolve sibling expressions in `scope`."""
+        """Resolve each of several expressions in the same `scope`."""
         self.depth += 1
         if self.depth > MAX_DEPTH:
             raise too_deep(next(iter(nodes)).span)
@@ -138,7 +139,10 @@ class Resolver:
 
 
 def substitution_resolver(elaborator: Elaboration, symbol: Substituted, frame: Frame) -> Resolver:
-    """Return a resolver for the value substituted for `symbol`. It skips the checks that the INSTANCE has made."""
+    """Return a resolver for the expression that an INSTANCE substitutes for `symbol`.
+
+    The resolver skips the checks that were already made when the INSTANCE statement was processed.
+    """
     return Resolver(elaborator, symbol.site, frame, False, symbol.module, {})
 
 

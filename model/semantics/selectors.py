@@ -1,4 +1,5 @@
-"""Resolves subexpression names such as `Op!1!2`, `Op!label(x)` and `Op!(x)!<<` by making the part a new definition.
+"""Resolves subexpression names such as `Op!1!2`, `Op!label(x)` and `Op!(x)!<<` by wrapping the subexpression in a
+definition.
 
 The notation is from Lamport, TLA+2: A Preliminary Guide, section 6. Bound variables along the path become parameters of
 the new definition, outermost first.
@@ -18,7 +19,10 @@ FIRST, LAST = "<<", ">>"
 
 
 class _Path(Struct, frozen=False):
-    """The state of a selection: the current node, and the LETs, bound variables and arguments collected so far."""
+    """The progress of resolving a subexpression name such as `Op!1!2`, one selector at a time.
+
+    It holds the node reached so far, and the LETs, bound variables and arguments met on the way.
+    """
 
     node: Any
     is_open: bool
@@ -46,9 +50,10 @@ def select(
     span: Span,
     is_open: bool,
 ) -> tuple[Defined, list[tree.Argument]]:
-    """Return a definition for the part of `symbol` that `steps` select, and the arguments for its bound variables.
+    """Return a definition for the subexpression of `symbol` that `steps` select, and the arguments to call it with.
 
-    With `is_open` the steps give no arguments, and the caller supplies them later. `selections` caches the results.
+    The arguments are the values for the variables that are bound around the subexpression. With `is_open` the steps
+    give no arguments, and the caller supplies them later. `selections` caches the results.
     """
     if symbol.unit is None or symbol.local_frame is not None:
         raise UnsupportedError(f"a part of `{symbol.name}` cannot be selected here", span)
@@ -107,7 +112,7 @@ def _step(path: _Path, step: tree.Selector) -> None:
 
 
 def _local_definition(path: _Path, let: tree.Let, step: tree.Selector) -> bool:
-    """Move the path into the LET definition that the step names. Return False if there is none."""
+    """Apply a selector that names a LET definition, by moving into that definition. Return False if it names none."""
     for unit in let.units:
         if isinstance(unit, tree.OperatorDefinition) and unit.name.name == step.name:
             path.bind(tuple(tree.Ident(p.span, p.name) for p in unit.params), step)
@@ -133,7 +138,7 @@ def _enter(path: _Path, step: tree.Selector) -> None:
 
 
 def _part(node: Any, step: tree.Selector) -> Any:
-    """Return the part of a node that a number, `<<` (first) or `>>` (last) selects."""
+    """Return the operand of a node that a selector picks: a number, `<<` (the first) or `>>` (the last)."""
     parts = _parts(node)
     if not parts:
         raise UnsupportedError(f"a selector of an expression without parts, `{step.name}`", step.span)
@@ -153,7 +158,10 @@ def _part(node: Any, step: tree.Selector) -> Any:
 
 
 def _parts(node: Any) -> list[Any]:
-    """List the parts that `!1`, `!2` … select. An unsupported part, such as an EXCEPT's new value, is None."""
+    """List the operands of a node that `!1`, `!2` … select.
+
+    An operand that Comitia cannot select, such as the new value in an EXCEPT, is listed as None.
+    """
     match node:
         case tree.Apply(args=parts) | tree.Junction(items=parts) | tree.Tuple(elements=parts):
             return list(parts)

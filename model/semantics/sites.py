@@ -1,4 +1,4 @@
-"""The module or LET whose units are being processed, and the rules for binding a name in it."""
+"""The module or LET whose definitions are being resolved, and the rules for adding a name to its scope."""
 
 from __future__ import annotations
 
@@ -22,7 +22,7 @@ from .symbols import (
 
 
 class Site(Struct, frozen=False):
-    """The module or LET whose units are being processed. A LET has the enclosing definition's `resolver`."""
+    """The module or LET whose definitions are being resolved. For a LET, `resolver` is the enclosing definition's."""
 
     elaborator: Elaboration
     universe: Universe
@@ -56,9 +56,10 @@ class Site(Struct, frozen=False):
             self.names.exported[name] = symbol
 
     def _repeated(self, name: str, previous: Symbol, symbol: Symbol, span: Span) -> None:
-        """Report a second binding of a name as SANY does (tla2sany/semantic/SymbolTable.java, addSymbol).
+        """Report a name that is defined twice, as SANY does (tla2sany/semantic/SymbolTable.java, addSymbol).
 
-        A different kind or arity is an error. Otherwise it is a warning, unless both come from the same definition.
+        It is an error if the two symbols differ in kind or arity. Otherwise it is a warning, unless both come from the
+        same definition.
         """
         if _kind(previous) != _kind(symbol) or arity_of(previous) != arity_of(symbol) or isinstance(symbol, ir.Local):
             raise clash(name, previous, span)

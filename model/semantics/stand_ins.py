@@ -3,7 +3,8 @@
 If a configuration replaces a built-in operator (`Nat <- Small`), its uses are resolved as calls of a stand-in. A
 `Builtin` node therefore always has its standard meaning, and analyses need not check for replacements.
 
-An INSTANCE in a LET makes private copies of definitions. The copy of a replaced definition calls a stand-in too.
+Stand-ins have a second use. An INSTANCE in a LET makes private copies of definitions, which a configuration cannot
+name. If the original is replaced, the copy calls a stand-in.
 """
 
 from __future__ import annotations
@@ -16,9 +17,12 @@ from . import ir
 from .operators import BUILT_IN_MODULES, Operator
 
 Key = tuple[str, str]
-"""Identifies a stand-in by module and name. The module is the operator's own, or the only one where it is replaced."""
+"""The (module, name) that identifies a placeholder definition.
+
+The module is the one that defines the operator or, for `name <- [Module] …`, the one in which it is replaced.
+"""
 IMPORTED = "!"
-"""Prefixes the name in a key that refers to the copy imported by an INSTANCE in a LET, not to the module's original."""
+"""A prefix for the name in a `Key`. It selects the copy that an INSTANCE in a LET imports instead of the original."""
 
 
 def as_definition(row: Operator, span: Span) -> ir.Definition:
@@ -34,13 +38,16 @@ def as_arguments(params: Sequence[ir.Local], span: Span) -> tuple[ir.Argument, .
 
 
 def make_stand_in(key: Key, declared: Sequence[tree.Parameter] | None, span: Span) -> ir.Definition:
-    """Make the stand-in for a definition with the `declared` parameters, or for a built-in operator if that is None."""
+    """Make a placeholder definition for a configuration to override.
+
+    It has the `declared` parameters. If `declared` is None, it wraps the built-in operator that `key` names.
+    """
     if declared is None:
         return as_definition(_row_of(key), span)
     params = tuple(ir.Local(p.name, p.arity, p.span) for p in declared)
     return ir.Definition(
         key[1].removeprefix(IMPORTED), params, span, key[0], ir.Literal(span, True)
-    )  # the body is always replaced
+    )  # the body TRUE is never evaluated, because the configuration overrides this definition
 
 
 def _row_of(key: Key) -> Operator:
@@ -50,7 +57,10 @@ def _row_of(key: Key) -> Operator:
 
 
 def stand_in(stand_ins: Mapping[Key, ir.Definition], row: Operator, span: Span) -> ir.Definition | None:
-    """Return the stand-in for the use of a built-in operator at `span`, or None if it is not replaced there."""
+    """Return the placeholder definition to call for the built-in operator that is used at `span`.
+
+    Return None if the configuration does not override the operator in that module.
+    """
     if not stand_ins or row.module is None:
         return None
     path = span.source.path

@@ -33,30 +33,35 @@ class State:
         self.declarations = Declarations(modules)
         self.levels = Levels()
         self.stand_ins: Mapping[tuple[str, str], ir.Definition] = {}
-        """See `ResolvedModule.stand_ins`."""
+        """Placeholder definitions, by module and name, for the configuration to override.
+
+        See `ResolvedModule.stand_ins`.
+        """
         self.instanced_in_let: dict[tuple[str, str], tuple[tree.Parameter, ...]] = {}
         """The parameters of the definitions that an INSTANCE in a LET uses, by module and name."""
         self.substituted_in_let: set[Span | None] = set()
-        """The declarations for which an INSTANCE in a LET substitutes something else."""
+        """The source locations of the constants and variables that an INSTANCE in a LET replaces with something else.
+        """
         self.root = Universe("", is_checked=True)
         self.shared = Universe("", is_checked=True)
         self.variables: list[ir.Variable] = []
         self.constants: dict[str, ir.Constant] = {}
         self.instances: list[Universe] = []
-        """The universes of all INSTANCE statements outside a LET."""
+        """The resolution context (`Universe`) of each INSTANCE statement outside a LET."""
         self.standalone: list[Universe] = []
-        """The universes in which instanced modules were checked on their own, without substitutions."""
+        """The contexts in which instanced modules were resolved without substitutions, to check them for errors."""
         self.warnings: list[str] = []
         self.recursive_functions: dict[ir.Local, bool] = {}
-        """The function definitions in progress. The value is True once a body has referred to its own function."""
+        r"""The definitions `f[x \in S] == …` that are being resolved. The value becomes True if the body refers to `f`.
+        """
         self.labels: dict[Scope, set[str]] = {}
-        """The labels seen so far directly within each definition or label, to detect duplicates."""
+        """For each definition or label, the names of the labels seen directly inside it. Used to detect duplicates."""
         self.selections: dict[tuple[Defined, str], Defined] = {}
-        """The definitions made for subexpression names such as `Op!1`, by the symbol of `Op` and the full name."""
+        """Caches the definition made for each subexpression name such as `Op!1`, keyed by `Op` and the full name."""
         self.pending: list[ir.Definition] = []
         """The resolved definitions whose levels have not been checked yet."""
         self.constant_modules: dict[tree.Module, bool] = {}
-        """For each module that has been checked on its own, True if it is a constant module."""
+        """For each instanced module that has been checked without substitutions, True if it is a constant module."""
 
     def check_levels(self) -> None:
         """Check the levels of all definitions resolved since the last call."""
@@ -91,7 +96,8 @@ class State:
     def require_module(self, ident: tree.Ident) -> None:
         """Raise a SemanticError unless `ident` names a module that was read from a file.
 
-        The caller has ruled out the visible inner modules, so any other name is that of an inner module defined later.
+        The caller has already tried the inner modules in scope. So the error says that the name is an inner module that
+        is defined later.
         """
         if ident.name not in self.modules:
             raise SemanticError(

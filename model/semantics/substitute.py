@@ -17,7 +17,7 @@ from .operators import Operator
 def unfold(call: ir.Call, definition: ir.Definition | None = None) -> ir.Expr:
     """Inline a call: return the callee's body with the arguments substituted. `definition` overrides the callee.
 
-    A body without parameters is returned as it is. Any other is copied, and keeps its source locations.
+    If the callee has no parameters, its body is returned without copying. A copy keeps the source locations.
     """
     target = call.target if definition is None else definition
     assert isinstance(target, ir.Definition)
@@ -29,12 +29,16 @@ def unfold(call: ir.Call, definition: ir.Definition | None = None) -> ir.Expr:
 def substitute(
     expr: ir.Expr, values: Mapping[ir.Local, ir.Argument], renamed: Mapping[Any, Any] | None = None
 ) -> ir.Expr:
-    """Copy `expr` with `values` in place of parameters. `renamed` maps free locals and definitions to others."""
+    """Copy `expr` with `values` in place of parameters. `renamed` gives replacements for its other free names."""
     return _Copy(values, renamed or {}).copy(expr)
 
 
 def _standing_for(value: ir.Argument, parameter: ir.LocalRef) -> ir.Argument:
-    """Return the argument for a parameter, tagged with the parameter's `stands_for` variables (see `enabled`)."""
+    """Return the argument `value` that replaces a reference to `parameter`.
+
+    If that reference stood for variables of an instanced module (`stands_for`), mark the argument as standing for them
+    too. The module `enabled` needs this.
+    """
     if not parameter.stands_for or isinstance(value, ir.Lambda | ir.OperatorRef):
         return value
     if isinstance(value, ir.VariableRef | ir.LocalRef | ir.Call):
@@ -83,7 +87,7 @@ def _applied(operator: ir.Argument, call: ir.Call, args: tuple[ir.Argument, ...]
         case ir.OperatorRef(target=ir.Definition() | ir.Constant() | ir.Local() as target):
             return ir.Call(call.span, target, args, call.stands_for)
         case ir.Lambda():
-            own = _Copy({}, {}).copy(operator)  # the arguments may apply the same LAMBDA again
+            own = _Copy({}, {}).copy(operator)  # use fresh binders, because the arguments may contain the same LAMBDA
             definition = ir.Definition(call.target.name, own.params, own.span, "", own.body)
             return ir.Let(call.span, (definition,), ir.Call(call.span, definition, args))
         case _:

@@ -1,7 +1,7 @@
 """The symbols that names resolve to, and the scopes in which names are looked up.
 
 An instanced module is resolved again for each INSTANCE, with its constants and variables bound to the substitutions. A
-`Universe` is one such resolution, and includes the modules that the module extends.
+`Universe` is one such resolution of a module together with the modules that it extends.
 
 With `I(p) == INSTANCE M`, every definition of the universe takes `p` before its own parameters. These leading arguments
 are called the frame. The frame of a nested instance starts with the frame of the outer one.
@@ -22,32 +22,39 @@ OperatorParams = tuple[tuple[int, int], ...]
 
 
 class Universe(Struct, frozen=False):
-    """One resolution of a module and its EXTENDS: as the root, on its own for checking, or for one INSTANCE."""
+    """The context in which a module and those that it extends are resolved once.
+
+    There is one for the root module and one for each INSTANCE statement. An instanced module also gets one without
+    substitutions, in which it is checked for errors.
+    """
 
     prefix: str
-    """The prefix that qualifies this universe's names: `""`, `"I!"` or `"I!J!"`."""
+    """The prefix of the names that are defined in this module instance: `""`, `"I!"` or `"I!J!"`."""
     captured: tuple[ir.Local, ...] = ()
-    """For an INSTANCE in a LET, the frame of the enclosing definition. It is captured, not passed as arguments."""
+    """For an INSTANCE in a LET, the instance parameters of the definition that contains the LET.
+
+    The imported definitions refer to them directly, instead of receiving them as arguments.
+    """
     params: tuple[tree.Parameter, ...] = ()
-    """The rest of the frame: the instance parameters, which every definition takes before its own."""
+    """The instance parameters, like `p` in `I(p) == INSTANCE M`, which every definition takes before its own."""
     is_checked: bool = False
     """If True, definitions are resolved immediately and name clashes are reported. Otherwise resolution is lazy."""
     let_definitions: list[ir.Definition] | None = None
-    """For an INSTANCE in a LET, the list of that LET's definitions, to which the instance's definitions are added."""
+    """For an INSTANCE in a LET, that LET's list of definitions. The instance's definitions are appended to it."""
     param_limits: dict[tree.Parameter, ir.Level] = field(default_factory=dict)
     """The highest level allowed for each of `params`, as required by the substitutions that use it."""
     substitutions: dict[str, Substituted] | None = None
     """The substitution for each declared name. None if the module is not instanced."""
     variables: Set[ir.Variable] = frozenset()
-    """The substituted variables of this instance and of the instances that enclose it."""
+    """The variables that this instanced module, and the instanced modules around it, declare."""
     declared: dict[str, ir.Variable | ir.Constant] = field(default_factory=dict)
     """The declared constants and variables. As in TLC, declarations of one name in two modules are the same symbol."""
     modules: dict[str, ModuleNames] = field(default_factory=dict)
-    """The modules of this universe that have been resolved, by name."""
+    """The modules that have been resolved in this context so far, by name."""
 
     @property
     def depth(self) -> int:
-        """The number of arguments in the frame."""
+        """The number of parameters that come from enclosing instances, both captured and passed."""
         return len(self.captured) + len(self.params)
 
 
@@ -85,11 +92,11 @@ class Defined(Struct, frozen=False):
     definition: ir.Definition | None = None
     is_resolved: bool = False
     local_frame: Frame | None = None
-    """For a LET definition, the frame of the enclosing definition. Otherwise None."""
+    """For a LET definition, the instance arguments of the definition that contains the LET. Otherwise None."""
     original: Defined | None = None
-    """For a copy that an INSTANCE imports, the symbol that the instanced module itself uses."""
+    """If this symbol is a copy that an INSTANCE imports, the symbol that it was copied from."""
     is_imported: bool = False
-    """True for a copy that an INSTANCE in a LET imports."""
+    """True if this symbol is a copy of a definition that an INSTANCE in a LET imports."""
 
 
 class Substituted(Struct, frozen=False):
@@ -105,7 +112,7 @@ class Substituted(Struct, frozen=False):
     span: Span
     module: str
     variable: ir.Variable | None
-    """For a variable, its identity for ENABLED within the instanced module (see `enabled`). None for a constant."""
+    """For a variable, the IR object by which an ENABLED in the instanced module refers to it. None for a constant."""
     definition: ir.Definition | None = None
 
     @property
@@ -145,7 +152,7 @@ Symbol = ir.Variable | ir.Constant | ir.Local | Operator | NodeOperator | Define
 
 
 class ScopeKind(Enum):
-    """The construct that opened a scope. Only the checking of labels needs it."""
+    """The kind of construct that opened a scope. It is needed only to check TLA+ labels."""
 
     OTHER = auto()
     DEFINITION = auto()
@@ -166,7 +173,10 @@ class Scope:
         self.parent = parent
         self.kind = kind
         self.redefinable: frozenset[str] = frozenset()
-        """Names that may be defined again: re-exports of bundled modules, and instance names imported by INSTANCE."""
+        """The names in this scope that may be defined again without an error.
+
+        They are the names that a module bundled with Comitia re-exports, and instance names that an INSTANCE imports.
+        """
 
     def define(self, name: str, symbol: Symbol, *, is_redefinable: bool = False) -> None:
         """Bind `name` in this scope, replacing any earlier binding."""

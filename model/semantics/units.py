@@ -35,7 +35,10 @@ from .symbols import (
 def elaborate_module(
     e: Elaboration, node: tree.Module, universe: Universe, around: Scope, modules: dict[str, InnerModule]
 ) -> ModuleNames:
-    """Process all units of a module. An inner module sees the scope `around` and the inner `modules` before it."""
+    """Process the declarations, definitions and other units of a module, in order.
+
+    For an inner module, `around` is the enclosing scope, and `modules` has the inner modules defined before it.
+    """
     names = ModuleNames(node.name.name, Scope(around))
     site = Site(e, universe, names.scope, node.name.name, dict(modules), names)
     for extended in node.extends:
@@ -60,7 +63,10 @@ def outermost() -> tuple[Scope, dict[str, InnerModule]]:
 
 
 def _resolve_module(e: Elaboration, name: str, universe: Universe) -> ModuleNames:
-    """Resolve a top-level module once per universe. A module without declarations uses the shared universe."""
+    """Resolve a top-level module, at most once in each context (`Universe`).
+
+    A module without constants and variables is the same in every context, so it is resolved once and shared.
+    """
     if e.state.declarations.is_parameter_free(name):
         universe = e.state.shared
     found = universe.modules.get(name)
@@ -71,7 +77,7 @@ def _resolve_module(e: Elaboration, name: str, universe: Universe) -> ModuleName
 
 
 def _resolve_named(e: Elaboration, name: str, universe: Universe) -> ModuleNames:
-    """Resolve a top-level module for a named INSTANCE. It is never shared, because its names get a prefix."""
+    """Resolve module M of `I == INSTANCE M`. The result is not shared, as its names get the prefix `I!`."""
     found = elaborate_module(e, e.state.modules[name], universe, *outermost())
     universe.modules[name] = found
     return found
@@ -85,7 +91,7 @@ def _resolve_inner(e: Elaboration, inner: InnerModule, universe: Universe) -> Mo
 def _is_constant_module(e: Elaboration, module: str | InnerModule) -> bool:
     """Return True if the module has no variables and only constant-level definitions.
 
-    The first call for a module also checks it on its own, without substitutions.
+    The first call for a module also resolves it without substitutions, which reports any errors in it.
     """
     node = e.state.modules[module] if isinstance(module, str) else module.module
     found = e.state.constant_modules.get(node)
@@ -112,7 +118,7 @@ def _is_constant(levels: Levels, symbol: Symbol) -> bool:
 
 
 def _is_constant_inner(e: Elaboration, inner: InnerModule) -> bool:
-    """Apply `_is_constant_module` to an inner module, in a universe of its own."""
+    """Return True if an inner module is a constant module. To find out, resolve it in a fresh context."""
     universe = Universe("", inner.universe.captured, inner.universe.params, is_checked=True)
     return _is_constant_module(e, InnerModule(inner.module, inner.scope, universe, inner.visible))
 
@@ -135,14 +141,15 @@ def _extend(site: Site, extended: tree.Ident) -> None:
     for name, symbol in other.exported.items():
         is_redefinable = name in other.scope.redefinable or _is_reexport(site, extended.name, symbol)
         _merge(site, name, symbol, extended.span, is_redefinable=is_redefinable)
-    for name, inherited in other.modules.items():  # if two have the same name, the first is used
+    for name, inherited in other.modules.items():  # of two inner modules with the same name, the first is used
         site.names.modules.setdefault(name, site.modules.setdefault(name, inherited))
     site.names.assumptions.extend(a for a in other.assumptions if a not in site.names.assumptions)
     site.names.theorems.extend(t for t in other.theorems if t not in site.names.theorems)
 
 
 def _is_reexport(site: Site, module: str, symbol: Symbol) -> bool:
-    """Return True if a bundled module re-exports the symbol, as SequencesExt does with Min of FiniteSetsExt.
+    """Return True if a module bundled with Comitia re-exports the symbol, as SequencesExt does with Min of
+    FiniteSetsExt.
 
     Some versions of these modules export such names and others do not. To accept specifications written for either, the
     name is available but may be redefined.
@@ -153,7 +160,7 @@ def _is_reexport(site: Site, module: str, symbol: Symbol) -> bool:
 def _merge(site: Site, name: str, symbol: Symbol, span: Span, *, is_redefinable: bool = False) -> None:
     """Import a name through EXTENDS, following SANY (Context.java, mergeExtendContext).
 
-    Of two symbols of the same kind the first is used. Different kinds are an error.
+    If the name is already bound to a symbol of the same kind, that symbol stays. A different kind is an error.
     """
     previous = site.scope.names.get(name)
     was_redefinable = name in site.scope.redefinable
@@ -178,7 +185,7 @@ def _inner_module(site: Site, node: tree.Module) -> None:
         raise SemanticError(f"module `{name}` is already defined", node.name.span)
     inner = InnerModule(node, site.scope, site.universe, dict(site.modules))
     if site.is_checked:
-        _is_constant_inner(site.elaborator, inner)  # checks the module even if nothing uses it
+        _is_constant_inner(site.elaborator, inner)  # reports errors in the inner module even if nothing uses it
     site.modules[name] = inner
     if site.names is not None:
         site.names.modules[name] = inner
@@ -296,7 +303,7 @@ def _define_recursive(
         symbol.definition.params = symbol.definition.params[:own] + fresh
         symbol.definition.span = unit.span
     del site.undefined[name]
-    # SANY ignores LOCAL here: the RECURSIVE declaration has already exported the name.
+    # Like SANY, ignore a LOCAL on this definition: its RECURSIVE declaration has already exported the name.
     symbol.params, symbol.span, symbol.unit = params, unit.span, unit
     _resolve(site, symbol)
 
@@ -309,7 +316,7 @@ def _resolve(site: Site, symbol: Defined) -> None:
 
 
 def _statement(site: Site, unit: tree.Assumption | tree.Theorem) -> None:
-    """Process an ASSUME or THEOREM. If it has a name, define that for use in expressions."""
+    """Process an ASSUME or THEOREM. If it has a name, define the name so that expressions can refer to the formula."""
     assert site.names is not None
     if isinstance(unit.body, tree.AssumeProve) and unit.name is None:
         return
@@ -327,7 +334,7 @@ def _statement(site: Site, unit: tree.Assumption | tree.Theorem) -> None:
                 expected="a formula of constant level",
                 got=f"one of {level.name.lower()} level",
             )
-        # Like TLC, check an ASSUME but not an AXIOM.
+        # Like TLC, evaluate an ASSUME before the search, but not an AXIOM.
         is_checked = isinstance(unit, tree.Assumption) and not unit.is_axiom
         (site.names.assumptions if is_checked else site.names.theorems).append(
             ir.Assumption(unit.name, expr, unit.span)
@@ -359,7 +366,8 @@ def _instance(site: Site, unit: tree.Instance) -> None:
     found = _resolve_instance(site, unit)
     if unit.name is None:
         for name, symbol in found.exported.items():
-            # SANY imports the definitions `I!Op` of a named instance, but does not reserve the name `I`.
+            # If the instanced module has `I == INSTANCE M`, SANY imports the definitions `I!Op`, but still allows `I`
+            # to be defined again.
             if not isinstance(symbol, InstanceName) and not _is_reexport(site, unit.module.name, symbol):
                 site.add(name, symbol, unit.span, unit.is_local)
             elif site.scope.lookup(name) is None:
@@ -367,7 +375,8 @@ def _instance(site: Site, unit: tree.Instance) -> None:
                 site.scope.define(name, symbol, is_redefinable=True)
         return
     earlier = site.scope.names.get(unit.name.name)
-    if isinstance(earlier, InstanceName):  # its definitions `I!Op` came first, even if its name is not reserved
+    # an earlier instance of this name keeps its `I!Op`, even if it was redefinable
+    if isinstance(earlier, InstanceName):
         site.scope.define(unit.name.name, earlier)
     site.add(unit.name.name, found, unit.name.span, unit.is_local)
 

@@ -34,7 +34,7 @@ class Header(NamedTuple):
 
 
 class NameStep(NamedTuple):
-    """One step of a compound name: `M`, `M(x)`, `1`, `(x)`."""
+    """One component of a compound name such as `M(x)!Op!1`. Its form is `M`, `M(x)`, `1` or `(x)`."""
 
     name: str
     name_span: Span
@@ -60,7 +60,10 @@ def ident(token: Token) -> tree.Ident:
 
 
 def spanned(method: Callable[[Any, Children, Span], Any]) -> Callable[[Any, Children], Any]:
-    """Decorate a builder method to receive its children unwrapped, and their span including any parentheses."""
+    """Decorate a builder method to receive plain nodes instead of `Operand` wrappers, and the span that they cover.
+
+    The span includes any parentheses around the nodes.
+    """
 
     @wraps(method)
     def call(self: Any, children: Children) -> Any:
@@ -70,7 +73,7 @@ def spanned(method: Callable[[Any, Children, Span], Any]) -> Callable[[Any, Chil
 
 
 def across(children: Children) -> Span:
-    """Return the span from the first child to the last. Either may be a list."""
+    """Return the source span from the first child node to the last. Each of the two may be a list of nodes."""
     first, last = children[0], children[-1]
     if isinstance(first, list):
         first = first[0]
@@ -473,7 +476,11 @@ class Builder:
 
 
 def suffixed(operand: Operand | tree.Expr, node: tree.FunctionApplication | tree.Dot) -> Any:
-    """Wrap the node for `operand[…]` or `operand.field` so that it keeps the operand's postfix operator, if any."""
+    """Return `node`, which is `operand[…]` or `operand.field`.
+
+    If the operand ends in a postfix operator, wrap the node in an `Operand` that records that operator for the
+    precedence check.
+    """
     postfix = operand.postfix if isinstance(operand, Operand) else None
     return Operand(node, node.span, postfix) if postfix is not None else node
 

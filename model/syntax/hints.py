@@ -141,7 +141,7 @@ def parameters_of_declaration(place: Place) -> str | None:
 
 
 def definition_inside(place: Place) -> str | None:
-    """Detect an incomplete definition (`A ==`) that has consumed the name of the next one (`B == 2`)."""
+    """Detect a definition with a missing operand: in `A ==` followed by `B == 2`, the parser takes B as A's body."""
     name, before = place.near(-1), place.near(-2)
     if not is_a(place.token, "DEFEQ") or not is_a(name, "IDENT") or before is None or before.type in ENDS_OPERAND:
         return None
@@ -244,7 +244,7 @@ def comma(place: Place) -> str | None:
 
 
 def bound(place: Place) -> str | None:
-    """Detect a wrong symbol in place of the `\\in` or `:` of a bound."""
+    """Detect a wrong symbol in place of the `\\in` or `:` in a binding such as `\\A x \\in S : P`."""
     if "COLON" in place.accepts and any(
         token.value == "|" for token in place.tokens[max(place.index - 6, 0) : place.index]
     ):

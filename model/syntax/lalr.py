@@ -21,7 +21,7 @@ from .lexer import Token
 GRAMMAR = Path(__file__).with_name("tla.lark")
 STARTS = ("module", "expr")
 END = "$END"
-"""The terminal at the end of the text."""
+"""The grammar symbol that marks the end of the input."""
 NONE = -(1 << 30)
 """Marks a missing entry in the action table, which means a syntax error."""
 
@@ -55,7 +55,7 @@ class Parser:
     def __init__(self, tables: Tables) -> None:
         self.tables = tables
         builder = Builder()
-        # Rules without a method are parts of proofs, which are discarded.
+        # The grammar rules that have no `Builder` method belong to proofs, which are discarded.
         self._methods = [getattr(builder, method, builder.nothing) for _, _, method in tables.rules]
 
     def parse(self, tokens: Iterable[Token], start: str) -> Any:
@@ -95,7 +95,7 @@ class Parser:
         return frozenset(name for name in row if name.isupper() and self._shifted(states, name, start))
 
     def _shifted(self, states: Sequence[int], terminal: str, start: str) -> list[int]:
-        """Return the state stack after shifting `terminal`, or [] if it is not valid here."""
+        """Return the parser's state stack after it shifts `terminal`, or [] if that terminal is a syntax error."""
         actions, rules, _, ends = self.tables
         states = list(states)
         while (action := actions[states[-1]].get(terminal, NONE)) != NONE:
@@ -137,5 +137,5 @@ def _generate_tables(grammar: str) -> Tables:
 
 
 def _plain(name: str) -> str:
-    """Convert one of lark's names, which are instances of a `str` subclass, to an interned plain string."""
+    """Convert a symbol name from the lark parser library, which uses a `str` subclass, to an interned plain string."""
     return sys.intern(str(name))

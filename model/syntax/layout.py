@@ -23,7 +23,7 @@ SOFT = frozenset({LIST, CASE_BODY})
 ENDS_OPERAND = kinds(
     "AT IDENT NUMBER OPERATOR POSTFIX RANGLE RBRACE RPAREN RSQUARE SELECTOR STEP_NAME STRING UNDERSCORE"
 )
-"""Token types that can end an operand, so an infix operator may follow. After any other token, an operand must."""
+"""The token types that can end an operand. An infix operator may follow these; an operand must follow any other."""
 
 OPENS = {
     "CASE": "CASE_GUARD",
@@ -39,7 +39,7 @@ OPENS = {
     "QUANTIFIER": "BOUND",
     "TEMPORAL_QUANTIFIER": "BOUND",
 }
-"""Maps each opening token to the kind of hard frame that it opens."""
+"""Maps each token that opens a construct with a closing token, such as `(` or IF, to the kind of that construct."""
 
 CLOSES = {
     "ARROW": ("CASE_GUARD",),
@@ -54,17 +54,17 @@ CLOSES = {
     "RSQUARE_SUB": ("LSQUARE",),
     "THEN": ("IF",),
 }
-"""Maps each closing token to the kinds of hard frame that it can close."""
+"""Maps each closing token, such as `)` or THEN, to the kinds of open construct that it can close."""
 
 REOPENS = {"ARROW": CASE_BODY, "THEN": "THEN"}
-"""Closing tokens that also open another frame, with that frame's kind."""
+"""Maps each token that closes one construct and opens the next, such as THEN, to the kind that it opens."""
 
 ENDS_LISTS = kinds(
     "ASSUME ASSUMPTION BEGIN_MODULE BY COMMA CONSTANT DEF DEFINE END_MODULE EXCEPT HAVE HIDE INSTANCE LOCAL "
     "MAPSTO OBVIOUS OMITTED PICK PROOF PROVE QED RECURSIVE SEPARATOR SUFFICES TAKE THEOREM USE VARIABLE WITH "
     "WITNESS"
 )
-"""Tokens other than closing ones that end all lists inside the innermost hard frame."""
+"""Tokens, besides those in CLOSES, that end all bulleted lists inside the innermost bracket, IF, LET or the like."""
 
 SYMBOLS = kinds("EQUALS INFIX JUNCTION MEMBER MINUS NEGATIVE POSTFIX PREFIX")
 """Operator symbols. Each can also be passed as an argument, as in `F(+, -.)`."""
@@ -77,10 +77,10 @@ SELECTORS = SYMBOLS | kinds("AT COLON LANGLE NUMBER RANGLE")
 """Tokens that select a subexpression when they follow `!`."""
 
 BEFORE_STEP = ENDS_OPERAND | kinds("OBVIOUS OMITTED PROOF QED")
-"""After one of these tokens, a step name such as `<1>2` begins a proof step. Elsewhere it refers to one."""
+"""A name such as `<1>2` begins a proof step if it follows one of these tokens. Otherwise it refers to a step."""
 
 NAME_CONTEXT = kinds("BEGIN_MODULE DOT EXTENDS INSTANCE")
-"""After one of these tokens, a reserved word is an ordinary name, as it is before `|->`."""
+"""A reserved word counts as an ordinary name if it follows one of these tokens, or if it precedes `|->`."""
 
 SPLIT = frozenset(("(+)", "(-)", "(/)"))
 BRACKETS = kinds("LANGLE LBRACE LPAREN LSQUARE")
@@ -110,22 +110,26 @@ class Frame:
         self.token = token
         self.index = index
         self.follows_operand = follows_operand
-        """For a bracket: true if it holds arguments or an index, and so cannot begin a set or function."""
+        """For a bracket: True if it follows an operand, as in `F(x)` or `f[x]`, and so cannot begin a set or function.
+        """
         self.has_except = False
         """For a bracket: true once EXCEPT has been read inside it."""
         self.column = 0
-        """For a list: the column of its bullets."""
+        """For a bulleted list: the column of its bullets."""
         self.bullet = token
-        """For a list: the bullet of the current item."""
+        """For a bulleted list: the bullet of the current item."""
         self.outer_list: Frame | None = None
 
     def begins_function(self) -> bool:
-        """Test whether a `|->` inside this frame would make it a function or record constructor."""
+        """Test whether this is an open `[` that a following `|->` would make a function or record constructor."""
         return self.kind == "LSQUARE" and not self.follows_operand and not self.has_except
 
 
 class Layout:
-    """The layout pass over one token list. `output` goes to the parser; `failure` is the error that stopped it."""
+    """Resolves ambiguous tokens and marks where bulleted lists begin and end, for one list of tokens.
+
+    `output` is the token list for the parser. `failure` is the error that stopped the pass, if any.
+    """
 
     def __init__(self, tokens: list[Token]) -> None:
         self.tokens = tokens
@@ -133,11 +137,14 @@ class Layout:
         self.failure: ParseError | None = None
         self.frames: list[Frame] = []
         self.list: Frame | None = None
-        """The innermost open list."""
+        """The innermost bulleted list that is still open."""
         self.previous = ""
-        """The output type of the most recent input token."""
+        """The token type that this pass gave to the previous input token."""
         self.ended_lists: dict[Token, Token] = {}
-        """For error hints: maps each token that ended lists to the first bullet of the outermost one."""
+        """Maps each token that ended bulleted lists to the first bullet of the outermost such list.
+
+        Used for error hints.
+        """
         self.has_tabs = bool(tokens) and "\t" in tokens[0].span.source.text
 
     def run(self) -> None:
@@ -185,7 +192,7 @@ class Layout:
         self.list = frame
 
     def pop(self, cause: Token) -> None:
-        """Close the innermost frame. If it is a list, emit LIST_END."""
+        """Close the innermost open construct. If it is a bulleted list, emit LIST_END."""
         frame = self.frames.pop()
         if frame.kind == LIST:
             self.list = frame.outer_list
@@ -193,13 +200,18 @@ class Layout:
             self.output.append(Token("LIST_END", "", self.output[-1].span, cause))
 
     def close_soft(self, cause: Token) -> Frame | None:
-        """Close the lists and CASE arms inside the innermost hard frame, and return that frame."""
+        """Close the bulleted lists and CASE arms inside the innermost construct that has a closing token.
+
+        Return that construct: a bracket, IF or LET, for example.
+        """
         while self.frames and self.frames[-1].kind in SOFT:
             self.pop(cause)
         return self.frames[-1] if self.frames else None
 
     def leave_lists(self, token: Token) -> None:
-        """Close every list whose bullets are at or right of `token`, unless `token` is the list's next bullet."""
+        """Close each list whose bullets are in or right of `token`'s column, unless `token` is its next
+        bullet.
+        """
         while self.list is not None and self.column(token) <= self.list.column:
             frame = self.frames[-1]
             if frame.kind == LIST:
@@ -211,7 +223,7 @@ class Layout:
             self.pop(token)
 
     def misaligned(self, token: Token, innermost: Frame, frame: Frame) -> ParseError:
-        """Build the error for a token whose column ends a list item that still has an open bracket, IF or LET."""
+        """Build the error for a token whose column ends a bulleted item in which a bracket, IF or LET is open."""
         bullet, opener = innermost.bullet, frame.token.text
         return ParseError(
             f"a list item ends here, and its `{opener}` is still open",
@@ -225,7 +237,7 @@ class Layout:
     # --- token types --------------------------------------------------------------------------------------------------
 
     def place(self, index: int, token: Token) -> None:
-        """Emit one token with its resolved type, after the ends of any lists that it closes."""
+        """Emit one token with its resolved type. First emit the end of each bulleted list that the token closes."""
         kind, previous = token.type, self.previous
         if previous == "BANG" and kind in SELECTORS:
             self.put("SELECTOR", token)
@@ -254,7 +266,7 @@ class Layout:
                 self.frames.append(Frame(OPENS[kind], output, index, previous in ENDS_OPERAND))
 
     def end_lists(self, token: Token) -> None:
-        """Close the open lists before `token`. A `|->` also marks its `[` as a record or function constructor."""
+        """Close the bulleted lists before `token`. A `|->` also marks its `[` as a record or function constructor."""
         hard = self.close_soft(token)
         if token.type == "EXCEPT" and hard is not None:
             hard.has_except = True
@@ -262,9 +274,10 @@ class Layout:
             hard.token.type = "LSQUARE_RECORD" if self.peek(hard.index, 2) == "MAPSTO" else "LSQUARE_FUNCTION"
 
     def is_misread(self, bracket: Frame, end: int) -> bool:
-        """Test whether SANY would misread a bracket that closes at `end`, since it looks no further than `x \\in`.
+        """Test whether SANY would misread the bracket that closes at `end`, because its content starts with `x \\in`.
 
-        It takes `[x \\in S => P]_v` for a function and `{<<x, y>> \\in S}` for a filter, and rejects both.
+        SANY looks no further than that. It takes `[x \\in S => P]_v` for a function and `{<<x, y>> \\in S}` for a set
+        filter, and then rejects both.
         """
         first = bracket.index + 1
         if bracket.token.type == "LBRACE":
@@ -283,9 +296,10 @@ class Layout:
         )
 
     def close(self, index: int, token: Token) -> None:
-        """Emit a closing token, and pop the innermost hard frame if it matches. The parser reports mismatches.
+        """Emit a closing token, such as `)` or THEN, and close the construct that it matches.
 
-        A `:` or `->` that closes no frame determines the type of the enclosing bracket.
+        A mismatch is left for the parser to report. A `:` or `->` that closes nothing shows what the enclosing bracket
+        is: a set filter, a set of records or a set of functions, for example.
         """
         kind = token.type
         hard = self.close_soft(token)
@@ -309,7 +323,7 @@ class Layout:
             self.frames.append(Frame(REOPENS[kind], output, hard.index if hard else 0))
 
     def is_bound(self, index: int) -> bool:
-        """Test for `x \\in`, `x, y \\in` or `<<…>> \\in` at `index`, which SANY takes for the start of a bound."""
+        """Test for `x \\in`, `x, y \\in` or `<<…>> \\in` at `index`, which SANY reads as binding variables."""
         if self.peek(index, 0) == "LANGLE":
             return self.peek(self.after_bracket(index), 0) == "MEMBER"
         while self.peek(index, 0) == "IDENT" and self.peek(index) == "COMMA":
@@ -346,7 +360,9 @@ class Layout:
         return bullets is not None and bullets.token.value == token.value and bullets.column == self.column(token)
 
     def is_operator_name(self, index: int, kind: str) -> bool:
-        """Test whether the symbol at `index`, in operand position, names the operator instead of applying it."""
+        """Test whether the operator symbol at `index` is used as a name, like `+` in `F(+, 1)`, instead of being
+        applied.
+        """
         after = self.peek(index)
         if after in ("COMMA", "GETS", "RPAREN"):
             return True
@@ -355,7 +371,7 @@ class Layout:
         return self.previous == "GETS" and after not in STARTS_OPERAND
 
     def is_in_def_list(self) -> bool:
-        """Test whether the pass is inside the name list of a DEF, as in `BY DEF F, +`."""
+        """Test whether the current token is in the list of names after DEF in a proof, as in `BY DEF F, +`."""
         for token in reversed(self.output):
             if token.type not in ("COMMA", "IDENT", "OPERATOR", "STEP_NAME"):
                 return token.type == "DEF"
@@ -381,7 +397,7 @@ class Layout:
         )
 
     def place_split(self, token: Token) -> None:
-        """Emit `(+)` as three tokens."""
+        """Emit a token such as `(+)` as the three tokens `(`, `+` and `)`."""
         span = token.span
         for offset, (kind, value) in enumerate((("LPAREN", "("), ("OPERATOR", token.value[1]), ("RPAREN", ")"))):
             column = span.column + offset
@@ -398,7 +414,8 @@ class Layout:
         self.close_soft(token)
         self.put("STEP", token)
         if self.is_definition(index + 1):
-            # DEFINE is optional. Insert it so that the grammar needs only one token of lookahead.
+            # The keyword DEFINE is optional in a proof step. Insert it, so that the grammar needs only one token of
+            # lookahead.
             self.output.append(Token("DEFINE", "DEFINE", token.span, token))
 
     def is_definition(self, index: int) -> bool:

@@ -1,7 +1,8 @@
 """Splits a module into tokens, skipping white space, comments (`\\*`, nested `(* *)`) and text outside the module.
 
-As in SANY, the longest symbol wins, and word boundaries after a backslash are ignored (`\\Ex` is `\\E x`). PlusCal is
-inside comments, so it is skipped too. `layout` later decides the role of ambiguous tokens such as `[]` and `{`.
+As in SANY, the longest symbol wins, and an operator that starts with a backslash need not end at a word boundary
+(`\\Ex` is `\\E x`). PlusCal is inside comments, so it is skipped too. `layout` later decides the role of ambiguous
+tokens such as `[]` and `{`.
 """
 
 from __future__ import annotations
@@ -24,7 +25,9 @@ class Token:
         self.value = value
         self.span = span
         self.cause = cause
-        """For a token that `layout` inserted: the source token that caused the insertion."""
+        """For a token that the layout pass inserted, such as the end of a bulleted list: the source token that caused
+        it.
+        """
 
     def __repr__(self) -> str:
         return f"Token({self.type}, {self.value!r})"
@@ -73,7 +76,7 @@ PUNCTUATION: dict[str, str] = {
 QUANTIFIERS = {"\\forall": "\\A", "∀": "\\A", "\\exists": "\\E", "∃": "\\E"}
 
 OPERATOR_KINDS = {"=": "EQUALS", "\\in": "MEMBER", "-": "MINUS", "-.": "NEGATIVE", "/\\": "JUNCTION", "\\/": "JUNCTION"}
-"""The operators that have a terminal of their own."""
+"""Maps the operators that the grammar treats specially to their token types."""
 
 
 def _symbol_kinds() -> dict[str, tuple[str, str]]:

@@ -36,8 +36,11 @@ GROUPS: tuple[tuple[str, str, str], ...] = (
     ("STEP", "a proof or the next proof step", "BY OBVIOUS OMITTED PROOF"),
     ("SYMBOL_LEVEL", "NEW and a declaration", "CONSTANT VARIABLE NEW"),
 )
-"""Rows of (indicator terminal, description, terminals covered). If the indicator is expected, a message gives the
-description instead of listing the terminals."""
+"""Shortens the list of expected tokens in a syntax error. Each row is (indicator, description, token types).
+
+If the indicator token is among those expected, the message gives the description, such as "an expression", instead of
+listing the row's token types.
+"""
 
 UNLISTED = kinds("LIST_BEGIN LIST_END LIST_ITEM NEGATIVE PREFIX SELECTOR")
 
@@ -95,7 +98,11 @@ def unknown_operator(place: Place) -> ParseError | None:
 
 
 def stray_token(place: Place) -> Token | None:
-    """Return the token before the unexpected one if it was probably misparsed as the start of a definition."""
+    """Return the earlier token that probably caused a syntax error, or None.
+
+    A stray name after a complete expression is parsed as the start of a new definition, so the parser fails only at the
+    next token.
+    """
     if place.accepts == {"DEFEQ"} and is_a(place.near(-2), "PREFIX", "NEGATIVE"):
         start, before = place.near(-2), place.near(-3)
     else:
@@ -109,7 +116,7 @@ def stray_token(place: Place) -> Token | None:
 
 
 def stray_expectation(place: Place, stray: Token) -> tuple[str, str]:
-    """Return the "expected" and "got" texts for a token found by `stray_token`."""
+    """Return the "expected" and "got" texts of a syntax error about a stray token after a complete expression."""
     names = place.near(-1)
     declaration = place.declaration() if stray is names else None
     if declaration is not None:

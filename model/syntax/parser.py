@@ -41,7 +41,7 @@ def _parse(lexer: Lexer, start: str) -> Any:
 
 
 def _until_failure(lexer: Lexer, layout: Layout) -> Iterator[Token]:
-    """Yield the tokens, then raise any lexer or layout error. An earlier grammar error is thus reported first."""
+    """Yield the tokens, then raise any error that cut them short. An earlier parser error is thus reported first."""
     yield from layout.output
     failure = layout.failure or lexer.failure
     if failure is not None:

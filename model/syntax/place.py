@@ -22,7 +22,7 @@ WORDING: dict[str, str] = {
     "SEPARATOR": "`----`",
     "SYMBOL_LEVEL": "STATE, ACTION or TEMPORAL",
 }
-"""The description of each terminal in error messages."""
+"""Maps each token type to its description in error messages."""
 
 PAIRS = {"LANGLE": "RANGLE", "LBRACE": "RBRACE", "LPAREN": "RPAREN", "LSQUARE": "RSQUARE"}
 ENDS = {"RANGLE_SUB": "RANGLE", "RSQUARE_SUB": "RSQUARE"}
@@ -39,7 +39,7 @@ class Place:
         self.token: Token | None = (unexpected.cause or unexpected) if isinstance(unexpected, Token) else None
         """The unexpected source token, or None at the end of the text."""
         self.kind = unexpected.type if isinstance(unexpected, Token) else "END"
-        """The type that `layout` gave the unexpected token."""
+        """The type of the unexpected token, as resolved by the layout pass between lexer and parser."""
         self.index = self._index()
         self.span = self.token.span if self.token else self._end()
 
@@ -74,7 +74,9 @@ class Place:
         return self.near(offset) if offset < -1 and is_a(self.near(offset), "CONSTANT", "VARIABLE", "EXTENDS") else None
 
     def wants_bound(self) -> bool:
-        """Test whether `\\in` is expected as part of a bound, and not merely as one possible infix operator."""
+        """Test whether the parser expects the `\\in` after a bound variable, and not `\\in` as one of many infix
+        operators.
+        """
         return "MEMBER" in self.accepts and "INFIX" not in self.accepts
 
     def begins_line(self) -> bool:

@@ -42,7 +42,10 @@ def unwrap(child: Any) -> Any:
 
 
 class _Folder:
-    """The shunting-yard algorithm. Each stacked operand records the n-ary operator, if any, that may extend it."""
+    r"""Builds an expression tree with the shunting-yard algorithm.
+
+    Each operand on the stack records the n-ary operator that built it, if any, so that `a /\ b /\ c` becomes one node.
+    """
 
     def __init__(self) -> None:
         self.operands: list[tuple[tree.Expr, Span, str | None]] = []
@@ -83,7 +86,7 @@ class _Folder:
         operators.append((token, fixity, False))
 
     def reduce(self) -> None:
-        """Apply the innermost operator."""
+        """Pop the operator on top of the stack and apply it to its operands."""
         token, _, is_prefix = self.operators.pop()
         right, right_span, _ = self.operands.pop()
         symbol = token.value
@@ -122,7 +125,7 @@ def conflict(first: Token, second: Token, hint: str) -> ParseError:
 
 
 def fold(items: list[Item]) -> Operand | tree.Expr:
-    """Fold operators and operands into one expression. The grammar guarantees that they alternate correctly."""
+    """Build one expression tree from a flat list of operators and operands, which the grammar has already checked."""
     if len(items) == 1:
         only = items[0]
         assert not isinstance(only, Token)

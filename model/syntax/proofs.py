@@ -56,7 +56,7 @@ def check_proof(steps: list[Step]) -> None:
 
 
 def _enter(open_levels: list[_Level], mark: str, token: Token) -> None:
-    """Make the level of the next step the innermost open one."""
+    """Update the stack of open proof levels so that the next step's level is on top."""
     if mark == "+":
         open_levels.append(_Level(open_levels[-1].number + 1))
         return

@@ -19,7 +19,7 @@ class Fixity(NamedTuple):
 
 
 def _table(rows: str) -> dict[str, Fixity]:
-    """Read rows of `low-high associativity: symbols`."""
+    """Parse a table of operator precedences, whose rows have the form `low-high associativity: symbols`."""
     table: dict[str, Fixity] = {}
     for row in rows.strip().splitlines():
         properties, symbols = row.split(": ", 1)

@@ -21,7 +21,7 @@ class Node(Struct):
 class Selector(Node):
     """One step of a compound name: `M`, `M(x, y)`, or a subexpression selector (`1`, `<<`, `>>`, `:`, `@`, `+`).
 
-    The bare arguments of `F!(x)` have the name `()`.
+    In `F!(x)`, the step `(x)` has only arguments; its name is stored as `()`.
     """
 
     name: str

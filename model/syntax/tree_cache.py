@@ -25,7 +25,7 @@ PARSER = Path(__file__).parent
 def module_of(source: Source, name: str) -> tree.Module:
     """Parse a module like `parser.parse_module`, using the cache. Raises ParseError.
 
-    `name` distinguishes the modules of one file.
+    `name` gives each module its own cache entry when one file holds several.
     """
     if source.path is None:
         return _parsed(source)
@@ -53,7 +53,10 @@ def _version() -> str:
 
 
 class _Writer(pickle.Pickler):
-    """Pickles a tree without its source text. A persistent id would cost one call per span when loading."""
+    """Pickles a syntax tree without its source text.
+
+    Pickle's `persistent_id` could do the same, but loading would then cost one Python call per source span.
+    """
 
     def reducer_override(self, obj: object) -> Any:
         return (Source, ()) if isinstance(obj, Source) else NotImplemented

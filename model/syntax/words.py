@@ -1,4 +1,7 @@
-"""TLA+'s reserved words and number limit. The configuration reader needs them without the slow-to-import lexer."""
+"""TLA+'s reserved words, and the limit on digits in a number.
+
+They have their own module so that the configuration reader need not import the lexer, which is slow to import.
+"""
 
 KEYWORDS: dict[str, str] = {
     word: kind

@@ -21,7 +21,7 @@ from .types import NEVER, SetType, Type, set_of
 RECURSIVE: Final = "a recursive definition may assign it"
 UNASSIGNED: Final = "no assignment to it was recognised on some path through Init or Next"
 INSTANCES: Final = 16
-"""The largest constant set for which the body of `\\A` is analysed separately for each element."""
+"""The largest constant set S for which `\\A x \\in S : A` is analysed separately for each element."""
 
 # --- structure -------------------------------------------------------------------------------------------------------
 
@@ -134,7 +134,7 @@ def local(interpreter: Interpreter, node: ir.LocalRef, env: Env) -> Env | None:
 
 
 def _enter_lazy(interpreter: Interpreter, lazy: Lazy, env: Env) -> Env | None:
-    """Analyse an action that is passed as an argument or defined in a LET."""
+    """Analyse an action that is referred to by a parameter or a LET name, in the environment where it was written."""
     inner = env.changed(locals=lazy.env.locals, primed=env.primed or lazy.env.primed)
     found = interpreter.act(lazy.expr, inner)
     return found and found.changed(locals=env.locals, primed=env.primed)
@@ -190,7 +190,7 @@ def _only_argument(function: ir.FunctionConstructor) -> ir.Local | None:
 
 
 def assigned(interpreter: Interpreter, index: int, t: Type, env: Env) -> Env | None:
-    """Assign a next value of type `t` to variable `index` on the paths where it has none yet."""
+    """Assign a next value of type `t` to variable `index`, on the action's paths that have not assigned it yet."""
     if t is NEVER:
         return None
     before = env.next[index]
@@ -199,7 +199,10 @@ def assigned(interpreter: Interpreter, index: int, t: Type, env: Env) -> Env | N
 
 @actions(ir.Builtin)
 def relation(interpreter: Interpreter, node: ir.Builtin, env: Env) -> Env | None:
-    """Analyse `x' = e`, `x' \\in S` or `x' \\subseteq S` as an assignment, `=>` as a branch, and the rest as guards."""
+    """Analyse a built-in operator that is used as an action.
+
+    `x' = e`, `x' \\in S` and `x' \\subseteq S` are assignments, and `=>` is a branch. Any other operator is a guard.
+    """
     name = node.operator.name
     is_language_operator = node.operator.module is None
     if is_language_operator and name == "=>":
@@ -241,7 +244,7 @@ def variable_of(interpreter: Interpreter, node: ir.Argument, env: Env) -> int | 
 
 
 def _behind_name(interpreter: Interpreter, node: ir.Argument, env: Env) -> tuple[ir.Expr, Env] | None:
-    """Look through a parameter, a parameterless definition or a LET. Return its expression and scope, or None."""
+    """Return the expression behind a parameter, parameterless definition or LET, with its scope. Else return None."""
     if isinstance(node, ir.Let):
         return node.body, interpreter.enter_let(node, env)
     if isinstance(node, ir.LocalRef):

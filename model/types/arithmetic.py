@@ -14,7 +14,7 @@ MAX_EXPONENT: Final = 64
 
 
 def integers(t: Type) -> IntType | None:
-    """Return the integer part of `t`, or None if it has none."""
+    """Return the type of the integers among the values of `t`, or None if `t` has no integers."""
     for part in parts_of(t):
         if type(part) is IntType:
             return part
@@ -58,7 +58,7 @@ def _multiply(a: IntType, b: IntType) -> Type:
 
 
 def _divide(a: IntType, b: IntType) -> Type:
-    """Bound a floor division. A positive divisor keeps the sign and moves the value towards 0 (or -1)."""
+    """Return the range of a floor division. A positive divisor moves the value towards 0, or -1 if negative."""
     if b.low is None or b.low < 0:
         return INT
     least = max(b.low, 1)
@@ -68,7 +68,7 @@ def _divide(a: IntType, b: IntType) -> Type:
 
 
 def _modulo(a: IntType, b: IntType) -> Type:
-    """Bound `a % b`. TLC requires a positive divisor, so the result is in `0..b - 1`."""
+    """Return the range of `a % b`. TLC requires a positive divisor, so the result is in `0..b - 1`."""
     if a.low is not None and a.low >= 0 and a.high is not None and b.low is not None and a.high < b.low:
         return a
     high = None if b.high is None else max(b.high - 1, 0)
@@ -99,7 +99,7 @@ def negate(t: Type) -> Type:
 
 
 def range_set(a: Type, b: Type) -> Type:
-    """Return the type of `a..b`, which is an exact set if both ends are known and it is small."""
+    """Return the type of `a..b`. If both ends are known and the range is small, the type contains only that one set."""
     low, high = integers(a), integers(b)
     if low is None or high is None:
         return NEVER

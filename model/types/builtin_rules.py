@@ -40,7 +40,7 @@ Args = Sequence[ir.Argument]
 Rule = Callable[[Interpreter, ir.Builtin, Env], Type]
 Key = tuple[str | None, str]
 UNIVERSE_LIMIT: Final = 1 << 12
-"""A cardinality is bounded by the number of possible elements only if there are at most this many."""
+"""The most values of a set's element type that are counted to get an upper bound on the set's cardinality."""
 
 
 @values(ir.Builtin)
@@ -56,7 +56,7 @@ def row(interpreter: Interpreter, node: ir.Builtin, env: Env) -> Type:
 
 
 def _types(rule: Callable[..., Type]) -> Rule:
-    """Adapt a function of the argument types into a rule."""
+    """Turn a function from argument types to a result type into the type rule of a built-in operator."""
 
     def apply(interpreter: Interpreter, node: ir.Builtin, env: Env) -> Type:
         return rule(*[interpreter.value(arg, env) for arg in node.args])  # type: ignore[arg-type]
@@ -75,7 +75,7 @@ def _constant(t: Type) -> Rule:
 
 
 def _tagged(rule: Callable[..., Type]) -> Rule:
-    """Adapt a function of the argument types and the record tags into a rule."""
+    """Like `_types`, for a function that also needs the tags: the fields that tell variants of a record apart."""
     return lambda interpreter, node, env: rule(
         *[interpreter.value(arg, env) for arg in node.args],  # type: ignore[arg-type]
         interpreter.tags,
@@ -83,7 +83,7 @@ def _tagged(rule: Callable[..., Type]) -> Rule:
 
 
 def _applied(interpreter: Interpreter, operator: ir.Argument, args: Sequence[Type], node: ir.Builtin, env: Env) -> Type:
-    """Return the result type of applying an operator argument to values of these types."""
+    """Return the result type of calling an operator, itself passed as an argument, with arguments of these types."""
     closure = interpreter.argument(operator, env)
     assert isinstance(closure, Closure)
     bindings: list[Binding] = [*args]
@@ -98,7 +98,7 @@ def _exact(t: Type) -> frozenset[Value] | None:
 
 
 def _sets(t: Type) -> list[Type]:
-    """List the parts of `t` that may be sets."""
+    """List the alternatives of the union type `t` that may be sets."""
     return [part for part in parts_of(t) if type(part) in (SetType, AnyType)]
 
 
@@ -137,7 +137,7 @@ def difference(a: Type, b: Type, tags: object) -> Type:
 
 
 def powerset(t: Type) -> Type:
-    """Return the type of `SUBSET t`. The operator is lazy, so it does not fail if `t` is not a set."""
+    """Return the type of `SUBSET t`. TLC evaluates it lazily, so it is not yet an error if `t` is not a set."""
     if t is NEVER:
         return NEVER
     exact = _exact(t)
@@ -156,7 +156,7 @@ def big_union(t: Type, tags: object) -> Type:
 
 
 def function_set(a: Type, b: Type, tags: object) -> Type:
-    """Return the type of `[a -> b]`. The operator is lazy, so it does not fail if the operands are not sets."""
+    """Return the type of `[a -> b]`. TLC evaluates it lazily, so it is not yet an error if an operand is not a set."""
     if NEVER in (a, b):
         return NEVER
     return set_of(function_over(a, elements_of(b), tags))  # type: ignore[arg-type]

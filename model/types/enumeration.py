@@ -20,7 +20,7 @@ from .types import (
 
 
 class Unknown:
-    """Marks that a type does not determine one value."""
+    """The result of `exact_value` for a type that does not have exactly one value."""
 
     def __repr__(self) -> str:
         return "<unknown>"
@@ -51,7 +51,7 @@ def exact_value(t: Type) -> Value | Unknown:
 def universe(t: Type, limit: int) -> tuple[Value, ...] | None:
     """List the values of a type in a deterministic order, or return None if there are more than `limit`.
 
-    The compiler needs this list to store a set as a bit set, or a function as an array.
+    The compiled engine needs this list to store a set as a bit set, or a function as an array.
     """
     result: list[Value] = []
     for part in parts_of(t):

@@ -17,9 +17,11 @@ Name = ir.Local | ir.Definition
 class Lazy(Struct, frozen=False):
     """An operator argument or a parameterless LET definition, evaluated on demand in its own environment.
 
-    `types` has the types that guards established, keyed by False for the current state and True for the next. Narrowing
-    creates a new `Lazy` with the same `origin`. `found` caches the type of the expression together with the path on
-    which it was computed, because variables may have other next values on another path.
+    `types` has the narrower types that guards have shown the expression to have, keyed by False for the current state
+    and True for the next. Each such guard creates a new `Lazy` with the same `origin`.
+
+    `found` caches the expression's type together with the path through the action on which it was computed. On another
+    path, variables may have other next values.
     """
 
     expr: ir.Expr
@@ -29,7 +31,7 @@ class Lazy(Struct, frozen=False):
     found: dict[bool, tuple[Env, Type]] = field(default_factory=dict)
 
     def narrowed(self, t: Type, primed: bool) -> Lazy:
-        """Return a copy whose current or next value is known to have type `t`."""
+        """Return a copy of this binding that records that its current or next value has type `t`."""
         return Lazy(self.expr, self.env, {**self.types, primed: t}, self.origin or self)
 
 
@@ -41,7 +43,7 @@ class Closure(Struct, frozen=False):
 
 
 class Scope(Struct, frozen=False):
-    """The environment of a recursive LET definition. Each entry into the LET creates a new one."""
+    """The environment of a recursive LET definition. A new one is created each time the LET is analysed."""
 
     env: Env
 
@@ -52,9 +54,9 @@ Binding = Type | Lazy | Closure | Scope
 class Env(Struct, frozen=False):
     """The bindings of local names, and the types of the variables in the current and next state (None: unassigned).
 
-    `unsure` has the variables that are assigned on only some paths. `primed` is true under a prime and in Init, where a
-    variable's name denotes its next value. `everywhere` maps each variable bound by `\\A` over a constant set to that
-    set: a fact about such a variable holds for all elements at once.
+    `unsure` has the variables that are assigned on only some paths through the action. `primed` is true under a prime
+    and in Init, where a variable's name denotes its next value. `everywhere` maps each variable bound by `\\A` over a
+    constant set to that set: whatever a guard shows for such a variable holds for every element of the set.
     """
 
     locals: Mapping[Name, Binding]
@@ -80,8 +82,11 @@ class Env(Struct, frozen=False):
         return self.changed(locals=locals_)
 
     def leaving(self, inner: Env) -> Env:
-        """Return to this scope from `inner`, keeping what `inner` learned about the variables and this scope's
-        names."""
+        """Return the environment after leaving the nested scope `inner`.
+
+        The names that only `inner` binds are dropped. All other names and the variables keep the types found in
+        `inner`.
+        """
         names = {name: inner.locals[name] for name in self.locals}
         return inner.changed(locals=names, primed=self.primed, everywhere=self.everywhere)
 
@@ -95,7 +100,7 @@ class Env(Struct, frozen=False):
         return self.changed(next=next_types, unsure=self.unsure - {index})
 
     def with_next_of(self, path: Env) -> Env:
-        """Return a copy with the next values of the environment `path`."""
+        """Return a copy in which the variables' next values are taken from the environment `path`."""
         if path.next is self.next and path.unsure is self.unsure:
             return self
         return self.changed(next=path.next, unsure=path.unsure)
@@ -105,16 +110,19 @@ class Env(Struct, frozen=False):
         return self if self.primed else self.changed(primed=True)
 
     def everywhere_too(self, names: Mapping[ir.Local, frozenset[Value]]) -> Env:
-        """Return a copy with more universally quantified variables, each mapped to its constant set."""
+        """Return a copy that also records these variables as bound by `\\A`, each over the given constant set."""
         return self.changed(everywhere={**self.everywhere, **names}) if names else self
 
     def anywhere(self) -> Env:
-        """Return a copy with no universally quantified variables, for facts that may hold for only some elements."""
+        """Return a copy that forgets which variables are bound by `\\A`.
+
+        Use it where a guard may hold for only some elements of the quantifier's set.
+        """
         return self.changed(everywhere={}) if self.everywhere else self
 
 
 def join_envs(envs: Iterable[Env | None]) -> Env | None:
-    """Join the environments of paths that meet. None stands for an impossible path, and results if all are."""
+    """Merge the environments of alternative paths. None is an impossible path; return None if all paths are."""
     result: Env | None = None
     for env in envs:
         if env is not None:

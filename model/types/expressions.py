@@ -90,7 +90,10 @@ def step_or_behaviour(interpreter: Interpreter, node: ir.Expr, env: Env) -> Type
 
 
 def _before_step(interpreter: Interpreter, env: Env) -> Env:
-    """Return an environment whose current state is the one that `env` reads, with no next values assigned."""
+    """Return the environment in which to analyse a separate step, with no next values assigned.
+
+    The step starts from the current state of `env`, or from its next state if `env` is under a prime.
+    """
     now = tuple([interpreter.variable(index, env) for index in range(len(env.now))])
     return env.changed(now=now, next=(None,) * len(now), unsure=frozenset(), primed=False)
 
@@ -130,7 +133,7 @@ def case(interpreter: Interpreter, node: ir.Case, env: Env) -> Type:
 
 
 def bound_scope(interpreter: Interpreter, bounds: Sequence[ir.Bound], env: Env) -> Env | None:
-    """Bind each bound variable to the element type of its set. Return None if a set is certainly empty."""
+    """Bind each variable of `x \\in S, y \\in T` to the element type of its set. Return None if a set is empty."""
     names: dict[Name, Binding] = {}
     for bound in bounds:
         element = elements_of(interpreter.value(bound.set, env))
@@ -140,7 +143,10 @@ def bound_scope(interpreter: Interpreter, bounds: Sequence[ir.Bound], env: Env) 
 
 
 def bind_elements(interpreter: Interpreter, bound: ir.Bound, element: Type, names: dict[Name, Binding]) -> Type:
-    """Add the variables of one bound to `names`. Return `element`, or NEVER if a variable can have no value."""
+    """Add the variables of one `x, y \\in S` to `names`, given the type `element` of the elements of S.
+
+    Return `element`, or the empty type NEVER if a variable can have no value.
+    """
     least = element
     for position, name in enumerate(bound.locals, 1):
         t = apply(element, type_of(position)) if bound.is_tuple else element
@@ -153,7 +159,7 @@ def bind_elements(interpreter: Interpreter, bound: ir.Bound, element: Type, name
 
 
 def element_after(bound: ir.Bound, element: Type, env: Env | None) -> Type:
-    """Return the type of the elements that passed a filter, given the environment `env` in which it is TRUE."""
+    """Return the type of the elements that pass a set filter. In `env`, the filter's predicate is TRUE."""
     if env is None:
         return NEVER
     if bound.is_tuple:
@@ -174,7 +180,7 @@ def set_filter(interpreter: Interpreter, node: ir.SetFilter, env: Env) -> Type:
 
 
 def filtered(interpreter: Interpreter, bound: ir.Bound, predicate: ir.Expr, env: Env) -> Type:
-    """Return the type of the subset of the bound's set that satisfies `predicate`."""
+    """Return the type of the set filter `{x \\in S : predicate}`, where `bound` is `x \\in S`."""
     source = interpreter.value(bound.set, env)
     element = elements_of(source)
     names: dict[Name, Binding] = {}
@@ -197,7 +203,10 @@ def set_map(interpreter: Interpreter, node: ir.SetMap, env: Env) -> Type:
 
 
 def _one_or_none(interpreter: Interpreter, bounds: Sequence[ir.Bound], env: Env, value: Value) -> Type:
-    """Return the type of `{value}`, joined with that of `{}` if one of the bounds' sets may be empty."""
+    """Return the type of a set map `{e : x \\in S}` in which e is always `value`.
+
+    The result is the set `{value}`, or also `{}` if S may be empty.
+    """
     sources = [interpreter.value(bound.set, env) for bound in bounds]
     one = exact_set(frozenset((value,)))
     if all(type(part) is SetType and part.exact for source in sources for part in parts_of(source)):
@@ -247,7 +256,10 @@ def _exact_product(factors: Sequence[Value]) -> Type:
 
 
 def make_record(interpreter: Interpreter, fields: Sequence[tuple[str, Type]]) -> Type:
-    """Return the type of a record with these field types, and remember them for the choice of tags."""
+    """Return the type of a record with these field types.
+
+    The field types are also recorded, to choose later which field tells the variants of such records apart.
+    """
     types = dict(fields)
     domain = domain_of(frozenset(types))
     results = tuple([types[key] for key in domain.keys_in_order])
@@ -288,7 +300,10 @@ def function_constructor(interpreter: Interpreter, node: ir.FunctionConstructor,
 
 
 def _keys(interpreter: Interpreter, bounds: Sequence[ir.Bound], env: Env) -> Type:
-    """Return the type of a function constructor's domain: the set of its one bound, or the product of several."""
+    """Return the type of the domain of `[x \\in S |-> e]`.
+
+    With several bound sets, the domain is their product.
+    """
     sets = [
         interpreter.value(bound.set, env)
         for bound in bounds

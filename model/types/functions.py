@@ -41,7 +41,7 @@ LONG_TUPLE: Final = 32
 
 @lru_cache(maxsize=1 << 14)
 def apply(function: Type, key: Type) -> Type:
-    """Return the type of `function[key]`, joined over the parts of `function` that can have such a key."""
+    """Return the type of `function[key]`. If `function` is a union, use the alternatives that can have such a key."""
     return join_all(_apply_part(part, key) for part in parts_of(function))
 
 
@@ -60,7 +60,7 @@ def _apply_part(part: Type, key: Type) -> Type:
 
 
 def matching(part: StructType, key: Type) -> list[tuple[Value, Type]]:
-    """List the keys of a structure that belong to type `key`, each with the type of its value."""
+    """List the keys in a function's known domain that have type `key`, each with the type of the value at that key."""
     value = exact_value(key)
     if value is not UNKNOWN:
         result = part.at(value)
@@ -97,7 +97,10 @@ def _update_part(part: Type, key: Type, change: Change) -> Type:
 
 
 def update_struct(part: StructType, key: Type, change: Change, *, is_certain: bool) -> Type:
-    """Update a structure at `key`. Unless the key is certain, each candidate key also keeps its old type."""
+    """Return the type of a function with a known domain after an EXCEPT at `key`.
+
+    If `key` may be one of several keys, the value at each of them may be the old one or the new one.
+    """
     hits = dict(matching(part, key))
     if not hits:
         return part
@@ -142,7 +145,7 @@ def range_of(function: Type) -> Type:
 
 
 def results_of(part: Type) -> tuple[Type, ...]:
-    """Return the result types of one function part."""
+    """Return the types of the values in the range of one function type, which must not be a union."""
     match part:
         case StructType():
             return part.results
@@ -155,7 +158,7 @@ def results_of(part: Type) -> tuple[Type, ...]:
 
 
 def function_parts(t: Type) -> list[FunctionType]:
-    """List the parts of `t` that are function types."""
+    """List the alternatives of the union type `t` that are function types."""
     return [part for part in parts_of(t) if isinstance(part, FUNCTION_TYPES)]
 
 
@@ -168,7 +171,10 @@ def tuple_of(elements: Sequence[Type]) -> Type:
 
 
 def sequences(t: Type) -> list[Type]:
-    """List the sequence types in `t`: its tuples and sequences, and the sequences that its maps and Any include."""
+    """List the types of the values of `t` that are sequences.
+
+    Besides tuple and sequence types, these come from Any and from function types whose domain may be 1..n.
+    """
     found: list[Type] = []
     for part in parts_of(t):
         match part:
@@ -230,7 +236,8 @@ def concatenate(a: Type, b: Type) -> Type:
     if _may_be_string(a) and _may_be_string(b):
         left, right = exact_value(a), exact_value(b)
         joined = left + right if type(left) is str and type(right) is str else None
-        # A string that has not been created yet has no place in the order of values, so no type may list it.
+        # Strings are ordered by when they are first created. A string that the search has not created yet has no place
+        # in that order, so no type may list it.
         found.append(StrType(frozenset((joined,))) if joined is not None and has_rank(joined, string_count()) else STR)
     for left in sequences(a):
         for right in sequences(b):
@@ -311,7 +318,7 @@ def _common_domain(a: FunctionType, b: FunctionType) -> Domain | None:
 
 
 def key_type(part: FunctionType) -> Type:
-    """Return the type of the keys of one function part."""
+    """Return the type of the keys of one function type, which must not be a union."""
     match part:
         case StructType():
             return keys_of(part.domain)

@@ -99,7 +99,7 @@ def quantifier(interpreter: Interpreter, node: ir.Quantifier, env: Env) -> Outco
     else:
         scope = scope.anywhere()
     when_true, when_false = interpreter.guard(node.body, scope)
-    # A FALSE body shows only that some element fails, so it narrows nothing.
+    # If `\A` is FALSE, only some element fails the body, so nothing follows about the types of all elements.
     on_false = None if when_false is None else env.anywhere()
     if is_inhabited:
         return when_true and env.leaving(when_true), on_false
@@ -107,12 +107,12 @@ def quantifier(interpreter: Interpreter, node: ir.Quantifier, env: Env) -> Outco
 
 
 def _is_inhabited(t: Type) -> bool:
-    """Test whether `t` is an exactly known, non-empty set."""
+    """Test whether the type `t` has a single value, and that value is a non-empty set."""
     return type(t) is SetType and bool(t.exact)
 
 
 def _everywhere(bounds: Sequence[ir.Bound], sets: Sequence[Type]) -> dict[ir.Local, frozenset[Value]]:
-    """Map each bound variable that ranges over an exactly known set to that set."""
+    """Map each bound variable to the set that it ranges over, if that set is a known constant."""
     found: dict[ir.Local, frozenset[Value]] = {}
     for bound, source in zip(bounds, sets, strict=True):
         if not bound.is_tuple and type(source) is SetType and source.exact is not None:
@@ -121,7 +121,7 @@ def _everywhere(bounds: Sequence[ir.Bound], sets: Sequence[Type]) -> dict[ir.Loc
 
 
 def _narrow_set(interpreter: Interpreter, node: ir.Quantifier, inner: Env | None, env: Env) -> Env | None:
-    """Narrow the set of a TRUE `\\A` to the elements for which the body can hold."""
+    """Given that `\\A x \\in S : P` is TRUE, narrow the element type of S to the values for which P can hold."""
     if len(node.bounds) != 1 or len(node.bounds[0].locals) != 1 or node.bounds[0].is_tuple:
         return env
     bound = node.bounds[0]
@@ -152,7 +152,10 @@ Entered = tuple[ir.Expr, Sequence[ir.Local], Env]
 
 
 def enter(interpreter: Interpreter, node: ir.Call, env: Env) -> Entered | None:
-    """Return the body, parameters and scope of a called formula, or None if only its result type is available."""
+    """Return the body, parameters and scope of the definition that a formula calls.
+
+    Return None if the body cannot be analysed as a guard, so that only the call's result type is known.
+    """
     args = [interpreter.argument(arg, env) for arg in node.args]
     if isinstance(node.target, ir.Local):
         closure = env.locals[node.target]
@@ -195,7 +198,7 @@ def _enter_closure(interpreter: Interpreter, closure: Closure, args: Sequence[Bi
 def leave(
     interpreter: Interpreter, node: ir.Call, params: Sequence[ir.Local], inner: Env, after: Env | None, env: Env
 ) -> Env | None:
-    """Return the caller's environment after a call. Whatever narrowed a parameter also narrows its argument."""
+    """Return the caller's environment after a call. If the call narrowed a parameter's type, narrow its argument's."""
     if after is None:
         return None
     is_same_scope = isinstance(node.target, ir.Definition) and interpreter.is_let_bound(node.target)
@@ -219,7 +222,7 @@ def leave(
 
 @guards(ir.FunctionApplication, ir.LocalRef, ir.VariableRef)
 def by_path(interpreter: Interpreter, node: ir.Expr, env: Env) -> Outcome:
-    """Analyse a formula that is a variable, name or component, narrowing it to TRUE or FALSE in each outcome."""
+    """Analyse a formula such as `x` or `r.flag`: its type is TRUE where it holds, and FALSE where it fails."""
     when_true, when_false = interpreter.by_value(interpreter.value(node, env), env)
     return (
         when_true and narrow(interpreter, node, when_true, lambda t: meet(t, IS_TRUE)),
@@ -271,7 +274,10 @@ def membership(interpreter: Interpreter, left: ir.Expr, right: ir.Expr, env: Env
 
 
 def _with_key(function: Type, key: Value, has: bool) -> Type:
-    """Keep the parts of `function` whose domain has `key` (or lacks it, if not `has`), and those of unknown domain."""
+    """Narrow the type `function` given that `key` is in its domain or, if `has` is False, that it is not.
+
+    Alternatives of a union whose domain is not known always stay.
+    """
     return join_all(part for part in parts_of(function) if type(part) is not StructType or (key in part.domain) is has)
 
 
@@ -299,7 +305,7 @@ Ranged = tuple[ir.Expr, IntType]
 
 
 def _at_most(interpreter: Interpreter, less: Ranged, more: Ranged, env: Env, gap: int) -> Env | None:
-    """Narrow both sides so that `less + gap <= more` can hold. Return None if it cannot."""
+    """Narrow the types of `less` and `more`, given that `less + gap <= more`. Return None if that is impossible."""
     top = IntType(None, None if more[1].high is None else more[1].high - gap)
     bottom = IntType(None if less[1].low is None else less[1].low + gap, None)
     if meet(less[1], top) is NEVER or meet(more[1], bottom) is NEVER:
@@ -372,7 +378,7 @@ TESTS: Final[dict[tuple[str | None, str], Callable[..., Outcome]]] = {
     ("Naturals", r"\geq"): _greater_or_equal,
     ("TLC", "Assert"): _assert,
 }
-"""The guard rules of the built-in Boolean operators that narrow their operands."""
+"""Maps the built-in Boolean operators that reveal something about their operands' types to their analyses."""
 
 
 @guards(ir.Builtin)

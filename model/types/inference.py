@@ -50,7 +50,7 @@ GROWING: Final = "its type does not converge"
 
 
 class NamedExpr(Protocol):
-    """A predicate of the configuration."""
+    """A predicate that the configuration names, such as an invariant or a constraint."""
 
     @property
     def expr(self) -> ir.Expr: ...
@@ -86,9 +86,9 @@ class Types(Struct, eq=True, frozen=False):
 
     `variables` covers all generated states, including those that violate a constraint. `constants` covers the constants
     without parameters. `nodes`, `locals` and `definitions` cover each node, bound variable or parameter, and called
-    definition in Init, Next and the configuration's predicates, joined over all paths. A missing entry is unreachable,
-    or inside a constant definition that was evaluated. After a guard, a node may have a narrower type than the name or
-    field that it reads.
+    definition in Init, Next and the configuration's predicates, joined over all paths. Anything without an entry is
+    unreachable, or lies inside a constant definition that was evaluated instead of analysed. After a guard, a node may
+    have a narrower type than the name or field that it reads.
     """
 
     variables: dict[ir.Variable, Type]
@@ -107,7 +107,7 @@ class Types(Struct, eq=True, frozen=False):
             return self._interpreter.value(expr, Env({}, tuple(self.variables.values()), none))
 
     def unknown(self) -> dict[ir.Variable, AnyType]:
-        """Map each variable whose type is or contains Any to that `AnyType`."""
+        """Map each variable for which inference failed, wholly or in part, to the `AnyType` that gives the reason."""
         found = {variable: find_any(t) for variable, t in self.variables.items()}
         return {variable: unknown for variable, unknown in found.items() if unknown is not None}
 
@@ -144,11 +144,11 @@ def _deep_recursion() -> Iterator[None]:
 
 
 def choose_tags(records: Mapping[Domain, set[tuple[Type, ...]]]) -> Tags:
-    """Choose the tag field, if any, for each set of record fields that is constructed in several places.
+    """Choose the tag of each kind of record: the field that tells its variants apart, like `type` in a message.
 
-    A field's strings and model values are grouped into classes such that no construction mixes two classes. The field
-    with the most classes is the tag, provided that the other fields' types differ between classes, ignoring integer
-    bounds.
+    Only sets of field names that are constructed in several places can have a tag. For each field, its strings and
+    model values are grouped into classes, so that each record constructor uses only one class. The field with the most
+    classes is the tag, provided that the other fields' types differ between classes, ignoring integer bounds.
     """
     tags: dict[Domain, Value] = {}
     for domain, made in records.items():
@@ -163,9 +163,10 @@ _Class = tuple[frozenset[Value], tuple[Type, ...]]
 
 
 def _classes(place: int, made: Iterable[tuple[Type, ...]]) -> list[_Class]:
-    """Group the atoms of one field into classes, each with the types of the other fields.
+    """Group the strings and model values of one record field, so that each record constructor uses only one group.
 
-    Return [] if the field holds anything but atoms, or too many of them.
+    Return each group with the types of the other fields. Return [] if the field holds any other kind of value, or too
+    many values.
     """
     classes: list[_Class] = []
     for results in made:
@@ -204,7 +205,7 @@ def unbounded(t: Type) -> Type:
 
 
 class _Analysis:
-    """One fixpoint computation with a given choice of tags."""
+    """One fixpoint computation of the variables' types, given the fields (tags) that tell record variants apart."""
 
     def __init__(self, problem: Checked, constant_value: ConstantValue | None, tags: Tags) -> None:
         self.problem = problem
@@ -244,9 +245,9 @@ class _Analysis:
         return self.interpreter.widened(old, new, self.passes, variable.span)
 
     def _narrow(self, smaller: tuple[Type, ...]) -> tuple[Type, ...] | None:
-        """Adopt the `smaller` types if they are still closed under Init and Next. This undoes excess widening.
+        """Try to undo excess widening: adopt the `smaller` variable types if they are still closed under Init and Next.
 
-        Return the types that Init and Next produce from them, or None if they were not adopted.
+        Return the types that Init and Next produce from `smaller`, or None if `smaller` was not adopted.
         """
         previous = self.interpreter.variables
         smaller = tuple([new if find_any(old) is None else old for old, new in zip(previous, smaller, strict=True)])
@@ -268,7 +269,7 @@ class _Analysis:
         source: Env | None = self.start(primed=False)
         for constraint in self.problem.constraints:
             source = source and self.interpreter.guard(constraint.expr, source)[0]
-        # Next keeps what the constraints imply about variables, but must not see their local names.
+        # Analyse Next with the variable types that the constraints narrowed, but without the constraints' local names.
         if source is None:
             return first
         return tuple(map(join, first, self._after(self.problem.next, source.changed(locals={}))))
@@ -329,7 +330,10 @@ class _Analysis:
 
 
 def _thresholds(problem: Checked) -> tuple[int, ...]:
-    """Return the widening thresholds: the integers in the constants, Init and Next, and their neighbours."""
+    """Return the thresholds to which growing ranges are widened.
+
+    They are the integers that occur in the constants, Init and Next, and each of those plus or minus 1.
+    """
     found = {-1, 0, 1}
     for value in problem.constants.values():
         if type(value) is int:

@@ -46,15 +46,15 @@ from .widening import limit_depth, widen
 MAX_NESTING: Final = 400
 """The deepest nesting of nodes, including entered calls, that is analysed. Anything deeper has type Any."""
 MAX_DEPTH: Final = 10
-"""The deepest type nesting assumed to be intended. Deeper nesting comes from a value that keeps wrapping itself."""
+"""The deepest nesting of a type that is kept. A deeper one is assumed to come from a value that grows without end."""
 TRUNCATED_DEPTH: Final = 3
 """The depth to which a type deeper than MAX_DEPTH is truncated."""
 ROUNDS_BEFORE_WIDENING: Final = 3
-"""The number of fixpoint rounds before ranges are widened."""
+"""The number of fixpoint iterations before growing integer ranges are widened."""
 THRESHOLD_ROUNDS: Final = 20
-"""The number of rounds after which ranges that still grow become unbounded."""
+"""The number of fixpoint iterations after which integer ranges that still grow become unbounded."""
 MAX_ROUNDS: Final = 60
-"""The number of rounds after which a fixpoint is abandoned."""
+"""The number of iterations after which a fixpoint computation gives up."""
 
 SMALL_UNIVERSE: Final = 1 << 12
 """A constant definition is evaluated only if the sets in its type have at most this many possible elements."""
@@ -76,7 +76,7 @@ class Model(Protocol):
 
 
 ConstantValue = Callable[[ir.Expr], Value | None]
-"""Evaluates a closed expression. Returns None if it is not closed or its evaluation fails."""
+"""A function that evaluates an expression without free names. It returns None if there are some, or on an error."""
 
 
 class Records(Struct, frozen=False):
@@ -112,7 +112,8 @@ class Interpreter:
         self.thresholds: tuple[int, ...] = ()
         self.records: Records | None = None
         self.fields_seen: dict[Domain, set[tuple[Type, ...]]] = {}
-        """The field types of each record that was constructed. They are used to choose tags."""
+        """The field types of each record constructor seen. They are used to choose the field that tells variants apart.
+        """
         self._constant_value = constant_value
         self._constants: dict[object, Type] = {}
         self._valueless: set[ir.Definition] = set()
@@ -120,7 +121,10 @@ class Interpreter:
         self._known: dict[tuple[object, ...], Type] = {}
         self._active: dict[tuple[object, ...], _Activation] = {}
         self._consulted = 0
-        """Counts uses of the provisional result of a recursive definition. Types that depend on one are not cached."""
+        """Counts how often the unfinished result type of a recursive definition was used.
+
+        A type that was computed from such a result must not be cached.
+        """
         self._nesting = 0
         self._let_bound: set[ir.Definition] = set()
 
@@ -146,15 +150,14 @@ class Interpreter:
         return found
 
     def known_constant(self, node: ir.Call, definition: ir.Definition) -> Type | None:
-        """Return the exact type of a constant definition by evaluating it, or None if that is costly or gains
-        nothing."""
+        """Evaluate a constant definition to get its exact type. Return None if that is slow or gains nothing."""
         if self._constant_value is None or node.args or definition.level > ir.Level.CONSTANT:
             return None
         if definition in self._constants:
             return self._constants[definition]
         if definition in self._let_bound or definition in self._valueless:
             return None
-        self._valueless.add(definition)  # mark it now, so that a reference to itself does not recurse
+        self._valueless.add(definition)  # mark it as having no value for now, so that a self-reference does not recurse
         none: tuple[Type | None, ...] = (None,) * len(self.variables)
         inferred = self.value(definition.body, Env({}, self.variables, none))
         if exact_value(inferred) is not UNKNOWN or not is_small(inferred):
@@ -192,7 +195,10 @@ class Interpreter:
         return outcome
 
     def by_value(self, t: Type, env: Env) -> Outcome:
-        """Return the outcome of a formula of type `t`: `env` for each truth value that `t` allows, else None."""
+        """Return the environments in which a formula is TRUE and FALSE, judging only by its type `t`.
+
+        Each is `env` if `t` allows that truth value, and None otherwise.
+        """
         values = [value.truth for part in parts_of(t) if type(part) is BoolType for value in part.values]
         is_unknown = any(type(part) is AnyType for part in parts_of(t))
         return env if is_unknown or True in values else None, env if is_unknown or False in values else None
@@ -223,7 +229,7 @@ class Interpreter:
         return join(next_type, self.variables[index]) if index in env.unsure else next_type
 
     def force(self, bound: Binding, env: Env) -> Type:
-        """Return the type of a binding, evaluating it if it is lazy."""
+        """Return the type of what a local name is bound to. If that is an unevaluated expression, analyse it now."""
         if isinstance(bound, Type):
             return bound
         assert isinstance(bound, Lazy), "an operator has no type"
@@ -373,8 +379,11 @@ class Interpreter:
         return old if leq(new, old) else self.widened(old, new, max(round_, ROUNDS_BEFORE_WIDENING + 1), node.span)
 
     def widened(self, old: Type, new: Type, round_: int, span: Span | None) -> Type:
-        """Return the next approximation of a fixpoint. Early rounds join, later ones widen to thresholds, then to
-        infinity."""
+        """Return the next approximation of a type in a fixpoint iteration.
+
+        Early rounds join the old and new types. Later ones widen growing ranges to the next threshold, and finally to
+        infinity.
+        """
         if round_ <= ROUNDS_BEFORE_WIDENING:
             larger = join(old, new)
         else:
@@ -401,7 +410,9 @@ class Interpreter:
         return self.call(resolved, args, node, scope)
 
     def apply_builtin(self, row: Operator, args: Sequence[Binding], node: ir.Node, env: Env) -> Type:
-        """Return the result type of applying a built-in operator to these bindings."""
+        """Return the result type of a built-in operator for these arguments, which may be types, expressions or
+        operators.
+        """
         names = [ir.Local(f"a{index}") for index in range(len(args))]
         refs = tuple([ir.LocalRef(node.span, name) for name in names])
         call = ir.Builtin(node.span, row, refs)
@@ -420,7 +431,7 @@ def is_small(t: Type) -> bool:
 
 
 def truth_of(when_true: object, when_false: object) -> Type:
-    """Return the Boolean type of a formula, given its TRUE and FALSE outcomes (None if impossible)."""
+    """Return the Boolean type of a formula, given the environments in which it is TRUE and FALSE (None if never)."""
     if when_true is not None:
         return IS_TRUE if when_false is None else BOOL
     return NEVER if when_false is None else IS_FALSE
@@ -437,17 +448,20 @@ Rule = TypeVar("Rule", bound=Callable[..., object])
 
 
 def values(*kinds: type) -> Callable[[Rule], Rule]:
-    """Register the decorated function as the rule for the value type of these node classes."""
+    """Register the decorated function as the rule that computes the type of these classes of IR node."""
     return _register(_VALUES, kinds)
 
 
 def guards(*kinds: type) -> Callable[[Rule], Rule]:
-    """Register the decorated function as the rule for the TRUE and FALSE outcomes of these node classes."""
+    """Register the decorated function as the rule that analyses these classes of IR node as guards.
+
+    The rule returns the environments in which the node is TRUE and FALSE.
+    """
     return _register(_GUARDS, kinds)
 
 
 def actions(*kinds: type) -> Callable[[Rule], Rule]:
-    """Register the decorated function as the rule for the effect of these node classes as actions."""
+    """Register the decorated function as the rule that finds the next values that these classes of IR node assign."""
     return _register(_ACTIONS, kinds)
 
 

@@ -1,8 +1,9 @@
 """The lattice of types: join, inclusion, intersection and membership, which are mutually recursive.
 
-Booleans, integers, strings, model values and sets are joined kind by kind. Functions stay separate parts of a union if
-their domains differ: records by their fields and tag, tuples by their length, others by their constant domain. If there
-are too many parts, or one has a varying domain, tuples merge into a sequence type and other functions into a map.
+Booleans, integers, strings, model values and sets are joined kind by kind. Function types stay separate alternatives
+(parts) of a union if their domains differ. Records also stay separate if they differ in their tag, the field that tells
+their variants apart. If there are too many parts, or one has a varying domain, tuples merge into a `SeqType` and other
+functions into a `MapType`.
 
 For soundness, every approximation errs on one side: `leq` may answer False for a true inclusion, and `meet` and
 `without` may keep values that they could remove.
@@ -53,13 +54,16 @@ from .types import (
 ATOM_LIMIT: Final = 256
 """The most strings or model values that a type lists individually."""
 TUPLE_LENGTHS: Final = 4
-"""The most tuple lengths that a union keeps apart. Above it, the tuples merge into a sequence type."""
+"""The most tuple types of different lengths in one union type. Any more are merged into one sequence type."""
 DOMAIN_VARIANTS: Final = 8
-"""The most constant domains (records and tuples aside) that a union keeps apart. Above it, they merge into a map."""
+"""The most function types with different constant domains in one union type, not counting records and tuples.
+
+Any more are merged into one `MapType`, whose domain varies.
+"""
 RECORD_VARIANTS: Final = 64
-"""The most record variants that a union keeps apart. Above it, they merge into a map."""
+"""The most record types in one union type. Any more are merged into one `MapType`, whose domain varies."""
 DOMAIN_LIMIT: Final = 1024
-"""The largest domain that a structure may have. Above it, the function becomes a sequence or map."""
+"""The most keys that a function type lists (`StructType`). A larger domain gives a `SeqType` or `MapType`."""
 MAX_INSPECTED_ELEMENTS: Final = 100_000
 """The largest constant set whose elements are inspected. A larger one has elements of type Any."""
 
@@ -143,7 +147,7 @@ def _join_sets(parts: list[SetType]) -> list[Type]:
 
 
 def _join_functions(parts: list[FunctionType]) -> list[Type]:
-    """Join function types into parts with distinct domains, in a canonical order."""
+    """Join function types. Return the alternatives of the union, with distinct domains, in a canonical order."""
     structs = _merged([part for part in parts if type(part) is StructType])
     sequence = _joined_sequence([part.element for part in parts if type(part) is SeqType])
     maps = [part for part in parts if type(part) is MapType]
@@ -164,7 +168,10 @@ def _joined_sequence(elements: list[Type]) -> Type | None:
 
 
 def _merged(structs: list[StructType]) -> list[StructType]:
-    """Join structures with the same domain. Keep one per tag value if they all have a known tag."""
+    """Join function types that have the same known domain.
+
+    If they are all records with a known tag (the field that tells variants apart), keep one type per tag value.
+    """
     if len(structs) <= 1:
         return structs
     groups: dict[Domain, list[StructType]] = {}
@@ -183,7 +190,7 @@ def _merged(structs: list[StructType]) -> list[StructType]:
 
 
 def _pointwise(group: list[StructType]) -> StructType:
-    """Join structures of the same domain key by key."""
+    """Join function types that have the same known domain, key by key."""
     first = group[0]
     if all(part is first for part in group):
         return first
@@ -194,7 +201,7 @@ def _pointwise(group: list[StructType]) -> StructType:
 
 
 def compressed(results: tuple[Type, ...]) -> tuple[Type, ...]:
-    """Reduce `results` to a single type if all are the same."""
+    """Shorten a function's per-key result types to a single entry if they are all the same."""
     return results[:1] if len(results) > 1 and all(result is results[0] for result in results) else results
 
 
@@ -209,7 +216,10 @@ def _are_too_many(structs: list[StructType]) -> bool:
 
 
 def _as_maps(maps: list[MapType], structs: list[StructType], sequence: Type | None) -> list[Type]:
-    """Merge the parts into one map. Structures with keys outside it stay separate, unless there are too many."""
+    """Merge function types into one `MapType`, whose domain varies.
+
+    A type in `structs` stays separate if some of its keys are outside the map's key type, unless too many would.
+    """
     keys = [part.key for part in maps]
     results = [part.result for part in maps]
     if type(sequence) is SeqType:
@@ -239,16 +249,17 @@ def _type_of_each(keys: frozenset[Value]) -> Type:
 
 @lru_cache(maxsize=1 << 14)
 def _order(part: Type) -> tuple[object, ...]:
-    """Return the sort key of a function part: structures by size and keys, then sequences, then maps."""
+    """Return the sort key of a function type in a union: known domains by size and keys, then sequences, then maps."""
     if type(part) is not StructType:
         return (type(part) is MapType, 1 << 30)
     return (False, len(part.domain), [show(key) for key in part.domain.keys_in_order], str(part.tag_value))
 
 
 def struct(domain: Domain, results: tuple[Type, ...], tag: Value | None) -> Type:
-    """Build the type of the functions with this domain, as a union of variants if the tag has several values.
+    """Build the type of the functions with this domain.
 
-    `results` has one type per key, or a single type for all keys. If any of them is NEVER, so is the result.
+    For records whose `tag` field can have several values, the result is a union with one variant per value. `results`
+    has one type per key, or a single type for all keys. If any of them is the empty type NEVER, so is the result.
     """
     if any(result is NEVER for result in results) and len(domain):
         return NEVER
@@ -457,14 +468,17 @@ def _is_in_functions(value: Value, t: Type) -> bool:
 
 @lru_cache(maxsize=1 << 16)
 def leq(a: Type, b: Type) -> bool:
-    """Test whether `a` is included in `b`, comparing their parts pairwise. False may be a false negative."""
+    """Test whether every value of type `a` has type `b`. The test is conservative: it may wrongly return False."""
     if a is b or type(b) is AnyType:
         return True
     return all(any(_part_leq(part, other) for other in parts_of(b)) for part in _tagged(parts_of(a), b))
 
 
 def _tagged(parts: tuple[Type, ...], by: Type) -> Iterator[Type]:
-    """Yield `parts`, splitting untagged records by the tag that `by` uses for the same fields."""
+    """Yield the types in `parts`, splitting records into variants in the same way as the type `by` does.
+
+    A record type is split if it has no tag (variant field), but `by` has one for records with the same fields.
+    """
     tags = {part.domain: part.tag for part in parts_of(by) if type(part) is StructType and part.tag is not None}
     for part in parts:
         if type(part) is StructType and part.tag is None and part.domain in tags:
@@ -553,7 +567,7 @@ def _meet_parts(a: Type, b: Type) -> Type:
 
 
 def _of_atoms(t: StrType | ModelType, atoms: frozenset[Any]) -> Type:
-    """Return the string or model value type, like `t`, that has exactly these atoms."""
+    """Return the type of exactly these strings or model values. `t` shows which of the two kinds they are."""
     if not atoms:
         return NEVER
     return StrType(atoms) if type(t) is StrType else ModelType(atoms)
@@ -609,7 +623,10 @@ def _meet_struct(a: StructType, b: FunctionType) -> Type:
 
 
 def without(t: Type, values: frozenset[Value]) -> Type:
-    """Remove `values` from `t` where its form allows: atoms, and integers at either end of a range."""
+    """Remove `values` from the type `t`, as far as a type can express that.
+
+    Strings and model values can be removed, and so can integers at either end of a range.
+    """
     return join_all(_part_without(part, values) for part in parts_of(t))
 
 

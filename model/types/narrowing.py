@@ -1,4 +1,4 @@
-"""Narrows the type of a tested expression: after `m.type = "vote"`, m has only the variants that allow that tag.
+"""Narrows the type of a tested expression: after `m.type = "vote"`, m has only the record types with that `type`.
 
 Only access paths can be narrowed: a variable (primed or not) or a name, followed by any indices or fields.
 """
@@ -17,11 +17,14 @@ from .lattice import join_all, struct
 from .types import NEVER, AnyType, MapType, SeqType, StructType, Type, UnionType
 
 Change = Callable[[Type], Type]
-"""Maps the type of an access path to the type of its values that pass the test."""
+"""Maps the type of a tested expression, such as `m.type`, to the type of those values that pass the test."""
 
 
 def narrow(interpreter: Interpreter, node: ir.Argument, env: Env, change: Change) -> Env | None:
-    """Apply `change` to the type of `node` if it is an access path. Return None if no value passes the test."""
+    """Narrow the type of `node` with `change`, if `node` is a variable or name followed by any indices or fields.
+
+    Return the new environment, or None if no value passes the test.
+    """
     match node:
         case ir.LocalRef():
             return _narrow_name(interpreter, node.local, env, change)
@@ -63,7 +66,7 @@ def _narrow_name(interpreter: Interpreter, name: ir.Local | ir.Definition, env: 
 
 
 def _narrow_named(interpreter: Interpreter, bound: Lazy, env: Env, change: Change) -> Env | None:
-    """Also narrow the expression that a LET definition names, keeping only the effect on state variables."""
+    """After a test on a LET name, narrow the state variables in the expression that the name stands for."""
     scope = env.changed(locals=bound.env.locals, primed=env.primed or bound.env.primed)
     found = narrow(interpreter, bound.expr, scope, change)
     return found and found.changed(locals=env.locals, primed=env.primed)
@@ -85,7 +88,7 @@ def _narrow_variable(index: int, env: Env, change: Change) -> Env | None:
 
 
 def _narrow_definition(interpreter: Interpreter, node: ir.Call, env: Env, change: Change) -> Env | None:
-    """Narrow through a parameterless definition whose body is an access path."""
+    """After a test on a definition such as `D == x[i].f`, narrow the variable that its body reads."""
     target = interpreter.resolve(node.target)
     paths = ir.VariableRef | ir.FunctionApplication | ir.Prime | ir.Call
     if isinstance(target, ir.Definition) and not target.params and isinstance(target.body, paths):
@@ -102,7 +105,10 @@ def _each_key(node: ir.Expr, env: Env) -> frozenset[Value] | None:
 
 
 def narrow_at(function: Type, key: Type, each: frozenset[Value] | None, change: Change) -> Type:
-    """Keep the functions whose value at `key` may pass the test, and narrow their values at all keys in `each`."""
+    """Narrow the type `function` after a test on `function[key]`: keep the alternatives that may pass the test.
+
+    `each`, if given, has keys at which the test is known to hold. The types of the values at those keys narrow too.
+    """
     if type(function) is not UnionType:
         return _narrow_part(function, key, each, change)
     return join_all([_narrow_part(part, key, each, change) for part in function.parts])

@@ -1,4 +1,4 @@
-"""Result types of community module operators that TLC implements in Java, and whose TLA+ bodies do not show them."""
+"""Result types for community module operators that TLC implements in Java, where the TLA+ body gives no usable type."""
 
 from __future__ import annotations
 
@@ -14,7 +14,7 @@ ANY_KEY: Final = AnyType(Reason("a node of a graph"))
 
 
 def native_type(definition: ir.Definition) -> Type | None:
-    """Return the result type of a natively implemented definition, or None for any other definition."""
+    """Return the result type of a community module operator that TLC implements in Java, otherwise None."""
     rule = _NATIVES.get((definition.module, definition.name.rpartition("!")[2]))
     return None if rule is None else rule()
 

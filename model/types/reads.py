@@ -10,7 +10,10 @@ from ..structs import Struct
 
 
 class Reads(Struct, eq=True):
-    """The indices of the variables read, and a flag for any prime, including those implied by UNCHANGED or ENABLED."""
+    """The indices of the variables that a definition reads, and a flag that is True if it primes anything.
+
+    UNCHANGED and ENABLED count as priming.
+    """
 
     variables: tuple[int, ...]
     has_prime: bool

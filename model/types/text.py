@@ -78,12 +78,12 @@ def show(t: Type, names: Names = NO_NAMES) -> str:
 
 
 def _show_part(t: Type, names: Names) -> str:
-    """Format a type as a part of a union, in parentheses if necessary."""
+    """Format one alternative of a union type, in parentheses if necessary."""
     return f"({show(t, names)})" if _is_arrow(t, names) else show(t, names)
 
 
 def _show_key(t: Type, names: Names) -> str:
-    """Format a type for the left side of an arrow, in parentheses if necessary."""
+    """Format the key type `t` of a function type `t -> u`, in parentheses if necessary."""
     text = show(t, names)
     is_union = (type(t) is UnionType and len(t.parts) > 1) or (isinstance(t, StrType | ModelType) and " | " in text)
     return f"({text})" if is_union or _is_arrow(t, names) else text

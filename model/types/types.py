@@ -2,7 +2,7 @@
 
 Apart from `AnyType` and `UnionType`, a type describes one kind of value: Booleans, integers, strings, model values,
 sets or functions. A union has at most one part of each kind, except that it may have several function parts, which are
-disjoint unless one is a `MapType`. Build unions with `lattice.join_all`, and structures with `lattice.struct`.
+disjoint unless one is a `MapType`. Build unions with `lattice.join_all`, and `StructType`s with `lattice.struct`.
 """
 
 from __future__ import annotations
@@ -16,11 +16,11 @@ from ..structs import Struct, names_of, values_of
 from ..values.core import BOOLEANS, FALSE, TRUE, Bool, Domain, ModelValue, Value, sequence_domain
 
 EXACT_LIMIT: Final = 256
-"""The largest constant set whose elements are tracked exactly."""
+"""The largest constant set for which a type records the set itself, and not only the type of its elements."""
 POINTWISE_LIMIT: Final = 64
-"""The largest domain for which a structure has one type per key. Above it, all keys share one type."""
+"""The largest domain for which a function type has one result type per key. In a larger one, all keys share a type."""
 TAG_LIMIT: Final = 24
-"""The largest number of tag values for which records with the same fields are kept as separate variants."""
+"""The most variants into which a record type is split by the value of one field, such as `type` in a message."""
 
 
 _interned: WeakValueDictionary[tuple[object, ...], Any] = WeakValueDictionary()
@@ -92,8 +92,8 @@ class ModelType(Type):
 class SetType(Type):
     """Sets whose elements have type `element`.
 
-    If `exact` is not None, it is the only set of this type. If `is_segment` is true, only sets of the form 1..n (the
-    domains of sequences) are included.
+    If `exact` is not None, the set `exact` is the only value of this type. If `is_segment` is true, only sets of the
+    form 1..n (the domains of sequences) are included.
     """
 
     element: Type
@@ -118,7 +118,7 @@ class StructType(Type):
 
     @property
     def pointwise(self) -> tuple[Type, ...]:
-        """The result types, one per key, even if `results` holds a single shared type."""
+        """The type of the function's value at each key, in key order. A type shared by all keys is repeated."""
         return self.results if len(self.results) == len(self.domain) else self.results * len(self.domain)
 
     def at(self, key: Value) -> Type | None:
@@ -130,7 +130,10 @@ class StructType(Type):
 
     @property
     def tag_value(self) -> Value | None:
-        """The value of the tag field if it is a single known string or model value, else None."""
+        """The value of the field that tells this record's variants apart, if it is one known string or model value.
+
+        Otherwise None.
+        """
         if self.tag is None:
             return None
         atoms = atoms_of(self.at(self.tag) or NEVER)
@@ -144,7 +147,7 @@ class SeqType(Type):
 
 
 class MapType(Type):
-    """Functions with any finite domain of `key` values, and results of type `result`."""
+    """Functions whose domain is any finite set of values of type `key`, and whose results have type `result`."""
 
     key: Type
     result: Type
@@ -174,7 +177,7 @@ EMPTY_FUNCTION: Final = StructType(sequence_domain(0), (), None)
 
 
 def parts_of(t: Type) -> tuple[Type, ...]:
-    """Return the parts of a union, or `(t,)` for any other type."""
+    """Return the alternatives of a union type, or `(t,)` for any other type."""
     return t.parts if type(t) is UnionType else (t,)
 
 
@@ -213,7 +216,7 @@ def seq_of(element: Type) -> Type:
 
 
 def map_of(key: Type, result: Type) -> Type:
-    """Return the type of all functions from some `key` values to `result` values."""
+    """Return the type of the functions whose keys have type `key` and whose results have type `result`."""
     return EMPTY_FUNCTION if key is NEVER or result is NEVER else MapType(key, result)
 
 

@@ -52,7 +52,7 @@ def _widened(old: Type, new: Type, thresholds: tuple[int, ...]) -> Type:
 
 
 def _part_key(part: Type) -> object:
-    """Return the key by which a part of one union is matched with a part of another."""
+    """Return a key that pairs each alternative of the old union type with the corresponding one of the new."""
     return (part.domain, part.tag_value) if type(part) is StructType else type(part)
 
 

@@ -1,6 +1,7 @@
-"""The atomic TLA+ values, and the interfaces through which `order` and `notation` handle lazy ones.
+"""The atomic TLA+ values, and the interfaces of lazy sets and functions that the modules `order` and `notation` use.
 
-Functions need TLC's order for their keys, so they are defined above it, in `core`, which re-exports these names.
+TLA+ functions are defined in `core` instead, because they need `order` to sort their keys. `core` re-exports the names
+of this module.
 """
 
 from __future__ import annotations
@@ -42,7 +43,7 @@ def boolean(truth: object) -> Bool:
 
 
 class ModelValue:
-    """A model value. A typed one has a letter in `type` (`A_x` has type A) and compares only within that type."""
+    """A model value. If it is typed (`A_x` has `type` A), it is not comparable with values of other types."""
 
     __slots__ = ("name", "type")
 
@@ -86,7 +87,10 @@ def model_value(name: str) -> ModelValue:
 ATOMS: Final = frozenset({int, str, Bool, ModelValue})
 """The types of values that contain no other values. Each such value has only one representation."""
 ATOMIC: Final = frozenset({int, str, Bool})
-"""Types whose values are always comparable with each other. Model values are not, because they may be typed."""
+"""The Python types for which any two values of the same type are comparable in TLC.
+
+`ModelValue` is not one, because typed model values may be incomparable.
+"""
 
 
 class LazyFunctionBase:
@@ -108,7 +112,7 @@ class LazySetBase:
     __slots__ = ()
 
     is_named = False
-    """True for Nat, Int, STRING and Any, which are known to differ from each other."""
+    """True for Nat, Int, STRING and Any, the only infinite sets that may be compared for equality."""
 
     def is_finite(self) -> bool:
         """Test whether the set can be enumerated."""
@@ -151,7 +155,10 @@ def kind_of(value: Value) -> str:
 
 
 def comparison_class(value: Value) -> object:
-    """Return the class within which `value` is comparable. None, for an untyped model value, is comparable with all."""
+    """Return a label for the kind of `value`; TLC can compare only values with the same label.
+
+    Return None for an untyped model value, which is comparable with everything.
+    """
     if type(value) is ModelValue:
         return value.type
     if type(value) is tuple or isinstance(value, LazyFunctionBase):

@@ -87,8 +87,8 @@ def written_out(value: Value) -> Value:
     """Return `value` with every finite lazy set and lazy function in it expanded, at any depth.
 
     Operators can distinguish equal values with different representations: `5 \\in [a: {1}, b: {}]` is an error, but `5
-    \\in {}` is FALSE. A value that represents all values equal to it, such as a table key, is therefore expanded, so
-    that it does not matter which representation was seen first.
+    \\in {}` is FALSE. A value that is stored on behalf of all equal values, such as a cache key, is therefore expanded
+    first. Results then do not depend on which representation was seen first.
     """
     kind = type(value)
     if kind in ATOMS:
@@ -107,7 +107,10 @@ def written_out(value: Value) -> Value:
 
 
 class Domain(dict[Value, int]):
-    """The interned domain of a function: maps each key, in TLC's order, to its position (from 1) in the tuple."""
+    """The interned domain of a function. It maps each key to the index of its value in the function's Python tuple.
+
+    The keys are in TLC's order, and the indices start at 1.
+    """
 
     __slots__ = ("as_set", "is_sequence", "keys_in_order", "order_key")
     __hash__ = object.__hash__  # type: ignore[assignment]  # domains are interned, so identity is equality
@@ -127,12 +130,15 @@ class Domain(dict[Value, int]):
 
 
 LONG_SEQUENCE: Final = 32
-"""The length at which a sequence counts as long."""
+"""The length from which a sequence has a `_LongDomain`, and so may share storage with other sequences."""
 LONG_DOMAIN_HASH: Final = 1
 
 
 class _LongDomain(Domain):
-    """The domain of a long sequence. All share one hash, so a sequence's hash can be extended from its prefix's."""
+    """The domain of a long sequence.
+
+    All such domains have the same hash, so that a sequence's hash can be computed incrementally from that of a prefix.
+    """
 
     __slots__ = ("__weakref__",)
 
@@ -142,7 +148,7 @@ class _LongDomain(Domain):
 
 _sequence_domains: dict[int, Domain] = {}
 _long_domains: WeakValueDictionary[int, Domain] = WeakValueDictionary()
-"""Held weakly: keeping every long domain would take space quadratic in the length of the longest sequence."""
+"""The domains of long sequences, held weakly. Keeping them all would take space quadratic in the longest length."""
 
 
 def sequence_domain(length: int) -> Domain:
@@ -187,7 +193,7 @@ def function(mapping: dict[Value, Value]) -> Value:
     """Build the TLA+ function with these keys and values."""
     keys = frozenset(mapping)
     if keys not in interned_domains:
-        for key in mapping:  # rank new field names now, or sorting would rank them in hash order
+        for key in mapping:  # give new strings their place in TLC's order now; the sort would do so in hash order
             if type(key) is str:
                 rank_of(key)
     domain = domain_of(keys)
@@ -219,8 +225,8 @@ def as_frozenset(value: Value) -> frozenset[Value]:
 class LazyFunction(LazyFunctionBase):
     """A function evaluated on demand: a recursive one, or one whose domain cannot be enumerated.
 
-    `f[0][x]`, `f[0].get(x)` and `f[…]` work as on an expanded function, so application needs no type test. Equality and
-    hashing expand it.
+    It can be indexed like the tuple `(domain, v1, …, vn)` of an expanded function: `f[0][x]`, `f[0].get(x)` and `f[…]`
+    all work. So applying a function needs no type test. Testing equality or hashing expands the function.
     """
 
     __slots__ = ("_cache", "_expanded", "domain_set", "rule")
@@ -258,7 +264,7 @@ class LazyFunction(LazyFunctionBase):
         return self._expanded
 
     def __len__(self) -> int:
-        """Return the length of the expanded tuple."""
+        """Return the length of the tuple `(domain, v1, …, vn)` that represents this function when it is expanded."""
         return len(self.expand())
 
     def __reduce__(self) -> tuple[type[tuple[Value, ...]], tuple[Value]]:
@@ -340,7 +346,10 @@ def _sets_differ(a: Value, b: Value) -> None:
 
 
 def _require_decidable(a: Value, b: Value) -> None:
-    """Raise EvaluationError if the equality of two sets cannot be decided: one is infinite and not both are named."""
+    """Raise EvaluationError if TLC cannot decide whether two sets are equal.
+
+    That is so if either is infinite, unless both are among Nat, Int, STRING and Any.
+    """
     if (type(a) is frozenset or a.is_finite()) and (type(b) is frozenset or b.is_finite()):
         return
     if all(isinstance(values, LazySetBase) and values.is_named for values in (a, b)):

@@ -10,7 +10,7 @@ from ..diagnostics import EvaluationError
 
 
 class LargeEnumeration(BaseException):
-    """An evaluation was abandoned before it enumerated more elements than `enumerating_at_most` allows."""
+    """Raised to abandon an evaluation that would enumerate more elements than `enumerating_at_most` allows."""
 
 
 _limit: ContextVar[int | None] = ContextVar("enumeration_limit", default=None)
@@ -29,6 +29,6 @@ def enumerating_at_most(limit: int) -> Iterator[None]:
 def announce_enumeration(count: Callable[[], int]) -> None:
     """Raise LargeEnumeration if `count()` exceeds the current limit. Call this before enumerating a set."""
     limit = _limit.get()
-    with suppress(EvaluationError):  # the enumeration that follows reports the error
+    with suppress(EvaluationError):  # if counting fails, the enumeration that follows reports the error
         if limit is not None and count() > limit:
             raise LargeEnumeration

@@ -13,7 +13,7 @@ from .order import display_order
 Test = tuple[str, Value, str]
 """A test of one field: (field, value, relation). The relation is `=`, `\\in`, `<`, `>`, `\\leq` or `\\geq`."""
 Path = tuple[tuple[str, Value], ...]
-"""The (field, value) pairs that lead from the whole collection to one of its subgroups."""
+"""The (field, value) pairs that select one group of records from the whole collection."""
 
 
 def field_of(element: Value, field: str) -> Value | None:
@@ -25,7 +25,7 @@ def field_of(element: Value, field: str) -> Value | None:
 
 
 class Partition:
-    """The partition of a group by the value of one field. All elements have the field, with values of one kind."""
+    """A group of records, split by the value of one field. All of them have that field, with values of one kind."""
 
     __slots__ = ("groups", "kind", "kinds")
 
@@ -49,8 +49,10 @@ class Group:
         self.partitions: dict[str, Partition | None] = {}
         """The partition for each field, or None if some element lacks the field or the values may be incomparable."""
         self.ranges: dict[str, tuple[list[int], list[Value]] | None] = {}
-        """For each field, its sorted integer values and the matching elements, or None if some value is not an
-        integer."""
+        """For each field, its integer values in ascending order and the record that has each.
+
+        The entry is None if some value of the field is not an integer.
+        """
 
     def add(self, element: Value) -> None:
         self.elements.append(element)
@@ -62,7 +64,10 @@ class Group:
                 self.ranges[field] = None
 
     def partitioned(self, field: str) -> Partition | None:
-        """Return the partition by `field`, building it on first use, or None if the field cannot be indexed."""
+        """Return this group's records split by the value of `field`, or None if that field cannot be indexed.
+
+        The result is built on first use.
+        """
         if field not in self.partitions:
             kind = python_type(field_of(self.elements[0], field)) if self.elements else None
             partition = Partition(kind) if kind in (int, str, Bool, tuple) else None
@@ -86,9 +91,10 @@ class Group:
         return elements[first : len(elements) if high is None else bisect_right(numbers, high)]
 
     def passing(self, tests: Sequence[Test]) -> tuple[list[Value], list[Path]]:
-        """Return a superset of the elements for which the tests, applied in order, are TRUE or raise an error.
+        """Return the records that may pass the field tests: all that pass or raise an error, and possibly others.
 
-        Also return the paths of the subgroups that were consulted. Only changes to those can change the answer.
+        The tests apply in order. Also return the (field, value) pairs that identify each group that was read. The
+        result can change only if one of those groups changes.
         """
         groups: list[Group] = [self]
         paths: list[Path] = [()]
@@ -135,7 +141,10 @@ def _add_to_range(ranges: tuple[list[int], list[Value]], element: Value, field: 
 
 
 def _in_range(groups: list[Group], field: str, tests: Sequence[Test]) -> list[Value] | None:
-    """Return the elements that pass the leading integer comparisons on `field`, or None if no index applies."""
+    """Return the records that pass the first few tests, those that compare `field` with an integer.
+
+    Return None if no index can answer these tests.
+    """
     low: int | None = None
     high: int | None = None
     for name, limit, relation in tests:

@@ -8,13 +8,13 @@ from .core import ATOMIC, Bool, Domain, LazyFunction, Value
 
 
 def python_type(value: Value) -> type:
-    """Return the Python type of a value, treating a persistent sequence as a tuple."""
+    """Return the Python type of a value. A `PersistentSequence` (one with shared storage) counts as a tuple."""
     kind = type(value)
     return tuple if isinstance(value, LazyFunction) and value.is_written_out else kind
 
 
 class Kinds:
-    """The structure shared by the values admitted so far. Any two values with this structure are comparable."""
+    """The common structure of the values added so far. Any two values with this structure are comparable in TLC."""
 
     __slots__ = ("buffers", "fields", "items", "keys", "kind", "shapes")
 
@@ -24,12 +24,17 @@ class Kinds:
         self.items: Kinds | None = None
         self.fields: dict[Value, list[Kinds]] = {}
         self.shapes: set[tuple[Value, ...]] = set()
-        """Cache of admitted functions whose values are all atoms: the domain followed by the types of the values."""
+        """The functions of atomic values that were already added, each cached as its domain and the types of its
+        values.
+        """
         self.buffers: WeakKeyDictionary[object, int] = WeakKeyDictionary()
-        """For the buffer of each persistent sequence, the number of entries already admitted."""
+        """For each buffer that several long sequences share, the number of its entries that were already added."""
 
     def admit(self, value: Value) -> bool:
-        """Add `value` to the structure. Return True if it is certainly comparable with all values admitted before."""
+        """Merge the structure of `value` into this one.
+
+        Return True if `value` is surely comparable with all earlier ones.
+        """
         kind = python_type(value)
         if self.kind is not kind:
             if self.kind is not None or kind not in (int, str, Bool, tuple, frozenset):

@@ -1,6 +1,7 @@
 """TLC's notation for values. Most code should use `text.show`.
 
-Printing a set needs the order of values, and errors of that order print values. So the order is a parameter here.
+Printing a set needs the module `order` to sort it, and `order` prints values in its errors. To avoid an import cycle,
+the functions of this module take the sorting function as a parameter.
 """
 
 from __future__ import annotations
@@ -21,7 +22,7 @@ EXPAND_BELOW = 2_000
 
 
 def render(value: Value, order: SetOrder) -> str:
-    """Format `value` on one line in TLC's notation. `order` lists the elements of each frozenset."""
+    """Format `value` on one line in TLC's notation. `order` is the function that sorts a frozenset's elements."""
     kind = type(value)
     if kind is str:
         return f'"{_escaped(value)}"'

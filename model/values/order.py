@@ -2,7 +2,8 @@
 
 Integers ascend, and FALSE precedes TRUE. Sets compare by size, then by elements. Functions compare by size, then
 domain, then values. Strings and model values compare by first appearance in the model, not alphabetically. A string
-built at run time is ranked when it is first created: every operator that builds one calls `ranked`.
+built at run time gets the next position (rank) in that order when it is first created: every operator that builds one
+calls `ranked`.
 
 Source: the `compareTo` methods in tlc2/value/impl, and util/UniqueString.
 """
@@ -33,17 +34,17 @@ from .notation import render, shortened
 
 
 class Order:
-    """The cached element order shared by all sets that are equal.
+    """The cached sort order of a set's elements, shared by all sets that are equal to it.
 
     Equal sets may hold equal elements in different representations, such as `[a: {1}, b: {}]` and `{}`, which operators
-    can distinguish. So the cache stores each element's position, and each set gets its own element objects back.
+    can distinguish. So the cache stores the position of each element, and sorting a set returns that set's own objects.
     """
 
     __slots__ = ("_places", "elements", "in_order", "objects")
 
     def __init__(self, elements: frozenset[Value], in_order: tuple[Value, ...] | None = None) -> None:
         self.elements = elements
-        """The most recently requested set. `in_order` holds its element objects."""
+        """The set that was sorted most recently. `in_order` holds that set's own element objects."""
         self.in_order = sort(elements) if in_order is None else in_order
         self.objects = frozenset(map(id, self.in_order))
         self._places: dict[Value, int] = {}
@@ -58,24 +59,29 @@ class Order:
 
 
 class NewString(BaseException):
-    """An evaluation was abandoned because it would have created a string within `frozen_strings`."""
+    """Raised to abandon an evaluation that would create a new string inside a `frozen_strings` block."""
 
 
 _is_frozen: ContextVar[bool] = ContextVar("strings_are_frozen", default=False)
 _rank: dict[str, int] = {}
 _sorted: dict[frozenset[Value], tuple[Value, ...]] = {}
-"""The sorted elements of sets of atoms. These need no `Order`, because an atom has only one representation."""
+"""Caches the sorted elements of sets of integers, strings, Booleans and model values.
+
+These sets need no `Order` object, because such values have only one representation.
+"""
 _orders: dict[frozenset[Value], Order] = {}
 _keys: dict[Value, object] = {}
 interned_domains: dict[frozenset[Value], Any] = {}
-"""The table of `core.domain_of`. Domains store their keys in order, so a new string order must clear it."""
+"""The interned function domains, by key set. They store their keys sorted, so a new string order clears this table."""
 CACHE_LIMIT = 200_000
 """A cache is emptied when it reaches this many entries."""
 
 
 def set_string_order(names: Iterable[str]) -> None:
-    """Start a new model: strings and model values compare in the order of `names`, and later ones follow as they
-    appear."""
+    """Reset the order of strings and model values for a new model.
+
+    Those in `names` come first, in that order. Any others follow in the order in which they appear later.
+    """
     _rank.clear()
     _sorted.clear()
     _orders.clear()
@@ -86,7 +92,7 @@ def set_string_order(names: Iterable[str]) -> None:
 
 
 def rank_of(name: str) -> int:
-    """Return the rank of a string or model value name, assigning the next rank if it is new."""
+    """Return the position of a string or model value name in TLC's order. A new name is put at the end."""
     rank = _rank.get(name)
     if rank is None:
         if _is_frozen.get():
@@ -96,16 +102,16 @@ def rank_of(name: str) -> int:
 
 
 def ranked(text: str) -> str:
-    """Return a string that has just been built, after giving it the next rank if it is new."""
+    """Return a string that has just been built. If it is new, first put it at the end of the order of strings."""
     rank_of(text)
     return text
 
 
 @contextmanager
 def frozen_strings(is_frozen: bool = True) -> Iterator[None]:
-    """Inside the block, raise NewString instead of ranking a new string.
+    """Inside the block, raise NewString instead of adding a new string to the order of strings.
 
-    Use this for evaluations that TLC performs at another time, or never.
+    Use this for evaluations that TLC performs at another time or never, so that they cannot change the order.
     """
     token = _is_frozen.set(is_frozen)
     try:
@@ -115,22 +121,22 @@ def frozen_strings(is_frozen: bool = True) -> Iterator[None]:
 
 
 def string_count() -> int:
-    """Return the number of ranked strings."""
+    """Return the number of strings and model values that have a position in the order so far."""
     return len(_rank)
 
 
 def has_rank(name: str, below: int) -> bool:
-    """Test whether `name` already has a rank, and that rank is less than `below`."""
+    """Test whether `name` is among the first `below` names in the order of strings and model values."""
     return _rank.get(name, below) < below
 
 
 def string_order() -> list[str]:
-    """List all ranked strings and model value names in rank order."""
+    """List all strings and model value names seen so far, in TLC's order."""
     return list(_rank)
 
 
 def strings_since(count: int) -> list[str]:
-    """List the strings that were ranked after the first `count`, in their order."""
+    """List the strings that come after the first `count` in the order of strings."""
     return list(itertools.islice(reversed(_rank), len(_rank) - count))[::-1]
 
 
@@ -197,7 +203,7 @@ def ordered(elements: Value) -> tuple[Value, ...]:
 
 
 def remember_order(order: Order) -> tuple[Value, ...]:
-    """Cache a known order so that `ordered` need not sort these elements, and return them in order."""
+    """Cache the given, already sorted, order of a set's elements so that `ordered` need not sort them. Return them."""
     _make_room()
     _orders[order.elements] = order
     return order.in_order
@@ -210,7 +216,10 @@ def _make_room() -> None:
 
 
 def united(sets: Iterable[Value]) -> tuple[Value, ...]:
-    """Return the elements of the union of `sets` in TLC's order. If their ranges do not overlap, skip the sort."""
+    """Return the elements of the union of `sets` in TLC's order.
+
+    No sort is needed if all elements of each set come before all elements of the next.
+    """
     rows = [row for row in map(ordered, sets) if row]
     try:
         rows.sort(key=cmp_to_key(lambda a, b: compare(a[0], b[0])))
@@ -245,8 +254,8 @@ def sort(elements: Iterable[Value]) -> tuple[Value, ...]:
     try:
         return tuple(sorted(items, key=sort_key))  # type: ignore[type-var, arg-type]
     except TypeError:
-        # Either model values are mixed with other values, which is valid, or some values are incomparable. The exact
-        # comparison decides.
+        # The sort keys could not be compared. Either model values are mixed with other values, which is valid, or some
+        # values are incomparable. Sort again with the slower `compare`, which tells these cases apart.
         try:
             return tuple(sorted(items, key=cmp_to_key(compare)))
         except EvaluationError:

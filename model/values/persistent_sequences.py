@@ -1,4 +1,4 @@
-"""Persistent sequences, for values such as a replica's log that grow by a few entries in each step.
+"""Sequences that share storage, for values such as a replica's log that grow by a few entries in each step.
 
 A tuple would be copied at each step, and rehashed in full wherever a message contains it. A `PersistentSequence` is
 instead a prefix of a `Buffer` that it shares with related sequences. Its hash equals that of the equivalent tuple.
@@ -46,9 +46,9 @@ class Buffer:
         self.mixed = [_mix(_PRIME_5, LONG_DOMAIN_HASH)]
         """The running hash state after each prefix, computed on demand."""
         self.places: dict[Value, list[int]] = {}
-        """Maps each of the first `placed` entries to the indices where it occurs."""
+        """Maps each value among the first `placed` entries of the buffer to the indices where it occurs."""
         self.groups = Group()
-        """A field index of the entries in `places`."""
+        """An index that finds the entries in `places` by the values of their record fields."""
         self.placed = 0
 
     def __len__(self) -> int:
@@ -62,7 +62,7 @@ class Buffer:
         return mixed[size]
 
     def passing(self, tests: Sequence[Test]) -> list[Value]:
-        """Return a superset of the entries for which the tests, applied in order, are TRUE or raise an error."""
+        """Return the entries that may pass the field tests: all that pass or raise an error, and possibly others."""
         for place in range(self.placed + 1, len(self.items)):
             item = self.items[place]
             if item not in self.places:
@@ -74,7 +74,7 @@ class Buffer:
 
 
 class PersistentSequence(LazyFunction):
-    """A long sequence that shares its storage. It can be indexed like the tuple that it represents."""
+    """A long sequence that shares storage with its prefixes and extensions. It is indexed like the equivalent tuple."""
 
     __slots__ = ("_size", "buffer")
 
@@ -86,7 +86,7 @@ class PersistentSequence(LazyFunction):
 
     @classmethod
     def of(cls, value: Value) -> PersistentSequence:
-        """Convert a sequence in tuple form, which must have at least LONG_SEQUENCE entries."""
+        """Build a sequence with shared storage from one in tuple form, of at least LONG_SEQUENCE entries."""
         return cls(Buffer(value[1:]), len(value) - 1)
 
     def with_items(self, items: Iterable[Value]) -> PersistentSequence:
@@ -115,8 +115,10 @@ class PersistentSequence(LazyFunction):
         return next((at for at, (one, two) in enumerate(pairs) if one is not two), common)
 
     def places(self, indices: range, tests: Sequence[Test]) -> Iterable[int]:
-        """Return, in any order, a superset of the `indices` whose entries pass the tests or make them raise an
-        error."""
+        """Return those `indices` whose entries may pass the field tests, in any order.
+
+        The result includes every entry that passes the tests or makes them raise an error, and possibly others.
+        """
         if not tests or len(indices) < LONG_SEQUENCE or indices[0] < 1 or indices[-1] > self._size:
             return indices
         buffer = self.buffer
@@ -167,7 +169,7 @@ class PersistentSequence(LazyFunction):
 
 
 class _Indices:
-    """A lightweight substitute for the `Domain` at index 0 of a sequence tuple."""
+    """A cheap substitute for a sequence's `Domain`, which is item 0 in the tuple form `(domain, v1, …, vn)`."""
 
     __slots__ = ("size",)
 

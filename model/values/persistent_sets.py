@@ -1,4 +1,4 @@
-"""Persistent sets, for values such as a message network that change by a few elements in each step.
+"""Sets that share storage, for values such as a message network that change by a few elements in each step.
 
 A frozenset would be copied at each step. A `PersistentSet` is instead one version in a family of sets that share their
 storage. Its hash equals that of the equivalent frozenset.
@@ -38,7 +38,7 @@ def _finish_hash(mixed: int, size: int) -> int:
 
 
 class Reads:
-    """The parts of a persistent set that an evaluation read. Its result can change only if one of them changes."""
+    """Records what an evaluation read from a `PersistentSet`. It gives the same result while these are unchanged."""
 
     __slots__ = ("everything", "members", "paths")
 
@@ -60,16 +60,19 @@ class _Family:
 
     def __init__(self, elements: Iterable[Value]) -> None:
         self.members: dict[Value, int | tuple[int, ...]] = {}
-        """Maps each element to the version that added it, or to a tuple of the versions that alternately added and
-        removed it. The most recently changed element is last."""
+        """Maps each element to the number of the set version that added it. The most recently changed element is last.
+
+        An element that was ever removed maps to a tuple of the versions that alternately added and removed it.
+        """
         self.latest = 0
         self.removed = 0
         self.kinds: Kinds | None = Kinds()
-        """The common structure of the elements, or None if they must be compared one by one."""
+        """The common structure of the elements, which proves them comparable. None if they must be compared one by one.
+        """
         self.groups: Group | None = None
-        """A field index of all elements, built on demand."""
+        """An index that finds elements by the values of their record fields. It is built on demand."""
         self.reads: Reads | None = None
-        """If not None, reads of any version are recorded here."""
+        """If not None, every read of a set that uses this storage is recorded in this object."""
         for element in elements:
             self.add(element, 0)
 
@@ -99,7 +102,7 @@ class _Family:
 
 
 class PersistentSet(LazySet):
-    """A finite set that shares storage with its other versions. Operators treat it as fully expanded."""
+    """A finite set that shares storage with the sets derived from it. Operators treat it like a frozenset."""
 
     __slots__ = ("_family", "_last_change", "_mixed", "_size", "_version")
 
@@ -110,13 +113,13 @@ class PersistentSet(LazySet):
         self._family = family
         self._version = version
         self._last_change: tuple[list[Value], bool, PersistentSet] | None = None
-        """The last change applied to this set: its elements, whether they were added, and the resulting set."""
+        """Caches the last set derived from this one: the changed elements, True if they were added, and the result."""
         self._size = size
         self._mixed = mixed
 
     @classmethod
     def of(cls, elements: frozenset[Value]) -> PersistentSet:
-        """Convert a frozenset, whose elements must be comparable."""
+        """Build a set with shared storage from a frozenset, whose elements must be comparable."""
         mixed = 0
         for element in elements:
             mixed ^= _mixed(element)
@@ -135,7 +138,7 @@ class PersistentSet(LazySet):
         self._record_full_read()
         if not elements:
             return self
-        # Different ways to take a step often make the same change, so reuse the last result.
+        # Several successors of a state often make the same change to a set, so reuse the last result.
         if self._last_change is not None and self._last_change[:2] == (elements, is_growth):
             return self._last_change[2]
         family, version = self._next_version()
@@ -150,7 +153,11 @@ class PersistentSet(LazySet):
         return found
 
     def _next_version(self) -> tuple[_Family, int]:
-        """Allocate a new version. Start a new family if this set is not the latest, or most elements were removed."""
+        """Allocate a version number for a set derived from this one.
+
+        Copy the elements to new storage if this set is not the newest version in its storage, or if most of the stored
+        elements have been removed.
+        """
         family = self._family
         if self._version != family.latest or family.removed > self._size + COMPARED_ELEMENTS:
             family = _Family(self._elements())
@@ -164,7 +171,10 @@ class PersistentSet(LazySet):
         return (element for element in family.members if family.has(element, version))
 
     def candidates(self, tests: Sequence[Test]) -> Iterable[Value]:
-        """Return, in any order, a superset of the elements that pass the tests or make them raise an error."""
+        """Return the elements that may pass the field tests, in any order.
+
+        The result includes every element that passes the tests or makes them raise an error, and possibly others.
+        """
         family = self._family
         if not tests:
             self._record_full_read()
@@ -193,11 +203,11 @@ class PersistentSet(LazySet):
         return found
 
     def has(self, element: Value) -> bool:
-        """Test membership without recording the read or checking that the element is comparable."""
+        """Test membership. Unlike `contains`, do not record the read or check that the value is comparable."""
         return self._family.has(element, self._version)
 
     def note(self, reads: Reads | None) -> None:
-        """Record all reads of this set's family in `reads`. Pass None to stop recording."""
+        """Record in `reads` all later reads of this set and of those that share its storage. Pass None to stop."""
         self._family.reads = reads
 
     def _record_full_read(self) -> None:

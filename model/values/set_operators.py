@@ -75,9 +75,10 @@ def difference(a: Value, b: Value) -> Value:
 
 
 def _is_vacuous(symbol: str, side: Value, other: Value) -> bool:
-    """Return False if `other` is a set. Otherwise return True if `side` is empty, and raise an error if it is not.
+    """Check the operands of a set operator. Return True if `other` is not a set but is never needed.
 
-    TLC never inspects the other operand of an empty set.
+    That is so if `side` is empty, because TLC then never inspects `other`. If `side` is not empty, an `other` that is
+    not a set raises an error.
     """
     require_sets(symbol, side)
     if is_set(other):
@@ -96,7 +97,7 @@ def _require_one_kind(a: frozenset[Value], b: frozenset[Value]) -> None:
 
 
 def union_of(sets: Value) -> Value:
-    """Evaluate `UNION sets`, checking at once that the elements of an expanded operand are sets."""
+    """Evaluate `UNION sets`. If `sets` is not lazy, check immediately that its elements are sets."""
     if not is_set(sets):
         raise not_enumerable(sets)
     for element in sets if type(sets) is frozenset else ():

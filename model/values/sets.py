@@ -32,7 +32,7 @@ from .text import brief, show
 SET_LIMIT: Final = 1_000_000
 """The largest set that may be expanded (TLC's -maxSetSize)."""
 MIN_CACHED_ORDER = 1_000
-"""When a lazy set of at least this size is expanded, its element order is cached to save a sort."""
+"""When a lazy set of at least this size is expanded, the order of its elements is cached, so they need no sorting."""
 
 
 MAX_SIZE_BITS: Final = 1 << 20
@@ -138,9 +138,9 @@ def not_enumerable(value: Value) -> EvaluationError:
 
 
 def _as_function(value: Value, values: LazySet) -> Value | None:
-    """Return `value` as an expanded function, to test membership in `values`.
+    """Return `value` as an expanded function, to test whether it is in the set of functions `values`.
 
-    Return None for an untyped model value, which is never a member. For anything else, raise TLC's error.
+    Return None for an untyped model value, which is never a member. Raise TLC's error for any other non-function.
     """
     value = expanded(value)
     if type(value) is tuple:
@@ -168,7 +168,7 @@ class Infinite(LazySet):
         self.member = member
 
     def __reduce__(self) -> str:
-        return self.name.upper()  # pickle it as the global of that name in this module
+        return self.name.upper()  # a string tells pickle to store a reference to this module's global of that name
 
     def contains(self, value: Value) -> bool:
         return self.member(value)
@@ -447,7 +447,8 @@ class Union(LazySet):
         return iter(united(self._parts()))
 
     def is_finite(self) -> bool:
-        # Avoid sorting the parts, which would expand them all. Their order only decides which error is reported.
+        # Avoid sorting the sets in `base`, which would expand them all. Their order affects only which error is
+        # reported.
         is_plain = type(self.base) is frozenset and all(map(is_set, self.base))
         return all(map(is_finite, self.base if is_plain else self._parts()))
 
@@ -470,7 +471,8 @@ class Combined(LazySet):
         self.symbol = symbol
         self.parts = parts
         self.source = source
-        """This set consists of the elements of `source` that pass `test`. None for a union of `parts`."""
+        """The set that is filtered: the elements are those of `source` that pass `test`. None for a union of `parts`.
+        """
         self.test = test
 
     def __reduce__(self) -> tuple[type[frozenset[Value]], tuple[Value]]:
@@ -513,7 +515,7 @@ def is_filter(value: Value) -> TypeGuard[Combined]:
 
 def filtered(source: Value, test: Callable[[Value], bool]) -> Value:
     """Build the lazy filter `{x \\in source : test}` over a lazy set."""
-    is_finite(source)  # raise here, not on first use, if `source` is built from a value that is not a set
+    is_finite(source)  # raises the error now, not on first use, if `source` is built from a non-set
     return Combined(":", (source,), source, test)
 
 
@@ -557,7 +559,10 @@ def is_larger(value: Value, limit: int) -> bool:
 
 
 def is_finite_product(sets: tuple[Value, ...]) -> bool:
-    """Test whether a product can be enumerated. As in TLC, an earlier empty factor suffices: `{} \\X Nat = {}`."""
+    """Test whether a Cartesian product can be enumerated.
+
+    As in TLC, an infinite factor is allowed after an empty one: `{} \\X Nat = {}`.
+    """
     for place, values in enumerate(sets):
         if not is_finite(values):
             return any(not is_larger(earlier, 0) for earlier in sets[:place])

@@ -1,4 +1,4 @@
-"""Tests the .cfg reader: it accepts what TLC's ModelConfig.java accepts, and gives located errors otherwise."""
+"""Tests the .cfg reader: it accepts what TLC's ModelConfig.java accepts, and its errors have source locations."""
 
 from __future__ import annotations
 

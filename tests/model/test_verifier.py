@@ -1,4 +1,4 @@
-"""Seeds bugs in IR transformations, and checks that the verifier catches each before it can change a verdict."""
+"""Injects bugs into IR transformations, and checks that the IR verifier catches each before it can change a verdict."""
 
 from __future__ import annotations
 

@@ -31,7 +31,7 @@ def test_a_link_is_written_through(tmp_path: Path) -> None:
     (tmp_path / "folder").mkdir()
     real, link = tmp_path / "folder" / "real.txt", tmp_path / "link.txt"
     link.symlink_to("folder/real.txt")
-    for text in ("first", "second"):  # the link dangles the first time
+    for text in ("first", "second"):  # the link's target does not exist during the first write
         require_writable(link)
         write_text(link, [text])
         assert link.is_symlink() and real.read_text() == text
@@ -61,7 +61,7 @@ def test_a_device_is_written_to(tmp_path: Path) -> None:
 
 
 def test_standard_output_stays_in_order(tmp_path: Path) -> None:
-    """Writing to standard output keeps the output in order, through a link or through the redirected file's name."""
+    """Output stays in order if its path is a link to standard output, or the file to which that is redirected."""
     link, out = tmp_path / "stdout", tmp_path / "out.txt"
     link.symlink_to("/dev/fd/1")
     program = (

@@ -1,4 +1,4 @@
-"""A small lift specification with several fairness conditions, and test cases for each form of temporal property.
+"""A small lift (elevator) specification with fairness conditions, and test cases for each form of temporal property.
 
 The expected verdicts are TLC's, except for the forms that TLC rejects or gets wrong.
 """
@@ -131,7 +131,7 @@ OTHERS: tuple[tuple[str, str, bool], ...] = (
     ("Bare", "<><<Up>>_vars => <>(floor = 1)", True),
     ("Bare", "[][Up]_vars \\/ <><<~Up>>_vars", True),
     ("Bare", "<>[][Up]_vars => [][Up]_vars", False),
-    # TLC drops one of two negations, and mishandles constants
+    # formulas that TLC gets wrong: it drops one of two negations, and mishandles TRUE and FALSE under [] and <>
     ("Bare", "<>TRUE", True),
     ("Bare", "[]FALSE => <>(floor = 3)", True),
     ("Weak", "[]~~[]<>(floor = 1)", True),
@@ -146,7 +146,7 @@ OTHERS: tuple[tuple[str, str, bool], ...] = (
 
 
 def lift(folder: Path, spec: str, formulas: Sequence[str], statements: str = "") -> Target:
-    """Write the lift model with the given specification, and the formulas as properties Prop0, Prop1, …"""
+    """Write the elevator test model with the given specification, and the formulas as properties Prop0, Prop1, …"""
     names = [f"Prop{index}" for index in range(len(formulas))]
     definitions = "".join(f"{name} == {formula}\n" for name, formula in zip(names, formulas, strict=True))
     (folder / "Light.tla").write_text(LIGHT, encoding="utf-8")

@@ -1,4 +1,4 @@
-"""Tests that splitting a formula into branches gives the expected conditions and preserves its meaning."""
+"""Tests that splitting a temporal formula into disjuncts gives the expected acceptance conditions and meaning."""
 
 from __future__ import annotations
 

@@ -28,7 +28,7 @@ def product_of(
     pairs: list[tuple[Edges, Edges]] | None = None,
     lasting: Edges | None = None,
 ) -> Product:
-    """Build a product that equals the graph: its nodes are the states, and every state is an entry."""
+    """Build a graph-tableau product with a trivial tableau: its nodes are the states, and all of them are initial."""
     edges.sort()
     sources, targets = (np.array(ends, np.int64) for ends in zip(*edges, strict=True))
     return Product(
@@ -73,7 +73,7 @@ STUTTERING: Edges = [(state, state) for state in range(6)]
 
 
 def test_no_conditions() -> None:
-    """Without conditions, a behaviour may stutter in its first state."""
+    """Without acceptance conditions, a behaviour that stutters in its first state is fair."""
     assert lasso_of(product_of(2, [(0, 1), *STUTTERING[:2]])) == ([0], [])
 
 
@@ -113,7 +113,10 @@ def test_a_request_that_a_cycle_within_the_component_avoids() -> None:
 
 
 def test_avoiding_one_request_may_leave_another() -> None:
-    """Removing edge (0, 1) leaves the component {1, 2}, in which the request (1, 2) has no response."""
+    """Removing the edges that break one strong fairness condition can leave a component that breaks a second one.
+
+    In this graph, removing edge (0, 1) leaves the component {1, 2}, where the request edge (1, 2) has no response edge.
+    """
     edges = [(0, 1), (1, 0), (1, 2), (2, 1)]
     assert lasso_of(product_of(3, edges, pairs=[([(0, 1)], []), ([(1, 2)], [(1, 0)])])) is None
 

@@ -34,7 +34,10 @@ def test_a_property(spec: str, formula: str, holds: bool, tmp_path: Path) -> Non
 
 
 def test_constant_conditions_eliminate_quantifier_instances(tmp_path: Path) -> None:
-    """Each constant condition that stayed in the formula would double the number of cases to check."""
+    """A condition such as `i # j` under a quantifier is evaluated before the search.
+
+    Each one that stayed in the temporal formula would double the number of cases to check.
+    """
     settles = r"\E i, j \in 1..6 : i # j /\ <>[](floor = i /\ floor # j)"
     assert check(tmp_path, "Stuck", settles, statements="CHECK_DEADLOCK FALSE").verdict is Verdict.PASS
     assert check(tmp_path, "Moving", settles).verdict is Verdict.PROPERTY
@@ -68,7 +71,7 @@ def test_the_first_violated_property_is_named(tmp_path: Path) -> None:
 
 
 def test_a_property_with_a_part_of_each_kind(tmp_path: Path) -> None:
-    """Each conjunct goes to its own check, and the temporal one is checked only after the others pass."""
+    """Each conjunct of a PROPERTY is checked according to its form, and liveness only after the other checks pass."""
     formula = 'floor = 0 /\\ [](floor < 3) /\\ [][Next]_vars /\\ []<>(door = "open")'
     result = check(tmp_path, "Moving", formula)
     assert (result.verdict, result.violated) == (Verdict.PROPERTY, "Prop0")
@@ -104,7 +107,10 @@ def test_keep_going_with_only_temporal_properties(tmp_path: Path) -> None:
 
 
 def test_the_lasso_of_a_missing_response(tmp_path: Path) -> None:
-    """The lift goes to floor 1, where the door opens and shuts for ever."""
+    """When a response never comes, the counterexample ends in a cycle without it.
+
+    In the lift model, the lift goes to floor 1, where the door opens and shuts for ever.
+    """
     result = check(tmp_path, "Weak", "floor = 1 ~> floor = 2")
     found = result.counterexample
     assert found is not None
@@ -123,7 +129,10 @@ def test_the_lasso_of_a_liveness_property_without_fairness(tmp_path: Path) -> No
 
 
 def test_enabled_differs_inside_and_outside_an_instance(tmp_path: Path) -> None:
-    """Inside module Light, `on` can take any next value. After substituting FALSE for it, it cannot change."""
+    """ENABLED gives different results inside an instanced module and after substitution.
+
+    Inside module Light, the variable `on` can take any next value. With `on <- FALSE` applied, it cannot change.
+    """
     assert check(tmp_path, "Bare", "[]<>Fixed!CanFlip => []<>ENABLED Fixed!Flip").verdict is Verdict.PROPERTY
     assert check(tmp_path, "Bare", "[]<>ENABLED Fixed!Flip => []<>Fixed!CanFlip").verdict is Verdict.PASS
 

@@ -25,9 +25,7 @@ from ...differential.generator.systems import (
 from .harness import lasso_of, results
 
 FORMULAS, LENGTH, WALKS = 3, 5, 150
-"""For each system: the number of formulas, the length up to which all lassos are tried, and the number
-of random walks.
-"""
+"""The number of formulas per random system, the length up to which all lassos are tried, and the random walks taken."""
 
 
 @pytest.mark.parametrize("seed", range(40))
@@ -85,7 +83,10 @@ def unrolled(lasso: Lasso, length: int) -> tuple[object, ...]:
 
 
 def test_every_short_lasso_is_tried() -> None:
-    """For the system x = 0 -> 1 -> 0, the lassos either stutter in one state or enter the cycle at either state."""
+    """The brute-force oracle lists every short lasso.
+
+    In the system 0 -> 1 -> 0, a lasso either stutters in one state, or enters the cycle at one of the two states.
+    """
     first, second = (0, 0), (1, 0)
     system = System(frozenset({first}), {"A": frozenset({(first, second), (second, first)})}, {})
     assert set(all_lassos(system, 3)) == {

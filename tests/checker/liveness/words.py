@@ -1,7 +1,7 @@
-"""Random formulas and infinite words, with a reference semantics that needs no specification.
+"""Random temporal formulas and infinite words, with a direct evaluator that serves as the tests' oracle.
 
-A word is a lasso of letters. A letter is the set of atoms that are TRUE at its position; an action atom refers to the
-step that leaves the position.
+A word is a finite prefix of letters followed by a repeated cycle. A letter is the set of atomic predicates that are
+TRUE at its position. An action refers to the step that leaves the position.
 """
 
 from __future__ import annotations
@@ -62,7 +62,7 @@ def holds(formula: Formula, word: Word, position: int = 0) -> bool:
 
 
 def branch_holds(branch: Branch, word: Word) -> bool:
-    """Return True if the word satisfies the branch."""
+    """Return True if the infinite word satisfies the branch: its acceptance conditions and its remaining formula."""
     again = range(word.loop, len(word.letters))
 
     def infinitely_often(formula: Formula) -> bool:
@@ -107,7 +107,7 @@ def simplified(formula: Formula) -> Formula:
 
 @dataclass(frozen=True, slots=True)
 class LetterEvaluator:
-    """Evaluates atoms by looking them up in each state's letter."""
+    """Evaluates atomic predicates by looking them up in the letter (the set of TRUE predicates) of each state."""
 
     letters: tuple[frozenset[Atom], ...]
     graph: BehaviourGraph
@@ -123,7 +123,7 @@ class LetterEvaluator:
 
 
 def graph_of(word: Word) -> BehaviourGraph:
-    """Return the graph whose only path is the word."""
+    """Return the behaviour graph whose only path spells the given infinite word."""
     positions = range(len(word.letters))
     targets = np.array([word.after(position) for position in positions])
     return BehaviourGraph(len(positions), np.array(positions), targets, np.array([-1, *positions[:-1]]))

@@ -24,10 +24,10 @@ def test_order(tmp_path: Path) -> None:
     assert len(strings) == len(set(strings))
     wanted = {"zz", "root1", "aa", "s", "Seq", "k1", "k2", "other", "T1", "cc", "elt", "Append", "7", "SelectSeq", "t"}
     assert [s for s in strings if s in wanted | {"t2", "comment", "nested"}] == [
-        *("zz", "k2", "k1", "7", "cc"),  # tokens of the root
+        *("zz", "k2", "k1", "7", "cc"),  # tokens of the root module
         "t2",  # then the tokens of the module it extends
         *("Seq", "s", "t", "Append", "SelectSeq"),  # then the tokens of Sequences
-        *("T1", "other"),  # then literals, dependencies first
+        *("T1", "other"),  # then string literals, a module's dependencies before the module
         *("root1", "aa", "elt"),
     ]
 

@@ -1,4 +1,4 @@
-"""Tests that the bundled modules load, and define every operator of TLC's and the community's modules."""
+"""Tests that the modules bundled with Comitia load, and define every operator of TLC's and the community modules."""
 
 from __future__ import annotations
 
@@ -86,7 +86,10 @@ def test_a_user_file_overrides_the_bundled_module(folder: str, tmp_path: Path) -
 
 
 def test_every_operator_of_the_corpus_is_there(corpus: list[Path]) -> None:
-    """Check the corpus's community modules (folder `modules`) and TLC's modules (folder `StandardModules`)."""
+    """Comitia has every operator of the reference modules under `--corpus`.
+
+    These are the community modules (folder `modules`) and TLC's own (folder `StandardModules`).
+    """
     paths = [path for path in corpus if path.parent.name in ("modules", "StandardModules")]
     paths = [path for path in paths if not path.stem.startswith(INTERNAL_PREFIX)]
     if not paths:

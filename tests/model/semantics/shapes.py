@@ -26,12 +26,12 @@ def resolved(body: str, **others: str) -> ResolvedModule:
 
 
 def definition(name: str, body: str, **others: str) -> str:
-    """Resolve module Root, and return the shape of one of its definitions."""
+    """Resolve a module named Root, and return the IR of one of its definitions as a compact string."""
     return shape(resolved(body, **others).definitions[name])
 
 
 def expression(text: str, context: str = "EXTENDS Integers, Sequences\nCONSTANT C, S, T\nVARIABLES x, y") -> str:
-    """Resolve an expression after the units in `context`, and return its shape."""
+    """Resolve an expression that follows the definitions in `context`, and return its IR as a compact string."""
     return shape(resolved(f"{context}\nTest == {text}").definitions["Test"].body)
 
 

@@ -1,4 +1,4 @@
-"""Every module under `--corpus DIR` resolves, with all its instances, unless SANY also rejects it."""
+"""Tests that every module under `--corpus DIR` passes name resolution, unless SANY also rejects it."""
 
 from __future__ import annotations
 
@@ -13,7 +13,7 @@ from comitia.model.diagnostics import ParseError, SemanticError, SpecError, Unsu
 from comitia.model.modules.loader import load_module
 
 REFUSED_SINCE = frozenset({"Github723.tla"})
-"""Modules that SANY of TLC 2.15 accepts only because of a bug, since fixed: a substitution of the wrong arity."""
+"""Modules that substitute an operator of the wrong arity. SANY in TLC 2.15 accepts them due to a bug, since fixed."""
 
 
 def sany_accepts(path: Path, library: list[Path]) -> bool:

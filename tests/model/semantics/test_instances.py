@@ -104,7 +104,8 @@ def test_an_operator_of_an_instance_as_argument() -> None:
 def test_in_a_let() -> None:
     text = "x(a) == LET I == INSTANCE Inner WITH c <- {a} IN <<I!one, I!two(a)>>"
     inner = "CONSTANT c\none == c\ntwo(b) == <<one, b>>\nunused == c"
-    # There are two copies of `one`, so that a configuration can replace the one that `two` calls but not `I!one`.
+    # The definition `one` exists twice: the original, which `two` calls, and the imported `I!one`. A configuration can
+    # thus replace the first without the second.
     assert definition("x", text, Inner=inner) == (
         "x(a) == LET I!c == SetEnumeration[<a>]; I!one == I!c; I!one == I!c; I!two(b) == Tuple[<I!one, b>] "
         "IN Tuple[<I!one, I!two(a)>]"

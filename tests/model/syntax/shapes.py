@@ -11,7 +11,7 @@ from comitia.model.syntax.parser import parse_expression, parse_module
 
 
 def shape(node: Any) -> str:
-    """Return a node's shape: `+(a, 1)` for `a + 1`, `(/\\ a b)` for a junction, and `Class[fields]` for the rest."""
+    """Print a syntax tree compactly: `+(a, 1)` for `a + 1`, `(/\\ a b)` for `a /\\ b`, else `Class[fields]`."""
     match node:
         case tree.Name():
             return "".join(f"{shape(step)}!" for step in node.path) + node.name
@@ -38,23 +38,23 @@ def shape(node: Any) -> str:
 
 
 def listed(nodes: Any) -> str:
-    """Join the shapes of several nodes with commas."""
+    """Print several syntax trees compactly, separated by commas."""
     return ", ".join(map(shape, nodes))
 
 
 def expression(text: str) -> str:
-    """Parse an expression and return its shape."""
+    """Parse an expression and return its syntax tree as a compact string."""
     return shape(parse_expression(Source("test", text)))
 
 
 def units(text: str) -> list[str]:
-    """Parse a module body and return the shape of each unit."""
+    """Parse a module body and return the syntax tree of each declaration or definition as a compact string."""
     module = parse_module(Source("test", f"---- MODULE Test ----\n{text}\n===="))
     return [shape(unit) for unit in module.units]
 
 
 def definition(text: str) -> str:
-    """Parse a module body and return the shape of its first definition's right side."""
+    """Parse a module body and return the syntax tree of its first definition's right side as a compact string."""
     module = parse_module(Source("test", f"---- MODULE Test ----\n{text}\n===="))
     first = module.units[0]
     assert isinstance(first, tree.OperatorDefinition)

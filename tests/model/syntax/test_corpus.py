@@ -1,4 +1,7 @@
-"""Parses the modules in `--corpus DIR`. Each must parse unless SANY rejects it, and no mutant may crash the parser."""
+"""Parses the modules in `--corpus DIR`.
+
+Each must parse unless SANY rejects it, and randomly damaged copies must not crash the parser.
+"""
 
 from __future__ import annotations
 

@@ -104,7 +104,10 @@ def test_expression(text: str, expected: str | None) -> None:
     ],
 )
 def test_a_bracket_that_begins_like_a_bound_is_rejected(text: str, kind: str) -> None:
-    """SANY rejects these expressions unless the membership test is in parentheses."""
+    """An expression in brackets that starts with `x \\in S` but binds no variable is a syntax error, as in SANY.
+
+    SANY accepts such an expression only if the membership test is in parentheses.
+    """
     with pytest.raises(ParseError, match=f"this begins a {kind}"):
         expression(text)
 

@@ -1,4 +1,4 @@
-"""Compares our LALR driver with lark's: both must reject the same token and expect the same terminals."""
+"""Compares Comitia's LALR parser with the lark library's: both must reject the same token and expect the same ones."""
 
 from __future__ import annotations
 
@@ -62,7 +62,8 @@ def refusal(tokens: list[Token]) -> tuple[int, frozenset[str]] | None:
         try:
             state.feed_token(lark.Token(token.type, token.value))
         except UnexpectedToken:
-            # lark may already have reduced on the rejected token, so parse again without it.
+            # lark may already have reduced on seeing the rejected token, which changes what it expects. So parse again
+            # without that token.
             return index, frozenset(fed(tokens[:index]).accepts())
     accepts = frozenset(state.accepts())
     return None if "$END" in accepts else (len(tokens), accepts)

@@ -227,6 +227,9 @@ def test_infix_junctions_in_an_item_conflict_as_elsewhere() -> None:
     ],
 )
 def test_everything_in_an_item_is_right_of_its_bullet(text: str) -> None:
-    """SANY also rejects each of these: "not properly indented inside conjunction or disjunction list item"."""
+    """A token of a bulleted item that is not to the right of the bullet is an error.
+
+    SANY rejects each case too: "not properly indented inside conjunction or disjunction list item".
+    """
     with pytest.raises(ParseError, match="is still open"):
         definition(text)

@@ -1,4 +1,4 @@
-"""Hypothesis strategies for types. They use few atoms and keys, so that two random types often overlap."""
+"""Hypothesis strategies for types. They use few strings, model values and keys, so that random types often overlap."""
 
 from __future__ import annotations
 
@@ -27,7 +27,7 @@ from ..values.strategies import ATOMS, VALUES
 
 TAGGED = domain_of(frozenset(("f", "g")))
 TAGS = {TAGGED: "f"}
-"""The field f is the tag of records with the fields f and g."""
+"""In records with the fields f and g, the value of f tells the variants apart: f is their tag."""
 
 SIMPLE = st.sampled_from(
     [BOOL, INT, NAT, STR, AnyType(Reason("given")), segment_of(None), segment_of(3)],
@@ -36,7 +36,7 @@ KEYS = st.sampled_from([("f", "g"), ("f",), (1, 2), (1,), (), (0, 1), ("g", "h")
 
 
 def exact_type(value: Any) -> Type:
-    """Return the exact type of a value, with records tagged according to TAGS."""
+    """Return the least type that contains a value. Records are split into variants by the fields in TAGS."""
     return type_of(value, TAGS)
 
 
@@ -61,7 +61,7 @@ TYPES = st.recursive(st.one_of(SIMPLE, VALUES.map(exact_type), ATOMS.map(exact_t
 MESSAGES = st.builds(
     lambda f, g: record({"f": f, "g": g}), st.sampled_from(["a", "b", "c"]), st.one_of(ATOMS, st.just(sequence(())))
 )
-"""Records with different values of the tag f."""
+"""A strategy for record types whose variants differ in the value of field f."""
 
 TAGGED_VALUES = st.one_of(
     VALUES,
@@ -72,5 +72,5 @@ TAGGED_VALUES = st.one_of(
 
 
 def tags_of(t: Type) -> list[Any]:
-    """List the tag values of the tagged parts of a type."""
+    """List the values of the tag field (which tells record variants apart) in the alternatives of a union type."""
     return [part.tag_value for part in parts_of(t) if type(part) is StructType and part.tag is not None]

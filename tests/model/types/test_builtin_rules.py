@@ -12,7 +12,7 @@ UNKNOWN = {
     ("Randomization", "TestRandomSetOfSubsets"),
 }
 UNKNOWN_MODULES = {"Reals", "RealTime", "Json", "CSV", "IOUtils", "TLAPS", "_Possible"}
-"""Modules whose operators read external data, depend on the run, or are never evaluated."""
+"""Modules whose operators have no type rule: they read external data, depend on the run, or are never evaluated."""
 
 
 def test_every_built_in_operator_is_covered() -> None:

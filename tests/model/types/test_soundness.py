@@ -55,7 +55,7 @@ def not_of_their_type(texts: list[str], extends: str, folder: Path) -> list[str]
     for number, text in enumerate(texts):
         body = module.definitions[f"E{number}"].body
         try:
-            # Normalise the value. One that cannot be normalised is an error wherever it is compared, stored or printed.
+            # Normalise the value, as TLC does. If that fails, comparing, storing or printing the value would fail too.
             value = InternTable().normalised(Program(problem).evaluate(body))
         except (SpecError, RecursionError, *FAILURES):
             continue

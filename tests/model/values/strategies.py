@@ -25,4 +25,4 @@ def _homogeneous(inner: st.SearchStrategy) -> st.SearchStrategy:
 
 VALUES = st.recursive(ATOMS, _homogeneous, max_leaves=8)
 INTEGERS = st.recursive(st.integers(-5, 5), _homogeneous, max_leaves=8)
-"""Values whose only atoms are integers, so that far more pairs of them are comparable."""
+"""A strategy for nested values built from integers only, so that two random values are often comparable."""

@@ -1,4 +1,4 @@
-"""Tests that persistent sequences behave like the tuples they represent."""
+"""Tests that sequences that share storage (`PersistentSequence`) behave like the tuples they represent."""
 
 from __future__ import annotations
 
@@ -27,7 +27,10 @@ RELATIONS = {"=": operator.eq, ">": operator.gt, "\\geq": operator.ge, "\\leq": 
 @given(st.lists(entries, min_size=LONG_SEQUENCE, max_size=40), changes)
 @settings(deadline=None, derandomize=True)
 def test_any_history_of_versions(first: list[Value], steps: list[tuple[int, int, list[Value]]]) -> None:
-    """Derive each version from a prefix of a random earlier one, then check that all versions are still correct."""
+    """Sequences that share storage do not corrupt each other.
+
+    Each new sequence extends a prefix of a random earlier one. At the end, all must still have the right entries.
+    """
     versions: list[tuple[Value, Value]] = [(sequence(first), PersistentSequence.of(sequence(first)))]
     for origin, cut, more in steps:
         plain, persistent = versions[-1 - origin % len(versions)]
@@ -52,7 +55,7 @@ def test_any_history_of_versions(first: list[Value], steps: list[tuple[int, int,
 
 
 def _may_pass(entry: Value, field: str, wanted: Value, relation: str) -> bool:
-    """Test whether a field test is TRUE or would raise an error."""
+    """Return True if a test on a record field, such as `m.type = "a"`, is TRUE or would raise an error."""
     position = entry[0].get(field)
     return position is None or type(entry[position]) is not type(wanted) or RELATIONS[relation](entry[position], wanted)
 

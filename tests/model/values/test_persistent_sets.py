@@ -1,4 +1,4 @@
-"""Tests that persistent sets behave like the frozensets they represent."""
+"""Tests that sets that share storage (`PersistentSet`) behave like the frozensets they represent."""
 
 from __future__ import annotations
 
@@ -27,7 +27,10 @@ changes = st.lists(st.tuples(st.booleans(), st.integers(0, 20), st.frozensets(me
 @given(st.frozensets(messages, max_size=6), changes)
 @settings(deadline=None, derandomize=True)
 def test_any_history_of_versions(first: frozenset[Value], steps: list[tuple[bool, int, frozenset[Value]]]) -> None:
-    """Derive each version from a random recent one, then check that all versions are still correct."""
+    """Sets that share storage do not corrupt each other.
+
+    Each new set is derived from a random recent one. At the end, all must still have the right elements.
+    """
     versions: list[tuple[frozenset[Value], PersistentSet]] = [(first, PersistentSet.of(first))]
     for is_union, origin, elements in steps:
         plain, persistent = versions[-1 - origin % min(len(versions), 3)]
@@ -77,7 +80,10 @@ def _passes(message: Value, field: str, wanted: Value, relation: str) -> bool:
 
 
 def test_candidates_omit_only_elements_that_fail_a_test() -> None:
-    """An element for which a test would raise an error, such as a missing field, must remain a candidate."""
+    """Filtering a set through its field index drops only elements for which a test is FALSE.
+
+    An element for which the test would raise an error, because it lacks the field for example, must stay.
+    """
     persistent = PersistentSet.of(
         frozenset([record({"type": "a", "n": 1}), record({"type": "b"}), record({"type": "a", "n": 2})])
     )

@@ -135,7 +135,7 @@ def test_sorting_by_key_is_sorting_by_comparison(values: list) -> None:
 
 @given(VALUES)
 def test_itf_round_trip(value: object) -> None:
-    """A round trip is stable after the first one, which turns model values into strings."""
+    """Encoding a value as ITF JSON and decoding it turns model values into strings. A second such pass is lossless."""
     once = from_itf(json.loads(json.dumps(to_itf(value))))
     assert from_itf(json.loads(json.dumps(to_itf(once)))) == once
 
@@ -239,7 +239,7 @@ RANGES = [frozenset({1, 2, 3}), frozenset({"b", "a"}), frozenset({sequence([2, 1
 
 @pytest.mark.parametrize("base", RANGES, ids=["numbers", "strings", "sequences"])
 def test_lazy_sets_enumerate_in_sorted_order(base: frozenset[Value]) -> None:
-    """The enumeration order is cached as the sorted order, which CHOOSE and the search rely on."""
+    """A lazy set must list its elements in sorted order, because CHOOSE and the search do not sort them again."""
     functions = [lazy.FunctionSet(frozenset(range(1, size + 1)), base) for size in range(4)]
     for values in (
         *functions,
