@@ -232,7 +232,7 @@ def _assign_table(problem: Problem, lines: Sequence[Assignment], config: ModelCo
     first = lines[0]
     if other := next((a for a in config.assignments if a.name == first.name and not a.arguments), None):
         notes = [("the value for all arguments is here", other.span)]
-        raise ConfigError(f"`{first.name}` has a value for some arguments, and one for all", first.span, notes=notes)
+        raise ConfigError(f"`{first.name}` is assigned both with and without arguments", first.span, notes=notes)
     values = [_value(problem, line, config) for line in lines]
     for key in _assigned(problem, first):
         _put(problem, key, _with_instance_params(tabulated(problem, lines, values, _arity(key)), key))

@@ -101,7 +101,7 @@ class _Specification(Struct, frozen=False):
         elif level == Level.TEMPORAL:
             if isinstance(expr, ir.Box) and self.problem.levels.level_of(expr.expr) <= Level.STATE:
                 raise UnsupportedModelError(
-                    "a specification with a conjunct `[]P` about states is not supported",
+                    "a specification with a conjunct `[]P`, for a state predicate P, is not supported",
                     expr.span,
                     hint="check it as a PROPERTY or INVARIANT, or conjoin P' to the next-state action",
                 )

@@ -61,7 +61,7 @@ def soundness_warnings(problem: Problem, *, is_symmetric: bool) -> Iterator[str]
         return
     names = ", ".join(dict.fromkeys(item.name for item in problem.temporal_properties))
     if is_symmetric:
-        yield f"{names}: under SYMMETRY the verdict on a temporal property may be wrong, and so may be a counterexample"
+        yield f"{names}: under SYMMETRY the verdict on a temporal property may be wrong, and so may a counterexample"
     if problem.view is not None:
         yield f"{names}: under VIEW the verdict on a temporal property may be wrong"
     limits = {"CONSTRAINT": problem.constraints, "ACTION_CONSTRAINT": problem.action_constraints}

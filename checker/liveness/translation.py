@@ -122,7 +122,7 @@ class Translation:
                 raise UnsupportedError(
                     "a temporal formula quantified over a set that is not constant",
                     bound.set.span,
-                    hint="quantify over a constant set, with the membership as a condition in the formula",
+                    hint="quantify over a constant set, and test the membership inside the formula",
                 )
         join = f.conjunction if expr.is_forall else f.disjunction
         bounds = tuple(replace(bound, set=self._scoped(bound.set, lets)) for bound in expr.bounds)
@@ -243,7 +243,10 @@ def _unsupported(expr: ir.Expr) -> UnsupportedError:
     """Return the error for a temporal formula whose form is not supported."""
     match expr:
         case ir.UnboundedQuantifier(kind="\\AA" | "\\EE"):
-            what, hint = f"the temporal quantifier {expr.kind}", "leave it out: check the formula for given variables"
+            what, hint = (
+                f"the temporal quantifier {expr.kind}",
+                "remove it, and check the formula for specific variables",
+            )
         case ir.UnboundedQuantifier():
             what, hint = f"the unbounded quantifier {expr.kind} of a temporal formula", "quantify over a constant set"
         case ir.TemporalOperator():
@@ -257,5 +260,5 @@ def _unsupported(expr: ir.Expr) -> UnsupportedError:
         case _:
             what, hint = "a temporal formula of this form", None
     return UnsupportedError(
-        what, expr.span, hint=hint, expected="[], <>, ~>, WF, SF, and connectives and constant quantifiers of them"
+        what, expr.span, hint=hint, expected="[], <>, ~>, WF, SF, joined by connectives and constant quantifiers"
     )

@@ -89,7 +89,7 @@ class Constants:
                 cursor.token.span,
                 expected="the name of a definition",
                 got=str(cursor.token),
-                hint=f"a value is given by `=`: `{left.name} = …`",
+                hint=f"assign a value with `=`: `{left.name} = …`",
             )
         right = self._left_side()
         span = left.span.to(right.span)

@@ -65,7 +65,7 @@ def _section(source: Source) -> Source:
         hint = f"it has a configuration named {', '.join(found)}" if found else None
         place = source.place(min((match.start() for match in found.values()), default=0))
         expected = f"a line `---- CONFIG {name} ----`"
-        raise ConfigError("this module file has no configuration of its own name", place, expected=expected, hint=hint)
+        raise ConfigError("this file has no embedded configuration named after it", place, expected=expected, hint=hint)
     start = found[name].end()
     end = SECTION_END.search(source.text, start)
     blank = re.sub(r"[^\n]", " ", source.text[:start])

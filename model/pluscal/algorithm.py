@@ -8,7 +8,7 @@ from ..source import Source
 
 ALGORITHM = re.compile(r"--(?:fair[ \t]+)?algorithm[ \t\n]+\w+")
 BEGIN = r"(?m)^[^\n]*\\\*+[ \t]*BEGIN[ \t]+TRANSLATION\b([^\n]*)\n"
-UNTRANSLATED = "the PlusCal algorithm of this module is not translated; `java -cp tla2tools.jar pcal.trans` does that"
+UNTRANSLATED = "the PlusCal algorithm of this module is not translated; run `java -cp tla2tools.jar pcal.trans`"
 """A note added to errors about undefined names when the module's PlusCal algorithm has not been translated."""
 
 

@@ -37,7 +37,7 @@ def _string(r: Resolver, node: tree.String, scope: Scope) -> ir.Expr:
 def _at(r: Resolver, node: tree.At, scope: Scope) -> ir.Expr:
     local = scope.lookup("@")
     if local is None:
-        raise SemanticError("`@` has a meaning only on the right of `=` in an EXCEPT", node.span)
+        raise SemanticError("`@` is allowed only on the right of `=` in an EXCEPT", node.span)
     assert isinstance(local, ir.Local)
     return ir.LocalRef(node.span, local)
 

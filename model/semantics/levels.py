@@ -571,7 +571,7 @@ def _modality(name: str, is_angle: bool, form: str) -> Rule:
         is_form = isinstance(node.expr, ir.ActionSubscript) and node.expr.is_angle == is_angle
         if levels.is_checked and info.level == ACTION and not is_form and not isinstance(node.expr, ir.Let):
             raise SemanticError(
-                f"`{name}` of an action that has no subscript",
+                f"`{name}` is applied to an action that has no subscript",
                 node.expr.span,
                 expected=f"an action of the form `{form}`",
             )

@@ -47,7 +47,7 @@ def elaborate_module(
         if site.undefined and isinstance(unit, _NOT_BEFORE_RECURSION_ENDS):
             name, symbol = next(iter(site.undefined.items()))
             raise SemanticError(
-                f"`{name}` is declared RECURSIVE and not defined before this",
+                f"`{name}` is declared RECURSIVE but not yet defined",
                 unit.span,
                 expected=f"the definition of `{name}`",
                 notes=[("declared here", symbol.span)],
@@ -176,7 +176,7 @@ def _merge(site: Site, name: str, symbol: Symbol, span: Span, *, is_redefinable:
         if is_declaration(previous) != is_declaration(symbol) or is_statement(previous) != is_statement(symbol):
             raise clash(name, previous, span)
         if not (isinstance(previous, Defined) and isinstance(symbol, Defined) and previous.unit is symbol.unit):
-            site.state.warnings.append(f"{span}: `{name}` comes from two of the modules extended; the first is used")
+            site.state.warnings.append(f"{span}: `{name}` comes from two extended modules; the first is used")
 
 
 def _inner_module(site: Site, node: tree.Module) -> None:

@@ -292,7 +292,7 @@ class Layout:
         return ParseError(
             f"this begins a {kind}, and no {sign} follows",
             bracket.token.span.to(self.tokens[bracket.index + 1].span),
-            hint=rf"for a test of membership write `{opener}(x \in S) …`, with parentheses",
+            hint=rf"for a membership test, write `{opener}(x \in S) …`, with parentheses",
         )
 
     def close(self, index: int, token: Token) -> None:

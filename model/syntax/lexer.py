@@ -207,12 +207,12 @@ class Lexer:
             return self.bad_string(position)
         if self.text.startswith("!=", position):
             hint = "not equal is written `#` or `/=`"
-            return self.error("this symbol means nothing in TLA+", position, position + 2, got="`!=`", hint=hint)
+            return self.error("this symbol is not valid in TLA+", position, position + 2, got="`!=`", hint=hint)
         hint = CHARACTER_HINTS.get(character)
         if hint is None and character.isalpha():
             hint = "names consist of the letters A to Z and a to z, digits and `_`"
         return self.error(
-            "this character means nothing in TLA+", position, position + 1, got=f"`{character}`", hint=hint
+            "this character is not valid in TLA+", position, position + 1, got=f"`{character}`", hint=hint
         )
 
     def bad_string(self, position: int) -> ParseError:

@@ -117,7 +117,7 @@ def conflict(first: Token, second: Token, hint: str) -> ParseError:
     return ParseError(
         message,
         second.span,
-        expected="parentheses that say which comes first",
+        expected="parentheses that show how to group them",
         got=f"`{second.text}` after `{first.text}`",
         hint=hint,
         notes=[(f"`{first.text}` is here", first.span)],

@@ -86,7 +86,7 @@ def _tagged_from_itf(data: dict[str, Any]) -> Value:
         if tag == "#map" and isinstance(content, list) and all(isinstance(p, list) and len(p) == 2 for p in content):
             return function({from_itf(key): from_itf(item) for key, item in content})
     raise TraceError(
-        f"{tags[0]} is not used as ITF defines it",
+        f"{tags[0]} does not have the form that ITF requires",
         expected='{"#set": […]}, {"#tup": […]}, {"#map": [[k, v], …]} or {"#bigint": "…"} with decimal digits, '
         f"{PYTHON_DIGITS:,} at most",
     )

@@ -45,7 +45,9 @@ class TooManyElements(EvaluationError):
 def power_size(base: int, exponent: int) -> int:
     """Return `base ** exponent`, the size of a set of functions. Raises TooManyElements if it is huge."""
     if base > 1 and base.bit_length() * exponent > MAX_SIZE_BITS:
-        raise TooManyElements("a set has too many elements to count them", hint="a membership test needs no count")
+        raise TooManyElements(
+            "a set has too many elements to count them", hint="a membership test works on a set of any size"
+        )
     return base**exponent
 
 

@@ -381,7 +381,7 @@ def test_harmless_assignments_give_no_warning(constants: str) -> None:
     ("config", "message"),
     [
         ("CONSTANT Id(1, 2) = 3", "`Id` takes 1 argument"),
-        ("CONSTANT Id(1) = 3 Id = 2", "`Id` has a value for some arguments, and one for all"),
+        ("CONSTANT Id(1) = 3 Id = 2", "`Id` is assigned both with and without arguments"),
         ("_POSSIBLE Other", "`Other` cannot be used as _POSSIBLE: it depends on no variable"),
         ("_POSSIBLE Spec", "`Spec` cannot be used as _POSSIBLE"),
         ("_POSSIBLE Step", "`Step` cannot be used as _POSSIBLE: it takes arguments"),

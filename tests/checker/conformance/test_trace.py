@@ -87,7 +87,7 @@ def test_other_encodings_and_line_endings(encoding: str, end: str, tmp_path: Pat
         ('{"seq":1,"action":"Open","args":{"c":null}}', 38, "is not a TLA+ value", ""),
         ('{"seq":1,"action":"Open","args":{"c":[1, 2.5]}}', 42, "is not a TLA+ value", ""),
         ('{"seq":1,"action":"Open","args":{"c":{"#set":[1,{"a":null}]}}}', 54, "is not a TLA+ value", ""),
-        ('{"seq":1,"action":"Open","args":{"c":{"#sett":[]}}}', 38, "#sett is not used as ITF", ""),
+        ('{"seq":1,"action":"Open","args":{"c":{"#sett":[]}}}', 38, "#sett does not have the form that ITF", ""),
         ('{"seq":1,"action":"Open","args":{"c":"ann","d":1}}', 44, "`Open` takes no argument `d`", "c"),
         ('{"seq":1,"args":{"c":"ann"}}', 17, "arguments without an action", ""),
         ('{"seq":1,"action":"Open","obs":{"doors[ann]":1}}', 33, "no variable `doors`", "did you mean `door`?"),

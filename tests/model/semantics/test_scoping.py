@@ -39,7 +39,7 @@ REFUSED = {
     "function arguments": ("f[a \\in {}] == a\nx == f[1, 2]", "`f[…]` takes 1 argument"),
     "never defined": ("RECURSIVE f(_)\nx == 1", "`f` is declared RECURSIVE and never defined"),
     "RECURSIVE of other arity": ("RECURSIVE f(_)\nf(a, b) == a", "does not match its RECURSIVE declaration"),
-    "constant in a recursive section": ("RECURSIVE f(_)\nCONSTANT c\nf(a) == f(a)", "not defined before this"),
+    "constant in a recursive section": ("RECURSIVE f(_)\nCONSTANT c\nf(a) == f(a)", "but not yet defined"),
     "label parameters": ("f == \\A a \\in {} : lab :: TRUE", "does not have the bound variables"),
     "label twice": ("f == {lab :: 1, lab :: 2}", "two labels `lab`"),
     "label in ASSUME": ("ASSUME lab :: TRUE", "outside of a definition"),
@@ -116,7 +116,7 @@ def test_conflict_between_extended_modules() -> None:
         resolved("EXTENDS A, B", A="x == 1", B="VARIABLE x")
     module = resolved("EXTENDS A, B\ny == x", A="x == 1", B="x == 2")
     assert module.definitions["y"].body.target.module == "A"  # type: ignore[union-attr]
-    assert "comes from two of the modules extended" in module.warnings[0]
+    assert "comes from two extended modules" in module.warnings[0]
 
 
 @pytest.mark.parametrize(("own", "imported"), [("x == 1", "THEOREM x == TRUE"), ("THEOREM x == TRUE", "x == 1")])
