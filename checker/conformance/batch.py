@@ -46,7 +46,7 @@ class Judgement:
     verdict: Verdict
     exit_code: int
     text: str
-    """The report text."""
+    """The full report on the trace, as text."""
     warnings: tuple[str, ...]
     data: dict[str, Any]
     place: tuple[str, int]
@@ -62,7 +62,7 @@ class Judgement:
 
 @dataclass(slots=True)
 class Judge:
-    """Validates traces one at a time. Each module that the traces name is loaded only once."""
+    """Validates traces one at a time. Each TLA+ module is loaded only once, however many traces name it."""
 
     target: str
     mapping: Path | None = None
@@ -71,7 +71,7 @@ class Judge:
     is_strict: bool = False
     covering: bool = False
     mutations: int = 0
-    """Number of mutants to derive from each conforming trace, to test that wrong traces are refused."""
+    """Number of mutants (slightly altered copies) to make of each conforming trace, to test that they are refused."""
     _validators: dict[Path, Validator] = field(default_factory=dict)
     _errors: dict[Path, SpecError] = field(default_factory=dict)
 
@@ -84,12 +84,12 @@ class Judge:
         return self._guarded(path, self._followed)
 
     def log(self) -> Log | None:
-        """Return the mapping's `[log]` settings, or None if the traces are in Comitia's own format."""
+        """Return the `[log]` settings of the mapping file, or None if the traces are in Comitia's own format."""
         with suppress(SpecError):
             module = None if names_protocol(self.target, SPECS) else find_module(self.target, "", SPECS)
             mapping = self.mapping or (mapping_beside(module) if module is not None else None)
             return None if mapping is None else read_mapping(mapping).log
-        return None  # the error is reported later, for each trace
+        return None  # the error in the mapping is reported later, once for each trace
 
     def _guarded(self, path: Path, judged: Callable[[Path], Judgement]) -> Judgement:
         try:
@@ -142,7 +142,10 @@ class Judge:
         return Judgement(str(path), verdict, exit_code, text, warnings, data, place, result.seconds, result.coverage)
 
     def _validator(self, spec: str) -> Validator:
-        """Return the cached validator for the target. If the target is a protocol, `spec` selects its module."""
+        """Return the cached validator for the specification given on the command line.
+
+        If the command line names a bundled protocol, `spec` says which of that protocol's modules to use.
+        """
         module = find_module(self.target, spec, SPECS)
         if module in self._errors:
             raise self._errors[module]
@@ -200,7 +203,7 @@ def _is_folder(path: Path) -> bool:
 # --- worker processes ------------------------------------------------------------------------------------------------
 
 _judge: Judge | None = None
-"""The Judge of this worker process."""
+"""The Judge with which this worker process validates its traces."""
 
 
 def _start(judge: Judge) -> None:
@@ -215,7 +218,9 @@ def _judged(path: Path) -> Judgement:
 
 
 def judgements(judge: Judge, paths: Sequence[Path], workers: int = 1) -> Iterator[Judgement]:
-    """Yield a judgement for each trace, in the order of `paths`. Several workers use a process pool."""
+    """Yield a judgement for each trace, in the order of `paths`. With several workers, traces are validated in
+    parallel.
+    """
     workers = min(workers, len(paths))
     if workers < 2:
         yield from map(judge, paths)
@@ -292,7 +297,10 @@ def _result(future: Future[Judgement]) -> Judgement | None:
 
 
 def _retry_alone(judge: Judge, path: Path) -> Judgement:
-    """Retry a trace in a new process after a worker was killed, since another trace may have been the cause."""
+    """Validate a trace again, alone in a new process, after a worker process was killed.
+
+    The worker may have been killed because of another trace.
+    """
     with _pool(judge, 1) as pool:
         judgement = _result(pool.submit(_judged, path))
     return judgement or _killed(path)

@@ -27,7 +27,7 @@ def start_mid_run(subject: Subject, events: list[BoundEvent]) -> list[BoundEvent
             hint='`order = "file"` under [log] uses the order of the lines',
         )
     if not first.before:
-        # Drop observations with primes: they relate two states, so they do not describe the start state.
+        # Drop observed expressions that have primes: they relate two states, so they do not describe the start state.
         states = tuple(observation for observation in first.after if not observation.has_primes)
         first = replace(first, alternatives=((),), before=states, after=states)
     names = list(subject.variables)

@@ -1,4 +1,5 @@
-"""Binds trace events to a specification: each event gets its possible step sequences and its observations.
+"""Binds trace events to a specification: finds the sequences of steps that each event may stand for, and the values
+that it observes.
 
 Every name in a trace is resolved here, before the search. An unknown name therefore makes the trace malformed rather
 than non-conforming.
@@ -27,12 +28,12 @@ from .subject import Expression, Given, Steps, Subject
 from .trace import Event, Trace
 
 FREE_NAME = re.compile(r"(?<![\w.!])[A-Za-z_]\w*")
-"""Matches an identifier in an expression, but not a record field."""
+"""Matches an identifier in an expression, except for the name of a record field."""
 
 
 @dataclass(frozen=True, slots=True)
 class Observation:
-    """An event's claim that `text`, a path into a variable or an expression, has `value` in a state."""
+    """A value that an event recorded: the expression or path `text` (such as `log[n1]`) equals `value` in a state."""
 
     text: str
     variable: int
@@ -40,12 +41,14 @@ class Observation:
     keys: Keys
     value: Value
     compute: Callable[..., Value] | None = None
-    """Evaluates the observed expression. None if a path is observed."""
+    """A function that evaluates the observed expression. None if `text` is a plain path such as `log[n1]`."""
     has_primes: bool = False
     r"""True if the expression also reads the state before the event, as in `messages' \ messages`."""
 
     def since(self, before: State) -> Observation:
-        """Fix the previous state to `before`, so that the observation can be checked against the next state alone."""
+        """Return a copy of this observation that uses `before` as the previous state, and so needs only the
+        next state.
+        """
         if not self.has_primes:
             return self
         return replace(self, compute=partial(self.compute, before), has_primes=False)  # type: ignore[arg-type]
@@ -85,7 +88,10 @@ class Step:
 
 @dataclass(frozen=True, slots=True)
 class BoundEvent:
-    """An event that is ready for replay. An alternative with no steps means stuttering."""
+    """A trace event whose names are resolved against the specification, ready for replay.
+
+    Each of its alternatives is a sequence of steps that it may stand for. An empty sequence means stuttering.
+    """
 
     event: Event
     alternatives: tuple[tuple[Step, ...], ...]
@@ -107,16 +113,21 @@ class BoundEvent:
 
 @dataclass(slots=True)
 class Binder:
-    """Binds the events of one trace, and collects the data for warnings about the trace as a whole."""
+    """Resolves the events of one trace against the specification, and collects data for warnings about the
+    whole trace.
+    """
 
     subject: Subject
     trace: Trace
     observed: set[str] = field(default_factory=set)
     """Variables of the specification that some event observes."""
     open: dict[tuple[str, str], Event] = field(default_factory=dict)
-    """(action, parameter) → the first event that omits this parameter although the mapping has no `*` for it."""
+    """(action, parameter) → the first event that gives no value for the parameter.
+
+    Parameters that the mapping marks with `*` (any value) are not listed.
+    """
     warnings: list[str] = field(default_factory=list)
-    """Warnings about events whose node disagrees with their arguments."""
+    """Warnings about events whose `node` field differs from the action argument that seems to name the node."""
     _paths: dict[str, ObservationPath] = field(default_factory=dict)
     _expressions: dict[str, Expression] = field(default_factory=dict)
     _arguments: dict[Value, Value] = field(default_factory=dict)
@@ -133,7 +144,7 @@ class Binder:
         return bound
 
     def silent(self) -> list[tuple[Step, Budget]]:
-        """Return the mapping's silent actions with their budgets."""
+        """Return the silent actions, which may occur without an event, each with the limits on its number of steps."""
         mapping = self.subject.mapping
         return [
             (self._step(self._mapped_action(name), (), (), is_optional=False), budget)
@@ -264,7 +275,10 @@ class Binder:
     def _bound_alternative(
         self, event: Event, alternative: Alternative, args: dict[str, Value], used: set[str]
     ) -> tuple[Step, ...] | None:
-        """Bind the steps of one alternative. Return None if a required step belongs to a different node."""
+        """Resolve one sequence of steps that an event may stand for.
+
+        Return None if a step that is not optional would be taken by another node than the event's.
+        """
         steps = [self._bound_member(event, member, args, used) for member in alternative]
         if any(step is None and not member.is_optional for step, member in zip(steps, alternative, strict=True)):
             return None
@@ -314,7 +328,9 @@ class Binder:
         }
 
     def _argument(self, event: Event, origin: str, args: dict[str, Value], used: set[str]) -> Value:
-        """Resolve an entry of the mapping's `args` table, such as `$node`, `m` or `m.mterm`, for this event."""
+        """Return the value that an entry of the mapping's `args` table, such as `$node` or `m.mterm`, has for this
+        event.
+        """
         if origin == NODE:
             if event.node is None:
                 raise TraceError("the event has no node", event.place(), expected="`node`")

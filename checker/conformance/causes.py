@@ -16,17 +16,17 @@ class Causes:
     """Explains why the event at which the search stopped fits no behaviour."""
 
     refusals: tuple[Refusal, ...] = ()
-    """The reasons for refusing the event, closest match first."""
+    """The reasons why the event cannot be replayed. The attempt that came closest to matching is first."""
     last_writes: dict[Location, LastWrite] = field(default_factory=dict)
-    """For each value that the closest refusal shows, the event that last set it."""
+    """For each value shown in the first of `refusals`, the event that last set that value."""
     hints: tuple[Hint, ...] = ()
-    """Single edits that fix the trace, most helpful first."""
+    """Suggested edits, each of which alone lets the trace get past the refused event. The most helpful is first."""
     part: Part | None = None
     """The smallest subset of events found that is still refused. None if no event could be removed."""
 
 
 def find_causes(search: Search) -> Causes:
-    """Diagnose a search that failed or reached its step limit."""
+    """Diagnose why the search for a matching behaviour failed or reached its step limit."""
     refusals = tuple(Explainer(search).refusals())
     if not refusals:
         return Causes()

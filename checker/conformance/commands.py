@@ -23,7 +23,7 @@ from .validation import MAX_STEPS
 
 MOST_SEVERE_FIRST = (1, 2)
 INCONCLUSIVE = 3
-"""The exit code with the lowest priority: any other non-zero code overrides it."""
+"""The exit code for a trace whose search hit a limit. Any other non-zero exit code takes priority over it."""
 
 
 @click.command()

@@ -21,7 +21,7 @@ CONFIG = ".cfg"
 
 @dataclass(slots=True)
 class Constants:
-    """The constants' values: JSON data from the trace or the mapping, and lines from the configuration file."""
+    """The values of the specification's constants, from the trace header, the mapping or a `.cfg` file."""
 
     data: dict[str, Any]
     assignments: list[Assignment] = field(default_factory=list)
@@ -96,7 +96,10 @@ def unused_replacements(module: ResolvedModule, mapping: Mapping) -> list[str]:
 
 
 def _config_path(module: ResolvedModule, mapping: Mapping) -> Path | None:
-    """Return the configuration that the mapping names (relative to itself), or else the one beside the module."""
+    """Return the path of the `.cfg` file that the mapping names, or else of the one beside the module.
+
+    A relative path in the mapping is resolved from the folder of the mapping file.
+    """
     if mapping.constants_from is not None:
         folder = mapping.source.path.parent if mapping.source is not None and mapping.source.path else Path()
         named = folder / mapping.constants_from

@@ -31,16 +31,16 @@ MAX_TEXT = 60
 
 
 class Recorder:
-    """Observes a search and records the coverage of the behaviour that it finds."""
+    """Records which parts of the specification are covered by the behaviour that matches a trace."""
 
     def __init__(self, subject: Subject) -> None:
         problem = subject.problem
         assert problem.next is not None
         self.subject = subject
         self.evaluated = Coverage(everything=True)
-        """TRUE and FALSE counts from evaluating all of Next in each state."""
+        """How often each expression was TRUE and FALSE when all of Next was evaluated in each state."""
         self.taken = Coverage(everything=True)
-        """TRUE and FALSE counts from evaluating only the steps that the trace took."""
+        """How often each expression was TRUE and FALSE in the steps that the trace took."""
         self._evaluated = Program(problem, registers=subject.program.registers, coverage=self.evaluated)
         self._next = self._evaluated.compile_next(problem.next)
         self._taken = Program(problem, registers=subject.program.registers, coverage=self.taken)
@@ -81,8 +81,8 @@ class Recorder:
             self._steps[key] = self.subject.compiled(self._taken, *key)
         self._steps[key](before, step.values)
         names = [self._evaluated.labels[label].name for after, label in self._successors if after == taken.state]
-        # Count one action only. Several may reach the same state, and the step's action may be nested in a labelled
-        # one.
+        # Count only one action per step, although several may reach the same state. Prefer the action that the event
+        # names. It may be missing from `names`, if Next labels the step with an enclosing action.
         name = None if step.action is None else step.action.name
         self.actions.update([name] if name in names else names[:1])
 
@@ -97,7 +97,7 @@ class Recorder:
         for (_, action, *_), point in self.evaluated.points.items():
             is_assignment = (id(point.node), action) in self.evaluated.assigning
             if not point.is_counted or (is_assignment and action not in names):
-                continue  # Outside its actions, Next only chooses arguments.
+                continue  # An assignment in Next that lies outside all actions is not worth reporting.
             if self._evaluated.constant_value(point.node) is not None:
                 continue  # No trace can affect a constant expression.
             place = _place(point)
@@ -185,7 +185,10 @@ def coverage_object(modules: dict[str, Any]) -> dict[str, object]:
 
 
 def percentage(modules: dict[str, Any]) -> float:
-    """Return the percentage of actions that were taken and expressions that were TRUE in a step, counted together."""
+    """Return the percentage of covered items, where each action and each expression is one item.
+
+    An action is covered if it was taken, and an expression if it was TRUE in a step.
+    """
     counts = [count for module in modules.values() for count in module["actions"].values()]
     counts += [entry["taken"] for module in modules.values() for entry in module["expressions"]]
     return 100 * sum(count > 0 for count in counts) / len(counts) if counts else 0.0

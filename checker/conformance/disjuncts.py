@@ -36,7 +36,10 @@ def equality(left: ir.Expr, right: ir.Argument) -> ir.Builtin:
 
 @dataclass(frozen=True, slots=True)
 class Occurrence:
-    """Next restricted to one call of an action. `inputs` are the free locals that receive the supplied arguments."""
+    """A copy of Next that allows only the steps of one call of an action.
+
+    `inputs` are the free variables of that copy, through which the caller supplies arguments.
+    """
 
     expr: ir.Expr
     inputs: tuple[ir.Local, ...]
@@ -58,8 +61,9 @@ def occurrences(
 ) -> list[Occurrence]:
     """Return Next restricted to each call of `action`. The caller supplies the parameters at the positions `given`.
 
-    If `register` is set, each step stores its arguments in that TLCSet register. If `restricted` is set, it is called
-    in place of the action, and the caller supplies its extra parameters too.
+    If `register` is set, each step stores its arguments in that TLCSet register. `restricted` is an optional copy of
+    the action with an extra guard and extra parameters. It is called in place of the action, and the caller supplies
+    the extra parameters too.
     """
     assert problem.next is not None
     finder = _Finder(problem, action, given, register, restricted)
@@ -70,7 +74,7 @@ def occurrences(
 
 
 def unfollowed_call(problem: Problem, action: ir.Definition) -> Span | None:
-    """Return a location where Next calls the action through a construct that `occurrences` does not search, if any."""
+    """Return the location of a call of the action in Next that `occurrences` cannot find, or None if there is none."""
     assert problem.next is not None
     finder = _Finder(problem, action, (), None, None)
     list(finder.find(problem.next, {}, frozenset()))
@@ -112,7 +116,7 @@ class _Finder:
         """Definitions that are known not to call the action."""
         self.let_bound: set[ir.Definition] = set()
         self.unfollowed: list[ir.Expr] = []
-        """The parts of Next that may call an action and are not searched."""
+        """The subexpressions of Next that may call an action, but that the finder does not look into."""
 
     def find(
         self, expr: ir.Expr, names: Mapping[ir.Local, ir.Argument], chosen: frozenset[ir.Local]
@@ -202,8 +206,8 @@ class _Finder:
             yield self._action(expr, names, chosen)
             return
         if definition in self.let_bound or any(map(self._may_be_action, expr.args)):
-            # Inline the call: a restricted copy of a LET definition would lose its scope, and an argument may contain
-            # the action.
+            # Inline the call instead of copying the definition. A copy of a LET definition would lose the names in its
+            # scope, and would miss an action that is passed as an argument.
             yield from self.find(unfold(expr, definition), names, chosen)
             return
         if definition in self.dead_ends:
@@ -224,7 +228,11 @@ class _Finder:
         return not isinstance(argument, ir.Expr) or self.problem.levels.level_of(argument) >= ir.Level.ACTION
 
     def _action(self, expr: ir.Call, names: Mapping[ir.Local, ir.Argument], chosen: frozenset[ir.Local]) -> _Found:
-        r"""Rewrite a call of the action. A supplied value replaces an `\E` variable, or must equal the argument."""
+        r"""Rewrite a call of the action so that it uses the argument values that the caller supplies.
+
+        If an argument is a variable bound by `\E`, the supplied value replaces that variable. Any other argument is
+        tested for equality with the supplied value.
+        """
         inputs: dict[int, ir.Local] = {}
         tests: list[ir.Expr] = []
         if self.restricted is not None:
@@ -249,7 +257,8 @@ class _Finder:
             args = tuple(arg for arg in expr.args if isinstance(arg, ir.Expr))
             tests.append(ir.Builtin(expr.span, _TLC_SET, (number, ir.Tuple(expr.span, args))))
         if any(isinstance(arg, ir.Expr) and self._may_be_action(arg) for arg in expr.args):
-            # Test after the call, because the action may assign a primed variable that an argument reads.
+            # Compare the arguments after the call, because an argument may read a primed variable that the action
+            # assigns.
             return _Found(ir.Junction(expr.span, True, (expr, *tests)), inputs)
         return _conjoined(expr, tests, _Found(expr, inputs))
 

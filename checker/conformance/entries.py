@@ -14,9 +14,15 @@ MAX_CALLS = 30
 """Maximum depth of nested calls to follow."""
 
 Positions = Mapping[int, frozenset[int]]
-"""Variable index → positions of the parameters that index it. Variables that are read as a whole are absent."""
+"""Describes reads such as `log[i]` in a predicate: index of `log` → positions of `i` among the predicate's parameters.
+
+A state variable that the predicate reads as a whole has no entry.
+"""
 Sequences = tuple[int, frozenset[int]]
-"""Sequences such as `log[i]` and `log[j]`: the index of the variable, and the positions of the parameters `i`, `j`."""
+"""Identifies sequences such as `log[i]` and `log[j]` in a predicate with parameters `i` and `j`.
+
+Holds the index of the state variable `log`, and the positions of `i` and `j` among the parameters.
+"""
 
 
 def sequences_of(domain: ir.Argument, parameters: tuple[ir.Local, ...]) -> Sequences | None:
@@ -37,8 +43,8 @@ def entries_read(
 ) -> Positions:
     """Return the variables that a predicate reads only as `v[parameter]`, with the positions of those parameters.
 
-    The variable that holds the sequences `within` gets no positions if the predicate reads only their elements, at
-    indices up to its last parameter.
+    `within` names sequences, such as `log[i]`, whose indices the last parameter `k` ranges over. A read of `log[i][n]`
+    with `n <= k` is not recorded, because the caller tracks changes to those elements itself.
     """
     reader = _Reader(program, within, len(parameters) - 1)
     reader.visit(node, {local: position for position, local in enumerate(parameters)}, 0)
@@ -55,10 +61,13 @@ class _Reader:
         self.entries: dict[int, set[int]] = {}
         self.whole: set[int] = set()
         self.earlier: set[ir.Local] = set()
-        """Bound variables whose value is at most that of the last parameter."""
+        """Bound variables whose value cannot exceed the value of the predicate's last parameter."""
 
     def visit(self, node: ir.Node, known: Mapping[ir.Local, int], depth: int) -> None:
-        """Record the reads of `node`. `known` maps each local that stands for a parameter to that one's position."""
+        """Record which state variables, or entries of them, the expression `node` reads.
+
+        `known` maps each local name that stands for a parameter of the predicate to the position of that parameter.
+        """
         match node:
             case ir.FunctionApplication(
                 function=ir.FunctionApplication(function=ir.VariableRef() as of, arg=ir.LocalRef() as first),
@@ -93,11 +102,13 @@ class _Reader:
                     self.visit(child, known, depth)
 
     def _is_within(self, variable: ir.Variable, position: int | None) -> bool:
-        """Return True if `variable`, indexed by the parameter at `position`, is one of the sequences `within`."""
+        """Return True if `variable[p]`, where p is the parameter at `position`, is one of the sequences in
+        `self.within`.
+        """
         return self.within is not None and variable.index == self.within[0] and position in self.within[1]
 
     def _is_up_to_last(self, node: ir.Argument, known: Mapping[ir.Local, int]) -> bool:
-        """Return True if `node` is known to be at most the last parameter."""
+        """Return True if the value of `node` certainly does not exceed the value of the predicate's last parameter."""
         match node:
             case ir.LocalRef(local=local):
                 return known.get(local) == self.last or local in self.earlier

@@ -1,8 +1,9 @@
-"""Explains why an event is refused, in each state where a longest matching prefix of the trace ends.
+"""Explains why a trace event matches no step of the specification, in each state that the earlier events can reach.
 
-Every step that the event may stand for is run again in checked code, with a probe that records each failing guard.
-Refusals are ranked by how close they come to a match. Closest are those where all steps are enabled and only an
-observation differs. The rest rank by the fewest steps left in the sequence, then by the latest failing guard.
+Every step that the event may stand for is run again, in code that records each guard that fails. Each failed attempt is
+a refusal, and refusals are ranked by how close they come to a match. The closest are those in which all steps are
+enabled and only an observed value differs. Next come those with the fewest steps left to take, and among these the ones
+whose failing guard is evaluated latest.
 """
 
 from __future__ import annotations
@@ -28,14 +29,14 @@ from .subject import Given, Steps
 MEMBERSHIP = next(row for row in LANGUAGE if row.name == r"\in")
 
 MAX_STATES = 100
-"""Maximum number of states in which to explain an event. States reached with fewer silent steps come first."""
+"""Maximum number of states in which to explain a refused event. States that need fewer unlogged steps go first."""
 MAX_REFUSALS = 5
 MAX_VALUES = 8
 """Maximum number of values shown with a failing guard."""
 
 
 class Kind(StrEnum):
-    """The reason for a refusal."""
+    """The kind of reason for which an event cannot be replayed."""
 
     BEFORE = "before"
     """An observation of the state before the event does not match."""
@@ -86,16 +87,16 @@ class Location(NamedTuple):
 
 @dataclass(frozen=True, slots=True)
 class Refusal:
-    """The reason why one interpretation of an event fails in one state."""
+    """The reason why one sequence of steps that an event may stand for cannot be taken from one state."""
 
     kind: Kind
     rank: tuple[float, ...]
     step: Step | None
     """The step that is disabled or has the wrong effect. None for stuttering."""
     done: tuple[Step, ...] = ()
-    """The earlier steps of the event's sequence, which succeeded."""
+    """If the event stands for several steps: the steps that succeeded before the failing one."""
     after_silent: Taken | None = None
-    """The last of the silent steps taken before the event."""
+    """The last silent step (one that the trace does not log) taken before the event, or None if there was none."""
     place: Span | None = None
     values: tuple[tuple[str, Value], ...] = ()
     """The values that the failing conjunct uses, each with its source text."""
@@ -106,7 +107,10 @@ class Refusal:
     start: State = ()
     """The state after the previous event, before any silent steps."""
     locations: tuple[tuple[str, Location], ...] = ()
-    """State locations of the shown values that the event has not changed, each with its source text or path."""
+    """Where in the state each value of the error message is stored, with the value's source text or path.
+
+    Values that earlier steps of the same event have changed are left out.
+    """
 
     @property
     def silent(self) -> tuple[Step, ...]:
@@ -212,7 +216,7 @@ class Explainer:
             if best is not None:
                 yield best
 
-    # --- one alternative of the event ---------------------------------------------------------------------------------
+    # --- one sequence of steps that the event may stand for -----------------------------------------------------------
 
     def _attempts(self, event: BoundEvent, steps: tuple[Step, ...], at: _Attempt) -> Iterator[Refusal]:
         """Yield the refusals of the remaining `steps`, trying each optional step both taken and skipped."""
@@ -263,15 +267,20 @@ class Explainer:
         )
 
     def _nearest_miss(self, step: Step) -> _Miss:
-        """Among the failures of the latest failing guard, return the one whose operands are closest to a match."""
+        """Pick the guard failure to report.
+
+        Take the failing guard that is evaluated last. If it failed several times, take the failure whose operands came
+        closest to satisfying it.
+        """
         latest = max(self._order(step, miss.node.span) for miss in self._misses)
         misses = [miss for miss in self._misses if self._order(step, miss.node.span) == latest]
         return min(misses, key=_operand_distance)
 
     def _not_offered(self, step: Step, miss: _Miss, state: State) -> _Miss | None:
-        """Refine a failed guard such as `range = <<b, e>>`, where Next chooses b and e from sets.
+        """Explain a failed guard such as `range = <<b, e>>`, where Next chooses b and e from sets.
 
-        Return a failed membership test for the first component whose required value is not in its set, or None.
+        If a component of `range` is not in the set that Next chooses from, return that as a failed membership test.
+        Otherwise return None.
         """
         node = miss.node
         if not (isinstance(node, ir.Builtin) and node.operator.name == "=" and isinstance(node.args[1], ir.Tuple)):
@@ -298,7 +307,7 @@ class Explainer:
         return None
 
     def _not_in(self, local: ir.Local, elements: ir.Expr, value: Value, state: State) -> _Miss | None:
-        r"""Return the failure of `local \in elements` for `value`, or None if the value is in the set."""
+        r"""Describe `local \in elements` as a failed guard if `value` is not in the set. Return None if it is."""
         first, last = local.span or elements.span, elements.span
         span = Span(last.source, first.line, first.column, last.end_line, last.end_column)
         test = ir.Builtin(span, MEMBERSHIP, (ir.LocalRef(first, local), elements))
@@ -308,7 +317,9 @@ class Explainer:
         return next((miss for miss in self._misses if miss.node is test), None)
 
     def _enclosing_disjunction(self, step: Step, miss: _Miss) -> _Miss:
-        """Widen a failure to the enclosing disjunction, if that has no primes and all of its disjuncts failed."""
+        """If the failed guard is part of a disjunction without primes whose disjuncts all failed, blame the
+        disjunction.
+        """
         failed = [other.node for other in self._misses]
         for expr in self._expressions(step):
             for node in self._nodes(expr, set()):
@@ -438,7 +449,7 @@ def _values(miss: _Miss, state: State) -> list[_Shown]:
 def _read_by(node: ir.Node, bindings: dict[str, Value], state: State, entered: set[ir.Definition]) -> Iterator[_Shown]:
     """Yield the largest subexpressions that are a variable, a parameter or an entry of one, such as `log[i]`.
 
-    The search enters definitions without parameters, which are mostly LET definitions.
+    The bodies of definitions without parameters, mostly LET definitions, are searched too.
     """
     value = _applied(node, bindings, state)
     if value is not MISSING:

@@ -33,9 +33,9 @@ class Follower:
     _frontier: dict[tuple[State, BudgetsLeft], None] = field(default_factory=dict)
     _last: Event | None = None
     _checks: bool = False
-    """True once an event has constrained the behaviour in any way."""
+    """True once some event has checked something, by observing a value or requiring a particular action."""
     _idle: BoundEvent | None = None
-    """The first event that checks nothing."""
+    """The first event that would match any step, because it observes no value and requires no particular action."""
 
     def take(self, trace: Trace) -> Result | None:
         """Replay the next batch of events. Return a result if they decide the verdict, else None. Raises TraceError."""
@@ -132,11 +132,12 @@ class Follower:
         return self._refusal(trace, before)
 
     def _refusal(self, trace: Trace, before: list[State]) -> Result:
-        """Return the result, with an explanation, for an event that is impossible in all states `before`."""
+        """Return the result, with an explanation, for an event that cannot happen in any of the states in `before`."""
         result = replace(self.validator.validate(trace, initial=before), earlier=self.events, warnings=(), gaps=())
         if result.verdict is Verdict.DOES_NOT_CONFORM:
             return result
-        # The event matches with fresh budgets, so the cause is an exhausted total budget of silent steps.
+        # The event matches when the counts of silent (unlogged) steps start from zero. So it was refused because the
+        # run has used up the total number of silent steps that the mapping allows.
         spent = "the total budgets of silent steps are used up"
         return Result(Verdict.DOES_NOT_CONFORM, trace, 0, warnings=(spent,), earlier=self.events)
 

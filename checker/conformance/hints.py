@@ -26,18 +26,21 @@ from .reading import MISSING
 from .search import Search, StepLimitReached
 
 LOOKBACK = 12
-"""Number of events before the refused one that may be edited."""
+"""How many events before the refused event are candidates for an edit."""
 LOOKAHEAD = 40
-"""Number of events after the refused one that a trial replays."""
+"""How many events after the refused event are replayed to test an edit."""
 MAX_TRIAL_STEPS = 4_000
-"""Step limit for one trial. MAX_STEPS is the limit for all trials together."""
+"""Step limit for the replay that tests one edit. MAX_STEPS is the limit for all such replays together."""
 MAX_STEPS = 150_000
 MAX_HINTS = 3
 MAX_CHOICES = 40
 
 
 class Edit(IntEnum):
-    """A kind of recording mistake. If two edits help equally, the lower value wins as the simpler explanation."""
+    """A kind of mistake in recording a trace.
+
+    If two edits help equally, the kind with the lower enum value is preferred, as the simpler explanation.
+    """
 
     SWAPPED = 0
     TWICE = 1
@@ -49,13 +52,18 @@ class Edit(IntEnum):
 
 @dataclass(frozen=True, slots=True)
 class Hint:
-    """An edit that fixes the trace. `carried` counts the events that then match, starting at the refused one."""
+    """A suggested edit of a refused trace.
+
+    `carried` is the number of events that match after the edit, counted from the event that was refused.
+    """
 
     edit: Edit
     text: str
     carried: int
     seq: int
-    """Sequence number of the edited event. For a missing step, that of the event after it."""
+    """Sequence number of the edited event. If the edit inserts a missing step, the number of the event that
+    follows it.
+    """
     step: Step | None = None
     """The missing step, or the step with the corrected argument."""
 
@@ -68,7 +76,7 @@ class HintFinder:
     history: History
     refusal: Refusal
     events: list[BoundEvent] = field(init=False)
-    """The window for trials, totally ordered: the last matched events, the refused event, and the events after it."""
+    """The events that are replayed to test an edit: the last matched events, the refused event, and those after it."""
     refused: int = field(init=False)
     """Index of the refused event in `events`."""
     choices: Choices = field(init=False)
@@ -80,7 +88,7 @@ class HintFinder:
         taken = {*history.order, search.findings.refused}
         after = [index for index in range(len(search.events)) if index not in taken][:LOOKAHEAD]
         order = [*before, search.findings.refused, *after]
-        # Trials use a total order, even if the trace is only partially ordered.
+        # Edits are tested on one fixed order of the events, even if the trace is only partially ordered.
         self.events = [
             replace(one, event=replace(one.event, after=None)) for one in (search.events[index] for index in order)
         ]
@@ -91,7 +99,8 @@ class HintFinder:
         """Return the helpful edits, starting with the one that lets the most events match."""
         found: dict[object, Hint] = {}
         for hint in self._edits():
-            # The same step may fit before several events. On a tie keep the first position tried, which is the closest.
+            # The same missing step may help at several positions. On a tie keep the position that was tried first,
+            # which is the one closest to the refused event.
             what = hint.step.title if hint.edit is Edit.MISSING and hint.step else (hint.edit, hint.seq)
             known = found.get(what)
             if known is None or known.carried < hint.carried:
@@ -99,7 +108,7 @@ class HintFinder:
             if self._spent > MAX_STEPS:
                 break
         best = max((hint.carried for hint in found.values()), default=0)
-        # Drop edits that get at most half as far as the best one: they are probably coincidences.
+        # Drop edits that let at most half as many events match as the best edit does: they are probably coincidences.
         kept = [hint for hint in found.values() if 2 * hint.carried > best]
         kept.sort(key=lambda hint: (-hint.carried, hint.edit))
         if kept and kept[0].edit is not Edit.EXTRA:
@@ -128,15 +137,15 @@ class HintFinder:
         return self.history.states[at - self.refused - 1]
 
     def _count_matched(self, at: int, edited: Iterable[BoundEvent], following: int) -> int:
-        """Replace `events[at:following]` with `edited`, and count the events that match from the refused one on.
+        """Replace `events[at:following]` with `edited`, replay, and count the matching events from the refused one on.
 
-        Return 0 if the replay does not get history both the edit and the refused event.
+        Return 0 if the replay does not get past both the edit and the refused event.
         """
         events = [*edited]
         first = len(events) + max(0, self.refused + 1 - following)
         events += self.events[following:]
         trial = Search(self.search.subject, events, self.search.silent, MAX_TRIAL_STEPS, initial=[self._state(at)])
-        with suppress(StepLimitReached, SpecError):  # the prefix matched so far still counts
+        with suppress(StepLimitReached, SpecError):  # after an error, the events matched so far still count
             trial.run()
         self._spent += trial.findings.evaluated
         if trial.findings.deepest < first:
@@ -201,7 +210,9 @@ class HintFinder:
                 yield from self._hint(Edit.MISSING, text, at, self._count_matched(at, (extra,), at), step)
 
     def _actions(self) -> list[ir.Definition]:
-        """Return the actions that the trace's events stand for, excluding silent actions."""
+        """Return the actions that the trace's events stand for, except those that the mapping allows without an
+        event.
+        """
         silent = [step.action for step, _ in self.search.silent]
         steps = (step for event in self.search.events for steps in event.alternatives for step in steps)
         found = dict.fromkeys(step.action for step in steps if step.action is not None)
@@ -242,7 +253,10 @@ class HintFinder:
             yield from self._hint(Edit.VALUE, text, self.refused, carried)
 
     def _arguments(self, at: int) -> Iterator[Hint]:
-        """Try changing one argument of the event, dropping the observations whose path mentions the old value."""
+        """Try changing one argument of the event.
+
+        Observations whose path contains the old argument, as `log[n1]` contains `n1`, are dropped.
+        """
         event = self.events[at]
         for steps in event.alternatives:
             if len(steps) != 1 or steps[0].action is None:
@@ -268,7 +282,7 @@ class HintFinder:
                     yield from self._hint(Edit.VALUE, text, at, self._count_matched(at, (fitting,), at + 1), other)
 
     def _argument(self, event: BoundEvent, step: Step, position: int) -> str:
-        """Return the trace's name for the step's parameter at `position`."""
+        """Return the name that the trace uses for the action parameter at `position`."""
         assert step.action is not None
         name = step.action.params[position].name
         for action in event.event.actions or ():

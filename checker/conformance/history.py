@@ -14,7 +14,7 @@ from .search import Search, StepLimitReached, Taken
 from .trace import Event
 
 MAX_KEPT = 64
-"""Number of most recent states to keep."""
+"""Number of states to remember while replaying. Only the most recent ones are kept."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -22,17 +22,17 @@ class LastWrite:
     """The step that last set a part of the state. `event` is None if the value comes from the initial state."""
 
     event: Event | None = None
-    """The event of the step. For a silent step, the event that follows it."""
+    """The event that the step belongs to. For a step that the trace does not log, the event that follows the step."""
     step: Step | None = None
     is_silent: bool = False
 
 
 @dataclass(slots=True)
 class History:
-    """The history of the behaviour that leads to a refusal."""
+    """Replays the events before a refused event, and records the states and the last change of selected values."""
 
     search: Search
-    """The failed search."""
+    """The search that failed to match the whole trace."""
     refusal: Refusal
     locations: Sequence[Location]
     """The parts of the state whose last change is to be found."""
@@ -40,7 +40,10 @@ class History:
     order: list[int] = field(default_factory=list)
     """Indices of the matched events, in the order of the behaviour."""
     states: deque[State] = field(default_factory=lambda: deque(maxlen=MAX_KEPT))
-    """The states after the most recent events, before any silent steps. The last precedes the refused event."""
+    """The state after each of the most recent events. The last one is the state before the refused event.
+
+    Silent (unlogged) steps that follow an event are not yet applied in its state.
+    """
     _values: dict[Location, Value] = field(default_factory=dict)
 
     def replay(self) -> bool:

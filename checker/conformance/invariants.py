@@ -1,8 +1,9 @@
-r"""Checks the mapping's invariants incrementally: each state re-evaluates only the parts that its step may affect.
+r"""Checks invariants incrementally: after a step, only the conjuncts that the step may affect are evaluated again.
 
 An invariant is split into conjuncts, and each conjunct into instances: one per node of `\A i \in Server`, one per
-message of `\A m \in messages`. Persistent sets record which elements each instance reads. An instance is evaluated
-again only if an added or removed element may affect it, or if another variable that it reads has changed.
+message of `\A m \in messages`. The structurally shared sets that trace replay uses record which elements each instance
+reads. An instance is evaluated again only if an added or removed element may affect it, or if another variable that it
+reads has changed.
 """
 
 from __future__ import annotations
@@ -25,15 +26,18 @@ from .subject import Subject
 from .trace_program import entry
 
 MAX_INSTANCES = 64
-"""Maximum number of instances into which quantifiers over constant sets are expanded."""
+r"""`\A` over a constant set is expanded into one check per element, up to this many checks in all."""
 
 Arguments = tuple[Value, ...]
 Instances = dict[int, Arguments]
-"""Instances, keyed by the `id` of their argument tuples."""
+"""The instances of a quantified conjunct. Each is a tuple of values for the bound variables, keyed by its `id`."""
 
 
 class _FieldIndex:
-    """A trie of instances, indexed by the field values by which they looked up elements of a set."""
+    """Finds the instances of an invariant that searched a set for records with given field values.
+
+    It is a trie with one level for each field that an instance tested.
+    """
 
     __slots__ = ("by_field", "instances")
 
@@ -49,7 +53,9 @@ class _FieldIndex:
         return node
 
     def affected_by(self, element: Value) -> Iterator[Instances]:
-        """Yield the groups of instances that adding or removing `element` may affect."""
+        """Yield the groups of invariant instances whose value may change if `element` is added to the set or
+        removed.
+        """
         yield self.instances
         for (name, kind), nodes in self.by_field.items():
             value = field_of(element, name)
@@ -57,7 +63,8 @@ class _FieldIndex:
                 node = nodes.get(value)
                 if node is not None:
                     yield from node.affected_by(element)
-            else:  # the field is missing or has another type, so any test of it may now fail
+            # The element lacks the field or has another type there, so any test of the field may now raise an error.
+            else:
                 for node in nodes.values():
                     yield from node.all()
 
@@ -69,7 +76,7 @@ class _FieldIndex:
 
 
 class _Dependencies:
-    """Maps a set element to the instances that depend on it, based on what each instance has read."""
+    """Maps each element of a set to the instances of an invariant that read it, and so may change with it."""
 
     __slots__ = ("by_fields", "members")
 
@@ -91,15 +98,15 @@ class _Dependencies:
 
 @dataclass(slots=True)
 class _Part:
-    """One conjunct of an invariant.
+    """One conjunct of an invariant, as a predicate over its bound variables. It must hold for each tuple in `given`.
 
-    It must hold for each argument tuple in `given`. If `domain` or `sequences` is set, it has one more argument, which
-    ranges over the elements of the variable `domain` or over the common indices of `sequences`.
+    If `domain` is set, the predicate has one more argument, which ranges over the elements of that state variable. If
+    `sequences` is set, the extra argument ranges over the indices that those sequences have in common.
     """
 
     test: Callable[..., bool]
     reads: tuple[int, ...] | None
-    """The variables that determine the conjunct's value. None if it depends on anything else."""
+    """Indices of the state variables that the conjunct reads. None if its value depends on more than the state."""
     given: list[Arguments]
     domain: int | None = None
     sequences: Sequences | None = None
@@ -129,7 +136,10 @@ class _Part:
         return True
 
     def _instances(self, state: State, before: State | None) -> Iterable[Arguments]:
-        """Return the instances to evaluate in `state`. `before` is the previous state, if the conjunct held there."""
+        """Return the argument tuples for which the conjunct must be evaluated in `state`.
+
+        `before` is the previous state if the conjunct held in it, and None otherwise.
+        """
         if before is None or self.reads is None:
             return self._all(state)
         found: Instances = {}
@@ -155,7 +165,9 @@ class _Part:
         return self._of(state, self.given)
 
     def _of(self, state: State, given: Iterable[Arguments]) -> list[Arguments]:
-        """Return all instances whose leading arguments are one of the tuples in `given`."""
+        """Return the conjunct's full argument tuples: each tuple in `given`, extended with every possible last
+        argument.
+        """
         if self.sequences is not None:
             function = state[self.sequences[0]]
             return [one for first in given for one in self._with([first], range(1, self._end(function, first)))]
@@ -168,7 +180,10 @@ class _Part:
         return [(*first, element) for first in given for element in elements]
 
     def _affected(self, state: State, variable: int, now: Value, earlier: Value) -> list[Arguments]:
-        """Return the instances that read an entry of `variable` that differs between `earlier` and `now`."""
+        """Return the argument tuples for which the conjunct reads an entry of `variable` that has changed.
+
+        `earlier` and `now` are the old and the new value of the variable.
+        """
         positions = self.entries[variable]
         if self.sequences is not None and variable == self.sequences[0]:
             if positions:
@@ -184,24 +199,32 @@ class _Part:
         return self._of(state, changed)
 
     def _new_indices(self, now: Value, earlier: Value, given: Arguments) -> Iterable[int]:
-        """Return the sequences' common indices, starting at the first one where any of them changed."""
+        """Return the indices at which to check the sequences again: all shared indices from the first changed element
+        on.
+        """
         pairs = zip(self._sequences(now, given), self._sequences(earlier, given), strict=True)
         return range(min(_first_change(after, before) for after, before in pairs), self._end(now, given))
 
     def _sequences(self, function: Value, given: Arguments) -> list[Value]:
-        """Return the sequences in `function` that the arguments `given` select. Their elements start at index 1."""
+        """Return the sequences, such as `log[i]` and `log[j]`, that the arguments `given` select from `function`.
+
+        In each returned sequence, the elements start at Python index 1.
+        """
         assert self.sequences is not None
         found = [entry(function, given[position]) for position in self.sequences[1]]
         if any(type(one) not in (tuple, PersistentSequence) or not one[0].is_sequence for one in found):
-            raise EvaluationError("this is not a sequence")  # `Invariants.holds` then evaluates the whole invariant
+            # `Invariants.holds` catches this and evaluates the invariant in full.
+            raise EvaluationError("this is not a sequence")
         return found
 
     def _end(self, function: Value, given: Arguments) -> int:
-        """Return the first index beyond the end of the shortest selected sequence."""
+        """Return one more than the length of the shortest sequence that the arguments select from `function`."""
         return min(map(len, self._sequences(function, given)))
 
     def _still_exists(self, state: State, instance: Arguments) -> bool:
-        """Return True if the instance's last argument is still in its set, or is still a valid sequence index."""
+        """Return True if the last value of an argument tuple is still an element of its set, or a valid
+        sequence index.
+        """
         if self.sequences is not None:
             return instance[-1] < self._end(state[self.sequences[0]], instance)
         elements = None if self.domain is None else state[self.domain]

@@ -23,7 +23,10 @@ def element_range(text: str, path: Path, *, key: bool = False) -> tuple[int, int
 
 
 def _child(text: str, at: int, step: str | int) -> tuple[int, int]:
-    """Return the offsets of a member's key and value. They are equal in an array; the last duplicate key wins."""
+    """Return the offsets in the JSON text of one member's key and of its value.
+
+    For an array element both offsets are the same. If an object repeats a key, the last occurrence is used.
+    """
     is_object = text[at] == "{"
     found: tuple[int, int] | None = None
     position = 0

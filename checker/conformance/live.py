@@ -58,7 +58,7 @@ def live_traces(path: Path) -> Iterator[Trace]:
             text = text.rstrip().removesuffix(last)
             expected = announced if expected is None else expected
         if text.strip():
-            # The header is prepended to the batch, so line numbers are offset by one less.
+            # The header is put in front of the batch as line 1, so the line numbers are shifted by `first - 1`.
             trace = _parsed(Source(str(path), f"{header}\n{text}", path), first - 1)
             events += len(trace.events)
             yield trace
@@ -69,7 +69,10 @@ def live_traces(path: Path) -> Iterator[Trace]:
 
 
 def _without_count(header: str) -> tuple[str, int | None]:
-    """Remove the event count from the header, since it does not apply to a batch. Return the header and the count."""
+    """Return the header line without its event count, and that count.
+
+    The count describes the whole trace, so it would be wrong for a single batch of events.
+    """
     try:
         data = json.loads(header)
     except ValueError:
@@ -121,7 +124,10 @@ def _growing(file: BinaryIO, path: Path) -> Iterator[str]:
 
 
 def live_logs(path: Path, mapping: Mapping, spec: str) -> Iterator[Trace]:
-    """Yield the events of a log in batches as they arrive. A log has no header, and ends only with standard input."""
+    """Yield the events of a log in batches as they arrive.
+
+    A log has no header or end marker. Reading ends only if the log is standard input and that is closed.
+    """
     events = skipped = 0
     for text in _whole_lines(path):
         source = Source(str(path), text, path)

@@ -37,7 +37,7 @@ class MappingError(TraceError):
 
 @dataclass(frozen=True, slots=True)
 class Member:
-    """One step of an event's rule. `args` maps each parameter to the source of its value."""
+    """One of the steps that a kind of event stands for. `args` says where each action parameter gets its value from."""
 
     action: str
     args: MappingType[str, str] = field(default_factory=dict)
@@ -64,7 +64,9 @@ class Rule:
 
 @dataclass(frozen=True, slots=True)
 class Budget:
-    """Limits on the silent steps of one action: `gap` between two events, and `total` in the whole trace."""
+    """Limits on how often an action may occur without an event: `gap` between two events, `total` in the whole
+    trace.
+    """
 
     gap: int
     total: int | None = None
@@ -72,7 +74,7 @@ class Budget:
 
 @dataclass(frozen=True, slots=True)
 class Mapping:
-    """A parsed mapping. Its names are not yet resolved against the specification."""
+    """A parsed mapping file, which relates the names in a trace to a specification. Its names are not yet resolved."""
 
     source: Source | None = None
     init: str = "Init"
@@ -98,7 +100,10 @@ class Mapping:
         return self.init == OBSERVED
 
     def place(self, name: str) -> Span | None:
-        """Return the first occurrence of `name` in the file. This is a guess, because tomllib reports no positions."""
+        """Return the location of the first occurrence of `name` in the mapping file, for use in an error message.
+
+        That occurrence may be the wrong one, but tomllib reports no positions.
+        """
         return None if self.source is None else _place(self.source, name)
 
     def rule(self, event: str) -> Rule:

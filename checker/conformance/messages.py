@@ -33,7 +33,7 @@ def check_messages(trace: Trace) -> None:
 
 
 def _without(data: Any, node: str | None) -> Any:
-    """Return JSON data with every occurrence of the name `node` replaced by None."""
+    """Return a copy of JSON data in which every occurrence of the node's name `node` is replaced by None."""
     if isinstance(data, dict):
         return {key: _without(value, node) for key, value in data.items()}
     if isinstance(data, list):

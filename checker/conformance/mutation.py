@@ -35,7 +35,9 @@ class Mutant(NamedTuple):
 
 
 def mutation_score(validator: Validator, trace: Trace, count: int, seed: int = 0) -> dict[str, Any]:
-    """Validate up to `count` mutants of a conforming trace. Return the counts and the list of survivors."""
+    """Validate up to `count` altered copies of a conforming trace. Return the counts, and the copies that still
+    conform.
+    """
     verdicts: Counter[Verdict] = Counter()
     survivors: list[dict[str, Any]] = []
     for mutant in mutants(trace, count, random.Random(seed), validator.mapping):
@@ -110,7 +112,10 @@ def _nodes(trace: Trace) -> Iterator[_Change]:
 
 
 def _values(trace: Trace, mapping: Mapping) -> Iterator[_Change]:
-    """Yield a mutation for each scalar that the mapping may read, replacing it with another of the same type."""
+    """Yield a mutation for each scalar value in the trace that the mapping may read.
+
+    The mutation replaces the value with another of the same type.
+    """
     seen: dict[object, list[str]] = {}
     for event in trace.events:
         for _, path, value in _leaves_of(event, mapping):
@@ -135,9 +140,10 @@ def _replaced(trace: Trace, index: int, kind: str, field: str, change: str, **pa
 
 
 def _leaves_of(event: Event, mapping: Mapping) -> Iterator[tuple[tuple[str, ...], Path, Any]]:
-    """Yield each scalar in an event as (names of the Event attributes that hold it, path, value).
+    """Yield each scalar value in an event as (names of the Event attributes that hold it, JSON path, value).
 
-    For a log line, only fields that the mapping mentions count. Arguments and observations are derived from them.
+    For a log line, only the fields that the mapping mentions are included, because the event's arguments and
+    observations are derived from those.
     """
     log = mapping.log
     if log is not None and log.format != "trace":
@@ -191,7 +197,7 @@ def _with(data: Any, path: Path, value: Any) -> Any:
 
 
 def _without(events: list[Event], dropped: int) -> list[Event]:
-    """Remove one event. The events that depended on it inherit its ordering constraints."""
+    """Remove one event. Events that had to follow it must now follow its predecessors."""
 
     def moved(after: tuple[int, ...] | None) -> tuple[int, ...] | None:
         if after is None:
@@ -203,7 +209,7 @@ def _without(events: list[Event], dropped: int) -> list[Event]:
 
 
 def _doubled(events: list[Event], doubled: int) -> list[Event]:
-    """Duplicate one event. The events that depended on it come after both copies."""
+    """Duplicate one event. Events that had to follow it must now follow both copies."""
 
     def moved(after: tuple[int, ...] | None) -> tuple[int, ...] | None:
         return None if after is None else tuple(index + (index >= doubled) for index in after)

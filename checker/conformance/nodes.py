@@ -21,7 +21,7 @@ from .trace import Event
 
 
 class _Claim(NamedTuple):
-    """An event's node, paired with the value of the parameter that is guessed to identify the node."""
+    """The node that logged an event, and the value of the action parameter that is guessed to name that node."""
 
     event: Event
     node: Value
@@ -30,7 +30,7 @@ class _Claim(NamedTuple):
 
 
 class Nodes:
-    """Compares the nodes of the events of one trace with the parameters of their actions."""
+    """Checks that the node which logged each event agrees with the action parameter that names the acting node."""
 
     def __init__(self, subject: Subject) -> None:
         """Raise MappingError if no action has the parameter that `node_is` names."""
@@ -53,9 +53,11 @@ class Nodes:
     def with_node(
         self, event: Event, action: ir.Definition, given: Given, values: tuple[Value, ...], left_open: frozenset[str]
     ) -> tuple[Given, tuple[Value, ...], bool]:
-        """Add the event's node to a step's known arguments. Return (positions, values, True if they match the node).
+        """Pass the event's node as the argument that names the acting node, unless the event already gives that
+        argument.
 
-        `left_open` holds the parameters that the mapping marks with `*`; these are not bound to the node.
+        Return the positions of the known arguments, their values, and False if they contradict the event's node. The
+        node is not passed for parameters in `left_open`, which the mapping marks with `*` (any value).
         """
         if event.node is None:
             return given, values, True
@@ -91,10 +93,13 @@ class Nodes:
         )
 
     def check_guess(self) -> Iterator[str]:
-        """Yield a warning if some events contradict the guessed parameter. Raises TraceError if none agrees with it."""
+        """Compare each event's node with the action parameter that is guessed to name the node.
+
+        Yield a warning if they differ for some events. Raise TraceError if they agree for none.
+        """
         claims = self._claims
         taken = {claim.value for claim in claims}
-        # Ignore nodes that never occur as the parameter's value: they are probably outside its range.
+        # Ignore a node that is never the value of the parameter: it is probably another kind of node, such as a client.
         differing = [claim for claim in claims if claim.node in taken and claim.value != claim.node]
         if not differing:
             return
@@ -122,7 +127,7 @@ def _actions(subject: Subject) -> Iterator[ir.Definition]:
 
 
 def _guess(subject: Subject) -> str | None:
-    """Return the parameter name by which all actions index variables, if there is exactly one."""
+    """Return the name of the parameter that all actions use to index variables, as `i` in `log[i]`, if it is unique."""
     common: set[str] | None = None
     for action in _actions(subject):
         indexing = set(_indexing(action.body, {param: param.name for param in action.params}, set()))

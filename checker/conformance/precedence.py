@@ -8,7 +8,10 @@ from ...model.diagnostics import TraceError
 from .trace import Event
 
 Ready = tuple[int, ...]
-"""Indices of the events that may come next. All events except these and their successors are already taken."""
+"""Indices of the events that may come next.
+
+They also identify the progress of a search: every event is already taken, except these and the ones after them.
+"""
 
 
 class Precedence:
@@ -52,7 +55,10 @@ class Precedence:
 
 
 def _predecessors(events: Sequence[Event]) -> list[tuple[int, ...]]:
-    """Return each event's direct predecessors. An event that follows all earlier ones represents them from then on."""
+    """Return the indices of each event's direct predecessors.
+
+    If an event follows all earlier events, later events list only that event instead of all the earlier ones.
+    """
     found: list[tuple[int, ...]] = []
     since = 0
     for index, event in enumerate(events):

@@ -65,7 +65,10 @@ def pytest_configure(config: pytest.Config) -> None:
 
 
 def _settings(config: pytest.Config, marker: pytest.Mark | None, folder: Path) -> Settings:
-    """Read settings from the marker, falling back to the command line. Marker paths are relative to `folder`."""
+    """Read the settings from the test's pytest marker, or else from the command line.
+
+    Paths in the marker are relative to `folder`.
+    """
     given = {} if marker is None else dict(marker.kwargs)
     spec, mapping, strict = given.pop("spec", None), given.pop("mapping", None), given.pop("strict", False)
     if given:
@@ -90,7 +93,7 @@ def _spec_of_configuration(config: pytest.Config) -> str | None:
 
 
 def _judge(config: pytest.Config, settings: Settings) -> Judge:
-    """Return the cached Judge for `settings`, so that tests with the same settings load the specification once."""
+    """Return the cached trace validator (a Judge) for `settings`, so that tests load each specification only once."""
     from .batch import Judge
 
     judges = config.stash[JUDGES]

@@ -34,7 +34,10 @@ class Missing:
 MISSING: Final = Missing()
 
 Keys = tuple[tuple[Value, ...], ...]
-"""The candidate keys for each step of a path. `[1]` means the integer 1 or, if there is no such key, the string "1"."""
+"""A parsed path into a value: for each index in the path, the keys that it may stand for.
+
+`[1]` stands for the integer 1 or, if the value has no such key, for the string "1".
+"""
 
 
 class ObservationPath(NamedTuple):
@@ -62,10 +65,13 @@ def look_up(value: Value, keys: Keys) -> Value:
 
 
 class Reading:
-    """Converts the data of one trace to values. `values.set_string_order` must be called first."""
+    """Converts the JSON data of one trace to TLA+ values. `values.set_string_order` must be called first."""
 
     def __init__(self, mapping: Mapping, model_values: MappingType[str, Value] | None = None) -> None:
-        """Strings that name one of `model_values` stand for it. Raises MappingError if a mapped value is invalid."""
+        """A string that is the name of one of `model_values` is converted to that model value.
+
+        Raises MappingError if the mapping's `values` table has an invalid value.
+        """
         self.mapping = mapping
         self.model_values = model_values or {}
         for table in (mapping.values, *mapping.values_of.values()):
@@ -86,7 +92,9 @@ class Reading:
         return self.value(data, place)
 
     def path(self, text: str) -> ObservationPath:
-        """Parse an observation path. Raises TraceError without a location."""
+        """Parse a path into the state, such as `log[n1]`. Raises TraceError, to which the caller must add the
+        location.
+        """
         match = NAME.match(text)
         if match is None:
             raise TraceError(f"`{text}` is not a path", expected="a variable, then [key] or .field: currentTerm[n1]")

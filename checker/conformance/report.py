@@ -21,9 +21,9 @@ from .validation import Result, Verdict
 MAX_CONJUNCT_LINES = 6
 MAX_DIFFERENCES = 8
 MAX_SHOWN = 3
-"""Maximum number of refusals shown in full."""
+"""Maximum number of reasons that are shown in full for an event that cannot be replayed."""
 MAX_SILENT_STEPS = 10
-"""Maximum number of silent steps listed in the text report."""
+"""Maximum number of silent steps (steps that the trace does not log) that the text report lists."""
 INDENT = "  "
 
 
@@ -79,7 +79,9 @@ def _statistics(result: Result) -> str:
 
 
 def _silent_step_lines(result: Result) -> Iterator[str]:
-    """List the silent steps that the search inserted, because the verdict `conforms` depends on them."""
+    """List the unlogged steps that the search had to insert, because the trace conforms only if they really
+    happened.
+    """
     if result.silent_steps:
         yield f"{INDENT}steps without an event:"
     for step in result.silent_steps[:MAX_SILENT_STEPS]:
@@ -101,7 +103,11 @@ def _refusal_lines(result: Result) -> Iterator[str]:
 
 
 def _cause_lines(result: Result) -> Iterator[str]:
-    """Yield the diagnosis: the closest refusals, the hints, the minimal failing part and the state before the event."""
+    """Yield the diagnosis of a refused trace.
+
+    It shows the attempts that came closest to matching, the suggested edits, a small subset of events that is still
+    refused, and the state before the refused event.
+    """
     refusals = result.refusals
     for index, refusal in enumerate(refusals[:MAX_SHOWN]):
         yield ""
@@ -123,13 +129,13 @@ def _cause_lines(result: Result) -> Iterator[str]:
 
 
 def _reach(result: Result, hint: Hint) -> str:
-    """Describe how far the trace gets once the hint is applied."""
+    """Describe how many more events match once the suggested edit is applied to the trace."""
     last = result.explained + hint.carried
     return "; then the trace conforms" if last == len(result.trace.events) else f"; then {hint.carried} more events fit"
 
 
 def _part_lines(part: Part) -> Iterator[str]:
-    """List the events of the minimal failing part, one per line."""
+    """List, one per line, the events of the small subset of the trace that is still refused."""
     first = part.claims[0].event.seq
     since = f" (those before event {part.since.seq} are taken as recorded)" if part.since is not None else ""
     yield f"The failure starts at event {first}. These events fail even if any others are left out{since}:"
@@ -148,7 +154,7 @@ def _state_lines(result: Result, refusal: Refusal) -> Iterator[str]:
 
 
 class _Origins:
-    """Describes which event last set each value that a refusal shows."""
+    """For each value shown in the explanation of a refused event, says which earlier event last set it."""
 
     def __init__(self, result: Result, refusal: Refusal) -> None:
         known = result.causes.last_writes if refusal.state == result.refusals[0].state else {}
@@ -364,7 +370,10 @@ def _refusal_object(refusal: Refusal, origins: _Origins) -> dict[str, Any]:
 
 
 def _last_write_object(last_write: LastWrite) -> dict[str, Any]:
-    """Describe the step that set a value. `event` is the next event for a silent step, and null for Init."""
+    """Describe, as JSON data, the step that last set a value.
+
+    The key `event` is null if Init set the value. For a step that the trace does not log, it is the next event.
+    """
     event = last_write.event
     return {
         "event": None if event is None else _event_object(event),

@@ -24,12 +24,12 @@ from .reading import FIELD, renamed
 from .subject import initial_states
 
 MAX_LENGTH = 100
-"""A path is not extended once it has this many steps."""
+"""Maximum length of a scenario: a path through the state graph is not extended beyond this many steps."""
 
 
 @dataclass(frozen=True, eq=False, slots=True)
 class EventForm:
-    """An event name and one sequence of steps that it stands for. `event` is None for a silent step."""
+    """An event name and one sequence of steps that it stands for. `event` is None for a step that is not logged."""
 
     event: str | None
     members: Alternative
@@ -41,7 +41,7 @@ class EventForm:
 
 
 class Move(NamedTuple):
-    """An event taken from one state, with its arguments named as in the mapping."""
+    """One occurrence of an event in the state graph, with its arguments named as in the mapping."""
 
     form: EventForm
     actions: tuple[str, ...]
@@ -95,7 +95,7 @@ class Graph:
         return initial_states(self.program)
 
     def moves(self, state: State) -> list[Move]:
-        """Return every move that the specification allows in `state`."""
+        """Return every event, with its arguments, that the specification allows in `state`."""
         found = self._moves.get(state)
         if found is None:
             found = self._moves[state] = [
@@ -104,7 +104,7 @@ class Graph:
         return found
 
     def _expanded(self, move: Move, index: int) -> Iterator[Move]:
-        """Yield every way to complete `move` with its event's steps from `index` on."""
+        """An event may stand for several steps. Yield every way to extend `move` with the steps from `index` on."""
         members = move.form.members
         if index == len(members):
             if move.actions:
@@ -167,7 +167,7 @@ class Planner:
     max_states: int = 100_000
     covered: set[object] = field(default_factory=set)
     is_cut: bool = False
-    """True if the search for an uncovered move stopped at `max_states`."""
+    """True if the search for an event or edge that is not yet covered gave up after `max_states` states."""
 
     @property
     def missing(self) -> list[EventForm]:
@@ -189,7 +189,9 @@ class Planner:
             yield start, path
 
     def _nearest(self, states: Iterable[State]) -> tuple[State, list[Move]] | None:
-        """Find the shortest path from one of `states` that ends in an uncovered move, and mark it as covered."""
+        """Find the shortest path from one of `states` to an event or edge that is not yet covered, and mark it as
+        covered.
+        """
         parents: dict[State, tuple[State, int] | None] = dict.fromkeys(states)
         queue = deque(parents)
         while queue:

@@ -1,12 +1,15 @@
 """Searches for a behaviour of the specification that matches a trace, or finds the states where matching stops.
 
-The search is depth first over the events. A frame holds the state before an event and the successors still to try:
-first those of the first ready event, then those of other ready events (in a partially ordered trace), then those
-reached after one, two or more silent steps. The future depends only on the state, the events taken and the remaining
-total budgets of silent steps, so a combination that failed once is never tried again.
+The search is depth first, with one stack frame per event. A frame holds the state before the event and the successors
+that are still to be tried. First come those of the next event, then those of other events that may come next in a
+partially ordered trace. Last come those that need one, two or more silent steps, which are steps that the trace does
+not log.
 
-Leading frames with no alternatives left are committed: their states are checked against the invariants and released. A
-trace that determines its behaviour therefore takes time and memory linear in its length.
+The rest of a search depends only on the state, the events taken and the number of silent steps still allowed. So a
+combination of these that failed once is never tried again.
+
+When the oldest frames have nothing left to try, they are committed: their states are checked against the invariants and
+then freed. A trace that determines its behaviour therefore takes time and memory linear in its length.
 """
 
 from __future__ import annotations
@@ -30,7 +33,7 @@ from .precedence import Precedence, Ready
 from .subject import Subject
 
 MAX_FRONTIER = 1_000
-"""Maximum number of states before the refused event that are kept for the explanation."""
+"""Maximum number of possible states before a refused event that are kept to explain the refusal."""
 
 
 class StepLimitReached(Exception):
@@ -38,7 +41,7 @@ class StepLimitReached(Exception):
 
 
 BudgetsLeft = tuple[int, ...]
-"""The remaining total budget of each silent action that has one."""
+"""How many more silent (unlogged) steps may be taken, for each action that has a limit for the whole trace."""
 
 
 class Taken(NamedTuple):
@@ -60,9 +63,10 @@ class Candidate(NamedTuple):
 
 
 class Frame:
-    """A search frame: the state before an event, and the candidates to try (`now`, then lazily `later`).
+    """One level of the depth-first search: the state before an event, and the successors that are still to be tried.
 
-    `state` is set to None when the frame is committed.
+    `now` holds the first successors, and `later` generates the rest on demand. `state` becomes None once the search can
+    no longer backtrack to this frame.
     """
 
     __slots__ = ("chosen", "later", "left", "now", "ready", "state")
@@ -121,7 +125,7 @@ class Findings:
 
     deepest: int = 0
     refused: int = 0
-    """Index of the first event that may follow the longest matching prefix."""
+    """Index of the event that could not be matched: the first one that may follow the longest matching prefix."""
     order: list[int] = field(default_factory=list)
     """Indices of the matched events, in the order of the behaviour."""
     frontier: list[State] = field(default_factory=list)
@@ -131,19 +135,22 @@ class Findings:
     silent: int = 0
     silent_steps: list[SilentStep] = field(default_factory=list)
     actions: Counter[str] = field(default_factory=Counter)
-    """Number of steps of each action in the behaviour, including silent steps."""
+    """Number of steps of each action in the behaviour found, including steps that the trace does not log."""
     violation: Violation | None = None
 
 
 Observer = Callable[[int, list[Taken], State], None]
-"""Callback for each committed event: (event index or -1 for the initial state, steps taken, resulting state)."""
+"""A callback that receives each event once the search can no longer backtrack over it.
+
+Its arguments are the event's index (-1 for the initial state), the steps taken, and the resulting state.
+"""
 
 
 class Search:
-    """The search for one trace.
+    """The search for a behaviour that matches one trace.
 
-    With `initial`, the search starts in those states and checks no invariants. With `until = (n, state)`, it stops as
-    soon as it reaches `state` after n events.
+    If `initial` is given, the search starts in those states and checks no invariants. If `until = (n, state)` is given,
+    it stops as soon as it reaches `state` after n events.
     """
 
     def __init__(
@@ -168,11 +175,14 @@ class Search:
         self.invariants = Invariants(subject) if initial is None else None
         self.precedence = Precedence([event.event for event in events])
         self._limited = [index for index, (_, budget) in enumerate(silent) if budget.total is not None]
-        """Indices of the silent actions that have a total budget."""
+        """Indices of the silent (unlogged) actions whose number of steps is limited for the whole trace."""
         self.budgets: BudgetsLeft = tuple(silent[index][1].total or 0 for index in self._limited)
-        """The total budgets at the start of the trace."""
+        """For each silent action with a limit for the whole trace, the number of steps allowed at the start."""
         self._left = self.budgets
-        """The remaining budgets at the first frontier state; the full budgets until there is a frontier."""
+        """The numbers of silent steps still allowed in the first state found at the end of the longest matching prefix.
+
+        Until there is such a state, they equal `budgets`.
+        """
         self._dead: dict[Ready, dict[State, list[BudgetsLeft]]] = {}
         self._frames: list[Frame] = []
         self._committed = 0
@@ -206,7 +216,7 @@ class Search:
         return False
 
     def outcomes(self, states: Iterable[tuple[State, BudgetsLeft]]) -> Iterator[Candidate]:
-        """Yield every candidate for the first event from each of `states`, allowing silent steps before the event."""
+        """Yield every state that the first event can lead to from one of `states`, allowing silent steps before it."""
         for state, left in states:
             frame = self._frame(self.precedence.first, state, left)
             while (candidate := frame.next()) is not None:
@@ -252,7 +262,10 @@ class Search:
             self.precedence.take_back(candidate.event)
 
     def _is_dead(self, ready: Ready, candidate: Candidate) -> bool:
-        """Return True if this state already failed with the same ready events and with budgets at least as large."""
+        """Return True if the search already failed from this state, at the same point of the trace.
+
+        A failure counts only if at least as many silent steps were still allowed then.
+        """
         states = self._dead.get(ready)
         failed = None if states is None else states.get(candidate.state)
         if failed is None:
@@ -270,7 +283,8 @@ class Search:
             return
         if taken < findings.deepest or len(findings.frontier) == MAX_FRONTIER:
             return
-        # Hashing a state takes time proportional to its size, so do it only once the frontier has a second state.
+        # Hashing a state takes time proportional to its size. So hash only when there is a second state to compare with
+        # the first.
         if not self._frontier:
             self._frontier[findings.frontier[0]] = self._left
         if candidate.state not in self._frontier:
@@ -284,7 +298,7 @@ class Search:
         self._commit(settled)
 
     def _commit(self, count: int) -> None:
-        """Make the choices of the first `count` frames final, and release their states."""
+        """Give up backtracking into the oldest `count` frames: make their choices final, and free their states."""
         for index in range(self._committed, count):
             frame = self._frames[index]
             assert frame.chosen is not None
@@ -329,12 +343,18 @@ class Search:
     # --- candidates ---------------------------------------------------------------------------------------------------
 
     def silent_successors(self, state: State) -> Iterator[tuple[State, Taken]]:
-        """Yield the states reachable from a frontier state by silent steps within the budgets, fewest steps first."""
+        """Yield the states that the allowed silent steps can reach from the end of the longest matching prefix.
+
+        States that need fewer steps come first.
+        """
         left = self._frontier.get(state, self._left) if self._frontier else self._left
         return ((after, taken) for after, taken, _ in self._silent_successors(state, left))
 
     def _silent_successors(self, state: State, left: BudgetsLeft) -> Iterator[tuple[State, Taken, BudgetsLeft]]:
-        """Yield the states reachable by silent steps, breadth first, with their steps and remaining budgets."""
+        """Yield the states that silent (unlogged) steps can reach, breadth first.
+
+        Each comes with the steps taken and the numbers of silent steps still allowed.
+        """
         totals = dict(zip(self._limited, left, strict=True))
         budgets = tuple(min(budget.gap, totals.get(index, budget.gap)) for index, (_, budget) in enumerate(self.silent))
         seen = {(state, budgets)}
@@ -402,7 +422,7 @@ class Search:
         return found
 
     def error(self, failure: Exception, step: Step, state: State) -> SpecError:
-        """Rerun a failed step in checked code, and return the error with its source location."""
+        """Rerun a step whose evaluation failed, in slower code with full error checks, and return the located error."""
         checked = checked_program(self.subject.program)
         steps = self.subject.compiled(checked, step.action, step.given)
         return reproduced(failure, self.subject.program, checked, lambda: steps(state, step.values))

@@ -16,15 +16,17 @@ from .search import Search, StepLimitReached
 from .trace import Event
 
 MAX_EVENTS = MAX_KEPT - 1
-"""Number of events before the refused one that may be removed. Earlier events are taken as recorded."""
+"""How many events before the refused event shrinking may remove. Earlier events are replayed unchanged."""
 MAX_TRIAL_STEPS = 5_000
-"""Step limit for one trial. MAX_STEPS is the limit for all trials together."""
+"""Step limit for replaying one shrunk trace. MAX_STEPS is the limit for all such replays together."""
 MAX_STEPS = 15_000
 
 
 @dataclass(frozen=True, slots=True)
 class Claim:
-    """An event that is needed for the failure, with those of its observations that are needed."""
+    """An event that shrinking cannot remove without the trace being accepted, with its observations that must
+    stay too.
+    """
 
     event: Event
     observed: tuple[Observation, ...]
@@ -32,7 +34,7 @@ class Claim:
 
 @dataclass(frozen=True, slots=True)
 class Part:
-    """A subset of events that is refused whether or not the events between them happen."""
+    """A subset of a trace's events that is refused, whether or not the omitted events between them happen."""
 
     claims: tuple[Claim, ...]
     since: Event | None = None
@@ -41,7 +43,7 @@ class Part:
 
 @dataclass(slots=True)
 class Shrinker:
-    """Weakens the events of a refused trace for as long as the trace stays refused."""
+    """Shrinks a refused trace: makes events optional and drops observations, as long as the trace stays refused."""
 
     search: Search
     history: History
@@ -54,7 +56,7 @@ class Shrinker:
         self.events = [replace(one, event=replace(one.event, after=None)) for one in events]
 
     def part(self) -> Part | None:
-        """Return the smallest failing part found, or None if no event can be removed."""
+        """Return the smallest subset of events found that is still refused, or None if no event can be removed."""
         self._delete_observations()
         whole = self.events
         others = len(whole) - 1
@@ -83,7 +85,9 @@ class Shrinker:
                     break
 
     def _weaken(self, changed: dict[int, BoundEvent]) -> bool:
-        """Apply the weakened events in `changed` if the trace is still refused with them. Return True if applied."""
+        """Replace events with their weaker versions in `changed`, if the trace is then still refused. Return True if
+        so.
+        """
         if self._spent > MAX_STEPS:
             return False
         events = [changed.get(index, event) for index, event in enumerate(self.events)]
@@ -107,7 +111,7 @@ def _optional(event: BoundEvent) -> BoundEvent:
 
 
 def _fewer_observations(event: BoundEvent) -> Iterator[BoundEvent]:
-    """Yield the event with no observations, then with each single observation."""
+    """Yield weaker versions of the event: first one without observations, then one for each observation alone."""
     if event.before or event.after:
         yield replace(event, before=(), after=())
     if len(event.before) + len(event.after) > 1:

@@ -37,7 +37,10 @@ class Expression(NamedTuple):
 
 
 class Steps:
-    """The compiled successor function of one action, with some parameters supplied. With no action, it runs Next."""
+    """The compiled successor function of one action, or of Next if no action is given.
+
+    The caller supplies the values of some of the action's parameters.
+    """
 
     def __init__(self, program: Program, action: ir.Definition | None, found: list[Occurrence]) -> None:
         problem = program.problem
@@ -128,8 +131,8 @@ class Subject:
         if mapping.specification is not None:
             config.specification = self._named(mapping.specification, trace)
         else:
-            # With `init = "observed"` the first invariant stands in for Init, until `begin_with` sets each trace's
-            # start.
+            # With `init = "observed"`, a trace may start in the middle of a run. The first invariant then serves as
+            # Init, until `begin_with` sets the start states of each trace.
             init = mapping.init if not mapping.begins_anywhere else next(iter(mapping.invariants), "")
             if not init:
                 raise MappingError(
@@ -178,14 +181,18 @@ class Subject:
             )
 
     def node(self, name: str) -> Value:
-        """Return the TLA+ value for a node name. A numeric name becomes an integer unless the model has that string."""
+        """Return the TLA+ value for a node name.
+
+        A name such as "3" becomes an integer, unless the model itself contains that string.
+        """
         meaning = self.reading.meaning(name)
         if meaning != name:
             return from_itf(meaning)
         return int(name) if INTEGER.fullmatch(name) and name not in self.strings else name
 
     def expression(self, text: str) -> Expression:
-        """Compile an observed TLA+ expression. As in paths, strings from the constants need no quotes: `Len(log[n1])`.
+        """Compile an observed TLA+ expression. A string that occurs in the constants may be written without quotes,
+        like `n1` in `Len(log[n1])`.
 
         Raises SpecError if the expression is invalid or reads no variable.
         """
@@ -223,7 +230,9 @@ class Subject:
         return definition if definition is not None and self.occurrences(definition, ()) else None
 
     def unfollowed(self, name: str) -> str | None:
-        """Describe a call of the action in Next whose steps an event cannot name; None if there is none."""
+        """If Next calls the action in a way that trace validation cannot follow, describe that call. Else
+        return None.
+        """
         if name not in self._unfollowed:
             definition = self.module.definitions.get(name)
             self._unfollowed[name] = None if definition is None else unfollowed_call(self.problem, definition)
@@ -233,7 +242,7 @@ class Subject:
         return f"events cannot name the call of `{name}` under `\\A`, `\\cdot`, a function or recursion at {span.place}"
 
     def occurrences(self, action: ir.Definition, given: Given) -> list[Occurrence]:
-        """Return Next restricted to `action`, once for each call of the action."""
+        """For each call of `action` in Next, return a copy of Next that allows only the steps of that call."""
         found = self._occurrences.get((action, given))
         if found is None:
             whole = self._unrestricted.get(action)

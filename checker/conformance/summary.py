@@ -22,7 +22,7 @@ MAX_REPORTS = 5
 MAX_WARNINGS = 10
 ERRORS = (Verdict.MALFORMED, Verdict.ERROR)
 WORDS = {Verdict.CONFORMS: ("conforms", "conform"), Verdict.DOES_NOT_CONFORM: ("does not conform", "do not conform")}
-"""Singular and plural wording of the verdicts for which the two differ."""
+"""The singular and plural wording of a verdict, for those verdicts where the two differ."""
 NUMBER = re.compile(r"\d+")
 
 
@@ -35,7 +35,7 @@ class Summary:
     _verdicts: Counter[Verdict] = field(default_factory=Counter)
     _scores: list[dict[str, Any]] = field(default_factory=list)
     _warnings: dict[str, list[tuple[str, str]]] = field(default_factory=dict)
-    """(trace name, warning) pairs, grouped by the warning's text with its numbers masked."""
+    """(trace name, warning) pairs, grouped so that warnings which differ only in their numbers are printed once."""
 
     def add(self, judgement: Judgement) -> None:
         """Count one judgement, and print as much of its report as the output limits allow."""

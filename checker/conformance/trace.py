@@ -24,7 +24,10 @@ SCHEMA = "trace-schema.json"
 TYPES: dict[str, type] = {"object": dict, "array": list, "string": str, "integer": int}
 ARTICLES = {"object": "an object", "array": "an array", "string": "a string", "integer": "an integer"}
 UNORDERED = {"vc": "a vector clock", "t": "a time interval"}
-"""Keys of partially ordered logs. They are rejected, because replay in file order would ignore their meaning."""
+"""Event keys that describe a partial order, such as a vector clock.
+
+A trace that uses them is rejected, because replaying it in file order would ignore their meaning.
+"""
 
 
 @dataclass(frozen=True, slots=True)
@@ -45,7 +48,8 @@ class Header:
 
 @dataclass(frozen=True, slots=True)
 class Event:
-    """One event line. `actions` lists alternatives, or is None if any step matches. Values are JSON data.
+    """One event of a trace. `actions` lists the actions that it may stand for, or is None if any step matches. Values
+    are JSON data.
 
     The events of a run may come from several files and be only partially ordered. `after` holds the indices in
     `Trace.events` of the direct predecessors of this event. None means that it follows all earlier events.
@@ -64,10 +68,12 @@ class Event:
     """Observations of the state after the event."""
     message_id: str | None
     fields: dict[str, Any] = field(default_factory=dict)
-    """The fields that the mapping can refer to: all fields of a log line, or the arguments in a format 1 trace."""
+    """The fields that the mapping can refer to: all fields of a log line, or the `args` of an event in Comitia's
+    format.
+    """
     after: tuple[int, ...] | None = None
     root: Path | None = ("args",)
-    """JSON path of the fields within the line. None if the line is not JSON."""
+    """The JSON path at which `fields` is found in the event's line. None if the line is not JSON."""
 
     @property
     def where(self) -> str:
@@ -80,7 +86,9 @@ class Event:
         return f"{name} by {self.node}" if self.node is not None else name
 
     def place(self, path: Path = (), *, key: bool = False) -> Span:
-        """Return the source location of the element at `path` in the event's line; with `key`, of its key."""
+        """Return the source location of the JSON element at `path` in the event's line, or of its key if `key`
+        is true.
+        """
         if self.root == ("args",):
             return place_in(self.source, self.line, path, key=key)
         if path[:1] == ("args",) and len(path) > 1:
@@ -88,7 +96,7 @@ class Event:
         return Span(self.source, self.line, 1, self.line, max(1, len(self.source.line(self.line))))
 
     def _place_of(self, name: str, path: Path) -> Span:
-        """Locate the element at `path` in field `name` of a log line. Fall back to the whole line."""
+        """Return the location of the element at `path` inside the log field `name`, or else that of the whole line."""
         if self.root is not None:
             for way in ((name,), tuple(int(key) if key.isdecimal() else key for key in name.split("."))):
                 with suppress(AssertionError, IndexError, ValueError):
@@ -111,14 +119,17 @@ class Trace:
     """True once the mapping has derived arguments and observations from the events' fields."""
 
     def place(self, path: Path = (), *, key: bool = False) -> Span:
-        """Locate the element at `path` in the header; with `key`, its key. For a log, return the start of the file."""
+        """Return the location of the JSON element at `path` in the header, or of its key if `key` is true.
+
+        A log has no header, so for a log return the start of the file.
+        """
         if self.header.line == 0:
             return Span(self.source, 1, 1, 1, 1)
         return place_in(self.source, self.header.line, path, key=key)
 
 
 def place_in(source: Source, line: int, path: Path = (), *, key: bool = False) -> Span:
-    """Return the source location of the element at `path` in a line of JSON; with `key`, of its key."""
+    """Return the source location of the element at `path` in a line of JSON, or of its key if `key` is true."""
     start, end = element_range(source.line(line), path, key=key)
     return Span(source, line, start + 1, line, end)
 

@@ -1,6 +1,6 @@
 """Compiles a specification for trace replay, where each state shares most of its data with the previous one.
 
-Large sets and long sequences use persistent, structurally shared representations. Unlike a full state search, replay
+Large sets and long sequences share their structure with their previous versions. Unlike a full state search, replay
 does not intern every value, so the time and memory of a step depend only on what the step changes.
 """
 
@@ -21,7 +21,10 @@ from ..interpreted.program import Program
 from ..interpreted.runtime import EVALUATION_FAILURES, Thunk, append, as_sequence, bounded, concatenate, iterate
 
 LARGE_SET = 32
-"""Sets of at least this size become persistent. Smaller sets and functions are normalised once and remembered."""
+"""A set of at least this size shares its structure with its later versions.
+
+Smaller sets and functions are converted to their normal form once, and then remembered.
+"""
 PERSISTENT_TYPES = (PersistentSet, PersistentSequence)
 NO_ENTRY = object()
 MAX_RECENT = 100
@@ -30,14 +33,19 @@ MAX_KNOWN = 1_000_000
 
 
 class _States(InternTable):
-    """Normalises values for storage in a state. Unlike in InternTable, equal values may remain distinct objects."""
+    """Converts values to the normal form in which states store them.
+
+    Unlike InternTable, it does not guarantee that equal values become the same object.
+    """
 
     def __init__(self) -> None:
         super().__init__()
         self._known: dict[int, Value] = {}
         """Small values that are already normalised, keyed by `id`."""
         self._recent: dict[int, Value] = {}
-        """Large functions that are already normalised. Few are kept, because each state may have a new version."""
+        """Large functions that are known to be in normal form. Only a few are kept, since every step may make a new
+        one.
+        """
 
     def __getitem__(self, value: Value) -> Value:
         kind = type(value)
@@ -67,7 +75,7 @@ class _States(InternTable):
             self._remember(domain)
 
     def union(self, a: Value, b: Value) -> Value:
-        r"""Compute `a \cup b`, sharing structure with a persistent operand."""
+        r"""Compute `a \cup b`. If an operand is a structurally shared set, the result shares its storage."""
         if type(b) is PersistentSet and type(a) is not PersistentSet:
             a, b = b, a
         if type(a) is PersistentSet and is_reducible(b):
@@ -77,17 +85,19 @@ class _States(InternTable):
         return union(a, b)
 
     def append(self, value: Value, item: Value) -> Value:
-        """Compute `Append(value, item)`, sharing structure with a persistent sequence."""
+        """Compute `Append(value, item)`. If `value` is a structurally shared sequence, the result shares its
+        storage.
+        """
         return value.with_items((self[item],)) if type(value) is PersistentSequence else append(value, item)
 
     def concatenate(self, a: Value, b: Value) -> Value:
-        r"""Compute `a \o b`, sharing structure with `a` if it is persistent."""
+        r"""Compute `a \o b`. If `a` is a structurally shared sequence, the result shares its storage."""
         if type(a) is PersistentSequence:
             return a.with_items(self[item] for item in as_sequence("`\\o`", spelled(b))[1:])
         return concatenate(a, b)
 
     def difference(self, a: Value, b: Value) -> Value:
-        r"""Compute `a \ b`, using the shared structure if `a` is persistent."""
+        r"""Compute `a \ b`. If `a` is a structurally shared set, use its storage instead of copying it."""
         if type(a) is PersistentSet:
             changed = a.changed_since(b) if type(b) is PersistentSet else None
             if changed is not None:
@@ -98,21 +108,31 @@ class _States(InternTable):
 
 
 def _iterate(values: Value, tests: tuple[Test, ...] | None = None, are_comparable: bool = False) -> Iterable[Value]:
-    """Iterate over a set in TLC's order. With `tests`, use any order and skip elements known to fail a test."""
+    """Iterate over a set in TLC's order.
+
+    `tests` are conditions with which the loop body begins. If there are any, the order is unspecified, and elements
+    that are known to fail one are skipped.
+    """
     if tests is not None and type(values) is PersistentSet:
         return values.candidates(_evaluated(tests))
     return values if are_comparable and type(values) is frozenset else iterate(values)
 
 
 def _places(sequence: Value, indices: Iterable[int], tests: tuple[Test, ...]) -> Iterable[int]:
-    """Return `indices` in any order, skipping those whose sequence element is known to fail one of `tests`."""
+    """Return the sequence indices `indices` in any order, without those whose element is known to fail one of
+    `tests`.
+    """
     if type(sequence) is PersistentSequence and type(indices) is range:
         return sequence.places(indices, _evaluated(tests))
     return indices
 
 
 def _remainder(values: Value, refused: tuple[Test, ...], passes: Callable[[Value], bool]) -> Value:
-    """Filter a set by `passes`, checking only the elements that satisfy `refused`: all others are known to pass."""
+    """Return the elements of a set for which `passes` is true.
+
+    An element can fail only if it satisfies the conditions in `refused`. So in a structurally shared set, which has an
+    index for such conditions, only those elements are tested.
+    """
     if type(values) is PersistentSet:
         return values.without([one for one in values.candidates(_evaluated(refused)) if not passes(one)])
     found: list[Value] = []
@@ -121,7 +141,10 @@ def _remainder(values: Value, refused: tuple[Test, ...], passes: Callable[[Value
 
 
 def _evaluated(tests: tuple[Test, ...]) -> list[Test]:
-    """Evaluate the tests' lazy operands. Stop at the first evaluation error, since that test may never be reached."""
+    """Evaluate the operands that the loop conditions `tests` compare with, and return the conditions with their values.
+
+    If an evaluation fails, drop that condition and all later ones without raising: the loop may never reach it.
+    """
     found: list[Test] = []
     for field, wanted, relation in tests:
         if type(wanted) is Thunk:
@@ -135,7 +158,11 @@ def _evaluated(tests: tuple[Test, ...]) -> list[Test]:
 
 
 def _cardinality(value: Value) -> int:
-    """Compute `Cardinality(value)`. Skip the sort that checks comparability if all elements have one simple shape."""
+    """Compute `Cardinality(value)`.
+
+    Normally the elements are sorted, to raise TLC's error if they are incomparable. That sort is skipped if all
+    elements have the same simple shape.
+    """
     return len(value) if type(value) is frozenset and _is_uniform(value) else cardinality(value)
 
 

@@ -74,19 +74,22 @@ class Result:
     seconds: float = 0.0
     warnings: tuple[str, ...] = ()
     gaps: tuple[str, ...] = ()
-    """The warnings about unchecked parts. `--strict` fails on them unless the mapping declares them intended."""
+    """The warnings that say what the trace leaves unchecked.
+
+    `--strict` fails on them, unless the mapping declares the omission as intended.
+    """
     error: SpecError | None = None
     """The evaluation error that stopped the search at the refused event."""
     silent_steps: tuple[SilentStep, ...] = ()
-    """The silent steps in the behaviour found, each with the event that follows it."""
+    """The steps in the behaviour found that the trace does not log, each with the event that follows it."""
     order: tuple[int, ...] = ()
     """Indices of the events in the order of the behaviour. Only a partially ordered trace can be reordered."""
     next_event: int | None = None
-    """Index of the first event that may follow the matched prefix. None means the index `explained`."""
+    """Index of the first event that may follow the matched prefix. If None, that index is `explained`."""
     variables: tuple[str, ...] = ()
     """Names of the specification's variables, in state order."""
     earlier: int = 0
-    """Number of events before this trace, if it is only the latest batch of a followed run."""
+    """With `--follow`, a run is validated in batches. This is the number of events in the batches before this one."""
     coverage: dict[str, Any] = field(default_factory=dict, repr=False)
     """Coverage data (see the `coverage` module). Empty unless it was requested and the trace conforms."""
 
@@ -123,7 +126,10 @@ class Validator:
         return read_run(path, self.mapping, self.module.name)
 
     def prepared(self, trace: Trace, *, is_beginning: bool) -> Trace:
-        """Apply the mapping to the trace's fields. Raises TraceError if the run's first events are missing."""
+        """Derive the events' arguments and observations from their fields, as the mapping specifies.
+
+        Raises TraceError if the first events of the run are missing.
+        """
         if is_beginning and not self.mapping.begins_anywhere:
             check_beginning(trace)
         return mapped(trace, self.mapping, self.module)
@@ -139,9 +145,9 @@ class Validator:
     ) -> Result:
         """Replay `trace` and return the result.
 
-        For a trace that does not conform, `explained` adds the reasons, and `hinted` also adds suggested fixes, which
-        takes many times longer. `covering` adds coverage data. `initial` gives the start states for a trace that is
-        only a part of a run.
+        If the trace does not conform, the flag `explained` adds the reasons to the result. The flag `hinted` also adds
+        suggested fixes, which takes many times longer. The flag `covering` adds coverage data. `initial` gives the
+        start states for a trace that is only a part of a run.
 
         Raises:
             TraceError: the trace does not match the specification's names, or checks nothing.
@@ -205,8 +211,8 @@ class Validator:
     def subject_for(self, trace: Trace) -> Subject:
         """Return the specification compiled with the trace's constants, reusing the previous one if possible.
 
-        Values depend on the process-wide string order, which creating a Subject sets. So a Subject cannot be reused
-        after any other model has been loaded.
+        Values depend on the order of strings, which is global to the process and is reset whenever a model is loaded.
+        So the previous Subject cannot be reused if another model was loaded after it.
         """
         constants = json.dumps([trace.header.spec, trace.header.constants], sort_keys=True)
         if self._subject is None or constants != self._constants or self._token is not _token():
@@ -276,9 +282,10 @@ def refuse_vacuous(trace: Trace, events: list[BoundEvent]) -> None:
 
 
 def trace_warnings(binder: Binder, events: list[BoundEvent]) -> Iterator[tuple[str, bool]]:
-    """Yield (warning, is_gap) pairs for a trace. `--strict` refuses a trace that has a gap.
+    """Yield a (warning, is_gap) pair for each warning about a trace.
 
-    A gap is something unchecked that the mapping could declare as intended.
+    `is_gap` is true if the trace leaves something unchecked, and the mapping could declare that as intended but does
+    not. `--strict` refuses a trace with such a warning.
     """
     subject = binder.subject
     yield from ((text, False) for text in binder.subject.warnings)

@@ -1,4 +1,7 @@
-"""Formats the `--coverage` and `--why` reports: counts for actions, conjuncts and branches, and blocking guards."""
+"""Formats the `--coverage` and `--why` reports.
+
+They show how often actions, conjuncts and branches were evaluated, and which guard keeps an action disabled.
+"""
 
 from __future__ import annotations
 

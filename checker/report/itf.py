@@ -16,7 +16,9 @@ DESCRIPTION = "https://apalache-mc.org/docs/adr/015adr-trace.html"
 
 
 def to_itf(counterexample: Counterexample, source: str) -> dict[str, object]:
-    """Convert a counterexample to an ITF object. Each state's `#meta` has its index, action and source location."""
+    """Convert a counterexample to the Informal Trace Format (ITF). Each state's `#meta` has its index, action and
+    location.
+    """
     states = [{name: values.to_itf(value) for name, value in step.state.items()} for step in counterexample.steps]
     return _trace(counterexample, _meta(source), states)
 

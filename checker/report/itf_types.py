@@ -31,7 +31,9 @@ class SetOf(Struct, eq=True):
 
 
 class Sequence(Struct, eq=True):
-    """A sequence type. `items` holds a type per position if all values have the same length, and is None otherwise."""
+    """A sequence type. If all sequences seen have the same length, `items` holds the type at each position;
+    else None.
+    """
 
     element: ItfType
     items: tuple[ItfType, ...] | None
@@ -53,7 +55,7 @@ STR: Final = Basic("Str")
 UNSEEN: Final = Basic("Int")
 """Element type for a set or sequence that is always empty. Any type would do."""
 NOTHING: Final = Basic("")
-"""The type before any value has been seen; the identity of `join`."""
+"""The type of a variable before any of its values has been seen. Joining it with a type t gives t."""
 UNTYPED: Final = Basic("?")
 """Marks values that have no common type."""
 EMPTY: Final = Sequence(NOTHING, ())

@@ -11,7 +11,7 @@ from ..result import ActionReport, CheckResult, Count, Counterexample, Guard
 def report_object(result: CheckResult, source: str, *, all_violations: bool = False) -> dict[str, object]:
     """Return the verdict, statistics, counterexample (in ITF) and error of a run on the model `source`.
 
-    Optional results, such as those of `all_violations`, follow under their own keys.
+    Results that only some options produce, such as the list of all violations, are added under keys of their own.
     """
     stats = result.stats
     report = {

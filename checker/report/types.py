@@ -15,7 +15,10 @@ MAX_WIDTH = 100
 
 
 def names_of_sets(problem: Problem) -> Names:
-    """Map sets to the names of the constants that hold them, if they have several elements or a model value."""
+    """Map each set that is the value of a constant to that constant's name, so that the report can print the name.
+
+    Sets with fewer than two elements are left out, unless they contain a model value.
+    """
     sets = [(c.name, value) for c, value in problem.constants.items() if type(value) is frozenset]
     return {value: name for name, value in sets if len(value) > 1 or any(type(x) is ModelValue for x in value)}
 
@@ -55,7 +58,7 @@ def _table(rows: list[tuple[str, str]]) -> Iterator[str]:
 
 
 def _folded(head: str, text: str) -> Iterator[str]:
-    """Yield `head + text` as one line or, if that is too long, as one line per member of the union."""
+    """Yield `head + text` as one line. If that is too long, yield one line for each alternative of the union type."""
     if len(head) + len(text) <= MAX_WIDTH or " | {" not in text:
         yield head + text
         return

@@ -35,7 +35,10 @@ class Answer(StrEnum):
 
 
 class Sizes:
-    """The z3 terms that a statement can use: the replica count `n`, the fault bound `f`, and the Venn region sizes."""
+    """The z3 terms that a statement can use: the replica count `n`, the fault bound `f`, and the set sizes.
+
+    There is one size for each region of the Venn diagram of the sets.
+    """
 
     def __init__(self, sets: Iterable[str]) -> None:
         import z3
@@ -58,7 +61,7 @@ class Sizes:
         return z3.Sum(chosen)
 
     def natural(self) -> list[Formula]:
-        """Return the constraints that f and all region sizes are non-negative."""
+        """Return the constraints that f and the size of each region of the Venn diagram are non-negative."""
         return [self.f >= 0, *(size >= 0 for size in self.regions.values())]
 
 
@@ -124,7 +127,9 @@ def _with_fewest_replicas(solver: z3.Solver, sizes: Sizes) -> Decision:
 
 
 def _counter_model(model: z3.ModelRef, sizes: Sizes) -> CounterModel:
-    """Turn z3's region sizes into concrete sets by numbering the replicas region by region."""
+    """Build concrete sets from the sizes that z3 found for the regions of the Venn diagram, by numbering the
+    replicas.
+    """
 
     def value(term: Term) -> int:
         number: Term = model.eval(term, model_completion=True)

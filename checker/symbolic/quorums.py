@@ -14,7 +14,10 @@ from .cardinality import Formula, Sizes, Statement, Term
 
 @dataclass(frozen=True, slots=True)
 class Claim:
-    """A statement, its description, and whether it should hold. A and B are groups of replicas; X is the faulty set."""
+    """A statement about quorums, its description, and whether it is expected to hold.
+
+    In the statements, A and B are sets of replicas, and X is the set of faulty replicas.
+    """
 
     text: str
     statement: Statement

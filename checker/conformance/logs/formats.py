@@ -17,7 +17,10 @@ PAIR = re.compile(r'([^\s="]+)=("(?:[^"\\]|\\.)*"|\S*)')
 NUMBER = re.compile(r"-?(0|[1-9][0-9]*)(\.[0-9]+)?")
 WORDS: dict[str, bool | None] = {"true": True, "false": False, "null": None}
 UNITS = ((1e17, 1), (1e14, 1_000), (1e11, 1_000_000))
-"""(smallest timestamp, nanoseconds per unit) for guessing a unit. Read as seconds, these would be centuries ahead."""
+"""Guesses the unit of a numeric timestamp from its size: pairs of (smallest timestamp, nanoseconds per unit).
+
+A timestamp this large cannot be in seconds, because it would then lie centuries in the future.
+"""
 SECOND = 1_000_000_000
 
 
@@ -25,7 +28,7 @@ class Lines:
     """Iterates over the parseable lines of one log. `ignored` counts the other lines."""
 
     def __init__(self, recording: Recording, log: Log, mentions_event: Callable[[str], bool]) -> None:
-        """`mentions_event` returns True for a damaged line that may have been an event."""
+        """`mentions_event` is a callback that says whether a line that cannot be parsed may have been an event."""
         self.recording = recording
         self.log = log
         self.mentions_event = mentions_event

@@ -27,7 +27,10 @@ class JsonLines:
 
     recording: Recording
     mentions_event: Callable[[str], bool] | None = None
-    """Set for logs, which may contain any text. Returns True for a damaged line that may have been an event."""
+    """A callback that says whether a line that cannot be parsed may have been an event.
+
+    It is set only for a system's own logs, where such lines may also be unrelated text.
+    """
     ignored: int = 0
     is_cut: bool = False
     """True if the last line ends in the middle of an object. That line is skipped."""

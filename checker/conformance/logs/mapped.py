@@ -54,7 +54,10 @@ def _mapped(event: Event, rules: MappingType[str, Rule], arguments: MappingType[
 
 
 def _observed(event: Event, origins: MappingType[str, str]) -> dict[str, Any]:
-    """Build observations (path → value) from `origins`, which maps paths such as `held[$node]` to event fields."""
+    """Build an event's observations, as path → value.
+
+    `origins` maps each path, such as `held[$node]`, to the event field that holds the value.
+    """
     found: dict[str, Any] = {}
     for path, name in origins.items():
         value = event.node if name == NODE else field_at(event.fields, name)

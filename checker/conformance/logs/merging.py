@@ -15,7 +15,9 @@ from ....model.source import Source, Span
 
 @dataclass(slots=True)
 class Line:
-    """One logged event. Events in the same `chain` (a node or a file) keep their order from the log."""
+    """One logged event. Its `chain` is the node or file that it comes from; events of one chain keep their log
+    order.
+    """
 
     source: Source
     number: int
@@ -35,7 +37,10 @@ class Line:
 
 
 Order = tuple[list[Line], list[tuple[int, ...] | None]]
-"""The events in one valid order, and the indices of each one's predecessors (None: all earlier events)."""
+"""A partial order of events: the events in one valid order, and for each event the indices of its predecessors.
+
+None in place of the indices means that the event follows all earlier events.
+"""
 
 
 def ordered(
@@ -46,10 +51,10 @@ def ordered(
     *,
     is_whole: bool = True,
 ) -> Order:
-    """Order the events of one run by `file`, `time`, `clocks` or `nodes`. Raises TraceError.
+    """Order the events of one run by the method `file`, `time`, `clocks` or `nodes`. Raises TraceError.
 
-    Events with a message id come after the event in `sending` with the same id. If `is_whole` is true, that sending
-    event must exist.
+    `sending` names the events that send a message. Any other event with the same message id comes after the sending
+    event. If `is_whole` is true, it is an error if that sending event is missing.
     """
     if order == "file":
         lines = [line for file in files for line in file]
@@ -69,7 +74,8 @@ def ordered(
 
 
 def _chains(files: Sequence[Sequence[Line]]) -> list[list[Line]]:
-    """Group the events into chains, adjusting timestamps so that they never decrease within a chain.
+    """Group the events into chains, one per node or file, adjusting timestamps so that they never decrease within a
+    chain.
 
     If a node's events are spread over several files, they are merged by timestamp.
     """
@@ -87,11 +93,11 @@ def _chains(files: Sequence[Sequence[Line]]) -> list[list[Line]]:
 
 
 Place = tuple[int, int]
-"""The index of a chain, and a position in that chain."""
+"""Identifies an event: the index of its chain (the events of one node or file), and its position in that chain."""
 
 
 def _before_by_time(chains: list[list[Line]], skew: int) -> list[list[list[Place]]]:
-    """For each event, find the last event of every other chain that is earlier by more than `skew`."""
+    """For each event, find the last event of every other node or file whose timestamp is more than `skew` earlier."""
     times = [[line.time for line in chain] for chain in chains]
     return [
         [
@@ -136,7 +142,8 @@ def _seen(line: Line, own: dict[str, tuple[int, list[int]]]) -> list[Place]:
             index, ticks = own[node]
             last = bisect_right(ticks, tick)
             if last:
-                # If several events share a tick, only the first is certain to have happened before.
+                # If several events of a node have the same clock value, only the first certainly happened before this
+                # event.
                 found.append((index, bisect_left(ticks, ticks[last - 1])))
     return found
 
@@ -168,7 +175,7 @@ def _in_one_order(chains: list[list[Line]], before: list[list[list[Place]]]) -> 
     """Sort the events topologically, breaking ties by timestamp."""
     positions: list[list[int]] = [[] for _ in chains]
     waiting: dict[Place, list[int]] = {}
-    """Event not yet output → the chains whose next event is waiting for it."""
+    """An event that is not yet in the output → the chains (nodes or files) whose next event must come after it."""
     known = [[-1] * len(chains) for _ in chains]
     lines: list[Line] = []
     after: list[tuple[int, ...]] = []

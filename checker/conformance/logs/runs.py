@@ -88,7 +88,10 @@ def read_run(path: Path, mapping: Mapping, spec: str) -> Trace:
 
 
 def read_lines(recording: Recording, path: Path, mapping: Mapping, spec: str, first: int) -> Trace:
-    """Convert a batch of log lines, which must be in run order, to a trace whose events are numbered from `first`."""
+    """Convert a batch of log lines to a trace whose events are numbered from `first`.
+
+    The lines must already be in the order in which their events happened.
+    """
     log = mapping.log
     assert log is not None
     if _order(log, 1) != "file" or log.sending:
@@ -117,7 +120,10 @@ def _order(log: Log, files: int) -> str:
 
 
 def _reordered(traces: Sequence[Trace], log: Log) -> Trace:
-    """Return the run's single format 1 trace. With `order = "nodes"`, keep only the order within each node."""
+    """Return the only trace in `traces`, which is in Comitia's own format.
+
+    With `order = "nodes"`, only events of the same node stay ordered. Raises InputError if there are several traces.
+    """
     if len(traces) > 1:
         raise InputError(f"{traces[1].source.name} is a second trace", expected="one trace file per run")
     (trace,) = traces
@@ -230,7 +236,7 @@ class _Reader:
         return clock
 
     def misspelt(self, found: set[str]) -> Iterator[str]:
-        """Warn about ignored events whose names resemble a mapped event that never occurred."""
+        """Warn about likely typos: an ignored event name that resembles a name in the mapping which never occurred."""
         for name, count in self.others.items():
             near = get_close_matches(name, sorted(self.known - found), n=1, cutoff=TYPO_SIMILARITY)
             if near:

@@ -11,7 +11,7 @@ from typing import Any
 from ....model.diagnostics import TraceError, did_you_mean
 
 FILE = "$file"
-"""Value of `node` that takes the node's name from the file name, without its extension."""
+"""With `node = "$file"`, the node of an event is the name of its log file, without the extension."""
 FORMATS = ("json", "logfmt", "text", "trace")
 ORDERS = ("file", "time", "clocks", "nodes")
 RUNS = ("file", "folder")
@@ -31,7 +31,7 @@ class Log:
     patterns: dict[str, re.Pattern[str]] = field(default_factory=dict)
     """Event name → the regular expression that recognises it. Named groups become extra fields."""
     event: tuple[str, ...] = ("event",)
-    """The fields that name the event. The values present in a line are joined, as in `send vote`."""
+    """The fields that make up the event's name. Their values in a line are joined with spaces, as in `send vote`."""
     node: str | None = None
     time: str | None = None
     clock: str | None = None
@@ -41,14 +41,18 @@ class Log:
     only: dict[str, Any] = field(default_factory=dict)
     """Field → the value, or list of allowed values, that a line must have to count as an event."""
     observe: MappingType[str, str] = field(default_factory=dict)
-    """Default observations for events without their own `observe`. See `mapping.Rule`."""
+    """Path into the state → the log field that holds its value. Used for events that have no `observe` table."""
     before: MappingType[str, str] = field(default_factory=dict)
     order: str | None = None
-    """How to order events. Default: `clocks` if there is a clock; `file` for one file; else `time` or `nodes`."""
+    """The method for ordering events.
+
+    The default is `clocks` if there is a vector clock. Otherwise it is `file` for a single file, and `time` or `nodes`
+    for several files.
+    """
     skew: float = SKEW
     """Maximum difference between two nodes' clocks, in seconds. Used with `order = "time"`."""
     run: str | None = None
-    """The unit of one run: `file` or `folder`. Default: `folder` if `node` is `$file`, else `file`."""
+    """Says whether one `file` or one `folder` holds a run. Default: `folder` if `node` is `$file`, else `file`."""
     files: str = "*"
     """Glob pattern that selects the logs in a folder."""
 
