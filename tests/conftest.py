@@ -18,7 +18,8 @@ from comitia.model.verifying import VERIFY_VARIABLE
 
 pytest_plugins = ["tests.tiers"]
 
-os.environ.setdefault(VERIFY_VARIABLE, "1")  # also for the commands that tests start
+# Set in the environment, so that subprocesses of the tests also verify generated code.
+os.environ.setdefault(VERIFY_VARIABLE, "1")
 
 JAVA_OPTIONS = "JDK_JAVA_OPTIONS"
 """The environment variable from which Java reads extra options."""
@@ -96,7 +97,8 @@ def compiled_objects(tmp_path_factory: pytest.TempPathFactory) -> Iterator[None]
     with pytest.MonkeyPatch.context() as patch:
         patch.setenv(CACHE_VARIABLE, str(shared / "compiled"))
         patch.setenv(FLAGS_VARIABLE, os.environ.get(FLAGS_VARIABLE, "-O0"))
-        patch.setattr(translation, "PART_CHARACTERS", 20_000)  # other tests keep the other processors busy
+        # Start fewer compiler processes, since parallel tests already use the other processors.
+        patch.setattr(translation, "PART_CHARACTERS", 20_000)
         yield
 
 
@@ -111,7 +113,7 @@ def compiler() -> Compiler:
 
 @pytest.fixture(scope="session", autouse=True)
 def interruptible() -> Iterator[None]:
-    """Let child processes receive SIGINT, which a shell ignores for tests that run in the background."""
+    """Let child processes receive SIGINT. If a shell starts the tests in the background, they inherit it as ignored."""
     if signal.getsignal(signal.SIGINT) is signal.SIG_IGN:
         signal.signal(signal.SIGINT, signal.default_int_handler)
     yield
@@ -139,21 +141,21 @@ def corpus(request: pytest.FixtureRequest) -> list[Path]:
 
 @pytest.fixture
 def mutants(request: pytest.FixtureRequest) -> int:
-    """Return the number of model mutations for each seed."""
+    """Return how many mutated models the fuzzing tests try for each seed."""
     count: int = request.config.getoption("--mutants") or 0
     return count
 
 
 @pytest.fixture
 def catalog_states(request: pytest.FixtureRequest) -> int:
-    """Return the largest number of generated states of a catalog model to check; 0 means no limit."""
+    """Return the size limit, in generated states, for the bundled models that Comitia checks. 0 means no limit."""
     count: int = request.config.getoption("--catalog-states") or 0
     return count
 
 
 @pytest.fixture
 def tlc_states(request: pytest.FixtureRequest) -> int:
-    """Return the largest number of generated states of a catalog model to check in TLC; 0 means no limit."""
+    """Return the size limit, in generated states, for the bundled models that TLC checks. 0 means no limit."""
     count: int = request.config.getoption("--tlc-states") or 0
     return count
 

@@ -16,7 +16,9 @@ HONEST = ("ada", "ben", "cyd")
 
 
 def is_over(acts: list[str]) -> bool:
-    """Return True once an agent has done eight steps, including a rollback to the first step on the way."""
+    """Return True once an agent of the example program has done eight steps, and has undone all but its first on the
+    way.
+    """
     done = [act for act in acts if act.startswith("does")]
     undone = len(acts) - len(done)
     return len(done) == 8 and undone > 0 and undone == [act.startswith("undoes") for act in acts].index(True) - 1

@@ -48,7 +48,10 @@ LAYERS = (
     ("checker/cli",),
     ("checker/start",),
 )
-"""Lowest first. A file may import from its own entry and from lower layers, but not from the rest of its layer."""
+"""The import layers, lowest first. Each layer lists folders or modules.
+
+A file may import from its own folder and from lower layers, but not from other folders of its layer.
+"""
 
 PROTOCOLS = tuple(
     f"impl/{path.parent.name}"
@@ -66,10 +69,13 @@ IMPL_LAYERS = (
     ("impl/commands", "impl/service_commands"),
 )
 PURE_IMPL_LAYERS = 6
-"""The number of layers below the simulator and the runtime. They get time, randomness and I/O from their callers."""
+"""The lowest this many layers of `impl` must be pure: they get time, randomness and I/O from their callers.
+
+They are the layers below the simulator and the runtime.
+"""
 IMPURE_MODULES = frozenset({"time", "random", "asyncio", "socket", "os", "threading", "secrets", "subprocess"})
 IMPL_EXCEPTION = ("impl/commands", "model/writing")
-"""The only import between impl and the checker: all commands write files in the same way."""
+"""The only import allowed between `impl` and the checker. It lets all commands write files in the same way."""
 
 ENTRY_POINTS = (
     "checker/start",
@@ -118,7 +124,7 @@ def is_in(module, *folders):
 
 
 def layer_of(module):
-    """Return the number of the module's layer, and its entry in that layer."""
+    """Return the number of the import layer that a module belongs to, and the folder or module listed there for it."""
     for number, entries in enumerate(IMPL_LAYERS if is_in(module, "impl") else LAYERS):
         for entry in entries:
             if is_in(module, entry):
@@ -158,7 +164,7 @@ def test_only_the_parser_uses_the_parser_generator():
 
 
 def test_generators_use_no_regular_expressions():
-    """Generators must inspect the code tree, never its text."""
+    """The code generators must inspect the syntax tree of the code that they generate, and never parse its text."""
     assert [module for module in MODULES if is_in(module, *GENERATORS) and "re" in external_imports(module)] == []
 
 
@@ -186,7 +192,7 @@ def test_files_have_a_docstring():
 def test_every_module_is_used():
     used = {*ENTRY_POINTS, *(imported for module in MODULES for imported in internal_imports(module))}
     used |= {f"checker/interpreted/library/{row.home}" for row in ROWS.values()}
-    # impl is a library, so a module that only tests import is there for its users.
+    # `impl` is a library for users, so a module in it counts as used even if only tests import it.
     tests = "\n".join(path.read_text(encoding="utf-8") for path in python_files("tests"))
     used |= {module for module in MODULES if is_in(module, "impl") and f"comitia.{module.replace('/', '.')}" in tests}
     assert [module for module, path in MODULES.items() if module not in used and path.name != "__init__.py"] == []

@@ -1,4 +1,4 @@
-"""The two tiers partition the tests, and rotation reaches every sampled case."""
+"""Every test is in either the quick or the slow tier, and every case of a sampled test runs for some commit."""
 
 import subprocess
 import sys

@@ -19,7 +19,9 @@ def pytest_addoption(parser):
 
 
 def rotation(config):
-    """Return the offset at which samples start."""
+    """Return the number that decides which cases of sampled tests run: `--rotation`, or else part of the commit
+    hash.
+    """
     if config.getoption("--rotation") is not None:
         return config.getoption("--rotation")
     try:
@@ -35,7 +37,9 @@ def pytest_terminal_summary(terminalreporter, config):
 
 
 def cases_by_test(items, marker):
-    """Yield the marker and the cases of each test that has it."""
+    """For each test function that has the pytest marker `marker`, yield the marker and the test's parametrised
+    cases.
+    """
     cases = defaultdict(list)
     for item in items:
         if item.get_closest_marker(marker):
@@ -62,7 +66,7 @@ def slow_cases(items, offset):
     return slow
 
 
-@pytest.hookimpl(trylast=True)  # after -k and -m have selected
+@pytest.hookimpl(trylast=True)  # run after -k and -m have selected their tests
 def pytest_collection_modifyitems(config, items):
     offset = rotation(config)
     omitted = set() if config.getoption("--all-cases") else outside_sample(items, offset)
@@ -71,7 +75,7 @@ def pytest_collection_modifyitems(config, items):
     tier = config.getoption("--tier") or ("all" if config.args_source == config.ArgsSource.ARGS else "quick")
     omitted |= {"quick": slow, "slow": set(sample) - slow, "all": set()}[tier]
     config.hook.pytest_deselected(items=[item for item in items if item in omitted])
-    # The longest tests start first, so that no worker is left alone with one at the end.
+    # Start the longest tests first, so that the run does not end with one worker on a long test while the others idle.
     items[:] = sorted(
         (item for item in items if item not in omitted), key=lambda item: not item.get_closest_marker("long")
     )

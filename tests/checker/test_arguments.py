@@ -66,7 +66,9 @@ def test_an_impure_next_is_not_evaluated_again(tmp_path: Path, capfd: pytest.Cap
 
 
 def test_the_report_has_the_arguments() -> None:
-    """For constant arguments, TLC prints the same values: `<Promise(a1,1) line 112 …>`."""
+    """The JSON report gives the arguments of each action. TLC prints the same ones, as in `<Promise(a1,1) line
+    112 …>`.
+    """
     run = CliRunner().invoke(main, ["check", "paxos/without-adopt-vote", "--engine", "interpreted", "--json", "-"])
     meta = [state["#meta"] for state in json.loads(run.stdout)["trace"]["states"]]
     found = [f"{one['action']}({','.join(map(str, one['arguments'].values()))})" for one in meta[1:]]

@@ -172,7 +172,7 @@ def test_unknown_targets(folder: Path) -> None:
 
 
 def test_an_interrupt_reports_the_statistics_so_far(folder: Path) -> None:
-    """Standard error is a terminal here, so the progress line shows when the search has started."""
+    """The test gives the command a terminal as standard error, and interrupts it once the progress line appears."""
     configure(folder, limit=10_000_000)
     terminal, inside = pty.openpty()
     process = subprocess.Popen(
@@ -219,7 +219,7 @@ def test_a_closed_pipe_prints_no_traceback(folder: Path) -> None:
     assert errors == ""
 
 
-# --- list and the catalog --------------------------------------------------------------------------------------------
+# --- list and the bundled models -------------------------------------------------------------------------------------
 
 
 def test_list() -> None:

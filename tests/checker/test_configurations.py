@@ -1,4 +1,7 @@
-"""Operator tables, _POSSIBLE and embedded configurations. The expected counts come from TLC of April 2026."""
+"""Tests of configuration features: operator tables, `_POSSIBLE`, and configurations embedded in a module.
+
+The expected counts come from TLC of April 2026.
+"""
 
 from __future__ import annotations
 

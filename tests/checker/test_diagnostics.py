@@ -1,8 +1,8 @@
 """Golden tests of error messages. Each file in tests/testdata/diagnostics is one case (see `archive`).
 
-A case holds a faulty model, the command, our exit code and standard error (`expected`), and TLC's exit code (`tlc`).
-`--regenerate` rewrites `expected`, and runs TLC if `tlc` is missing. If the two exit codes differ, the heading of the
-case must say why.
+A case holds a faulty model, the command, Comitia's exit code and standard error (`expected`), and TLC's exit code
+(`tlc`). `--regenerate` rewrites `expected`, and runs TLC if `tlc` is missing. If the two exit codes differ, the heading
+of the case must say why.
 """
 
 from __future__ import annotations
@@ -26,7 +26,7 @@ EXPECTED, TLC = "expected", "tlc"
 CONFIG_ERROR, GENERAL_ERROR = "exit code 151", "exit code 255"
 """TLC exits with 151 if a configuration does not match its module, and with the general 255 if it cannot parse it."""
 DIFFERS = "TLC differs: "
-"""In a case's heading, this prefix introduces the reason why our exit code differs from TLC's."""
+"""In the description at the top of a test case, this prefix starts the reason why Comitia's exit code is not TLC's."""
 
 every_case = pytest.mark.parametrize(
     "path", CASES, ids=[str(path.relative_to(FOLDER).with_suffix("")) for path in CASES]
@@ -68,7 +68,9 @@ def check_exit_code(path: Path) -> None:
 
 
 def check_readability(path: Path) -> None:
-    """Check that a message fits on a screen, has a location and uses no terminal names of the grammar."""
+    """Check that an error message fits on a screen, has a location, and shows none of the parser's internal token
+    names.
+    """
     lines = read_archive(path).files[EXPECTED].splitlines()
     assert len(lines) <= MAX_LINES and max(map(len, lines)) <= MAX_COLUMNS
     if "error: " in lines[1] and not lines[1].startswith("input error: "):

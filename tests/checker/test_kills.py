@@ -1,4 +1,4 @@
-"""`comitia kills` builds the table of seeded bugs and writes it into a document."""
+"""`comitia kills` builds the table of deliberately injected bugs and their detection, and writes it into a document."""
 
 from __future__ import annotations
 

@@ -52,7 +52,9 @@ VALUES = (
 
 
 class Expired(BaseException):
-    """Raised when a mutant times out. It is a BaseException so that the checker's handlers do not catch it."""
+    """Raised when checking a mutated model times out. As a BaseException, it passes the checker's exception
+    handlers.
+    """
 
 
 @contextmanager
@@ -142,7 +144,9 @@ class Model:
 
 @cache
 def models() -> list[Model]:
-    """Return the models to mutate: the small test specs, and those that use our extensions of the configuration."""
+    """Return the models to mutate: the small test specs, and those that use Comitia's extensions of the `.cfg`
+    format.
+    """
     texts = {path.name: path.read_text(encoding="utf-8") for path in sorted((TESTDATA / "specs").iterdir())}
     names = [name.removesuffix(".cfg") for name in texts if name.endswith(".cfg")]
     used = {name: text for name, text in texts.items() if name.endswith(".tla") and name[:-4] not in names}

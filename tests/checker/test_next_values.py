@@ -14,7 +14,7 @@ from comitia.checker.result import Verdict
 from .interpreted.harness import problem_of
 
 LONG = " /\\ ".join(f"x + {i} > x - 1" for i in range(20))
-"""A formula that is too large to be inlined as an optimisation."""
+"""A formula that is too large for the code generators to inline."""
 
 
 def figures(folder: Path, engine, body: str) -> tuple[int, int, int]:

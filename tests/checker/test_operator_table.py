@@ -25,7 +25,7 @@ from comitia.model.values import set_operators, sets
 
 BUILT_IN = {(operator.module, operator.name): operator for operator in all_operators()}
 ONLY_IN_USERS_FILES = {("TransitiveClosure", "Warshall"), ("Bitwise", "And"), ("Bitwise", "Or"), ("Bitwise", "Xor")}
-"""Operators that TLC overrides and that our own modules do not define."""
+"""Operators that TLC overrides in Java, and that no module bundled with Comitia defines."""
 
 
 def arity(key):

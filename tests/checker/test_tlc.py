@@ -72,7 +72,7 @@ def test_verdicts(tmp_path: Path, config: str, verdict: Verdict, violated: str |
 
 
 def test_a_temporal_property_that_a_finite_behaviour_violates() -> None:
-    """Newer versions of TLC name the property, but exit with the code of an invariant violation."""
+    """Newer versions of TLC name such a temporal property in their output, but exit with the code for an invariant."""
     output = "@!@!@STARTMSG 2116:1 @!@!@\nTemporal property Once was violated.\n@!@!@ENDMSG 2116 @!@!@\n"
     result = tlc.parse_output(output, 12, 0.1)
     assert (result.verdict, result.violated) == (Verdict.PROPERTY, "Once")

@@ -1,4 +1,6 @@
-"""Simulates a Byzantine protocol under each attack in turn. Every run must pass the oracles and trace validation.
+"""Simulates a Byzantine protocol under each attack in turn.
+
+Every run must pass the simulator's safety and liveness checks (its oracles) and trace validation.
 
 python -m tests.conformance.attack_campaign tendermint --runs 10000 --workers 2
 """
@@ -46,13 +48,13 @@ def run_campaign(protocol: str, seeds: range) -> Campaign:
 
 
 def unexpected_warnings(run: Any, result: Result) -> tuple[str, ...]:
-    """Return the warnings, except the expected one that PBFT's client events observe nothing."""
+    """Return the validation warnings, except the expected one that PBFT's client events record no state."""
     count = sum(event.action in ("SendRequest", "AcceptReply") for event in run.recorder.events)
     return tuple(warning for warning in result.warnings if not warning.startswith(f"{count} events observe nothing"))
 
 
 def assert_all_conform(protocol: str, seeds: range) -> Counter[str]:
-    """Assert that every run passes the oracles and conforms. Return the campaign's counts."""
+    """Assert that every simulated run passes the simulator's checks and conforms to the spec. Return the counts."""
     campaign = run_campaign(protocol, seeds)
     assert not campaign.faults, campaign.faults[0]
     assert campaign.runs == len(seeds)
@@ -64,7 +66,7 @@ def actions_in(counts: Counter[str]) -> set[str]:
 
 
 def main() -> None:
-    """Run a campaign from the command line. Exit with 1 if an oracle fails or a trace does not conform."""
+    """Simulate and validate the runs that the command line asks for. Exit with 1 if any run fails a check."""
     parser = argparse.ArgumentParser(
         prog="python -m tests.conformance.attack_campaign", description="Attack a protocol in the simulator."
     )

@@ -23,7 +23,10 @@ from .kill_table import (
 
 
 def assert_published_seeds_expose(protocol: str, guard: str) -> None:
-    """Assert that the seeds in the README's table expose the missing `guard`, and that the correct core passes."""
+    """Assert that removing `guard` from the protocol is detected with the seeds that its README lists.
+
+    The correct implementation must pass with the same seeds.
+    """
     bug, scenario = PROTOCOLS[protocol].bugs[guard], scenario_of(protocol, PROTOCOLS[protocol].bugs[guard])
     validator = PROTOCOLS[protocol].load()
     text, attack, by_oracle, by_trace = published(SPECS / protocol / "README.md")[guard]
@@ -41,7 +44,7 @@ def assert_published_seeds_expose(protocol: str, guard: str) -> None:
 
 
 def assert_changes_are_refused(validator: Validator, lines: Iterable[str], changes: int) -> None:
-    """Assert that corrupting an observation makes validation fail at exactly that event."""
+    """Assert that changing a value that an event observed makes validation fail at exactly that event."""
     header, *events = map(json.loads, lines)
     paths = [(index, path) for index, event in enumerate(events) for path in event["obs"]]
     for index, path in random.Random(0).sample(paths, changes):

@@ -18,7 +18,9 @@ CHUNK = 200
 
 @dataclass
 class Campaign:
-    """The combined results of some runs. `faults` lists the failures that oracles or trace validation reported."""
+    """The combined results of several simulated runs. `faults` lists the failures of simulator checks and of
+    validation.
+    """
 
     runs: int = 0
     counts: Counter[str] = field(default_factory=Counter)
@@ -30,7 +32,7 @@ class Campaign:
         self.faults += other.faults
 
     def judge(self, result: Result) -> None:
-        """Record a fault if the trace does not conform or has warnings."""
+        """Add the validation report to `faults` if the trace does not conform or has warnings."""
         if result.verdict is not Verdict.CONFORMS or result.warnings:
             self.faults.append("\n".join([text_report(result), *result.warnings]))
 
@@ -42,7 +44,7 @@ def add_options(parser: argparse.ArgumentParser) -> None:
 
 
 def run_command(arguments: argparse.Namespace, run_campaign: Callable[[range], Campaign]) -> None:
-    """Run the requested seeds in a process pool. Exit with 1 if an oracle fails or a trace does not conform."""
+    """Simulate the requested seeds in a process pool. Exit with 1 if a simulator check or trace validation fails."""
     start = time.perf_counter()
     end = arguments.seed + arguments.runs
     chunks = [range(first, min(first + CHUNK, end)) for first in range(arguments.seed, end, CHUNK)]

@@ -1,8 +1,8 @@
 """Builds the table of seeded bugs for PBFT, Tendermint or HotStuff.
 
-Each bug removes one guard from the implementation. The table gives the first seed with which the simulator's oracles
-detect it under attack, and the first seed with which trace validation does. A seed counts for an oracle only if the
-correct core passes with it.
+Each bug removes one guard from the implementation. The table gives the first random seed with which the simulator's
+checks (its oracles) detect the bug under attack, and the first with which trace validation does. A seed counts for an
+oracle only if the correct implementation passes with it.
 
     python -m tests.conformance.kill_table pbft                                   prints the table
     python -m tests.conformance.kill_table pbft --write specs/pbft/README.md      updates the table in that file
@@ -54,7 +54,7 @@ ROUNDS: dict[str, Any] = {
 
 @dataclass(frozen=True, slots=True)
 class Protocol:
-    """One protocol's seeded bugs, with the validator and the simulator that must detect them."""
+    """The bugs that can be injected into one protocol, with the validator and the simulator that must detect them."""
 
     bugs: Mapping[str, SeededBug]
     load: Callable[[], Validator]
@@ -71,7 +71,9 @@ PROTOCOLS: dict[str, Protocol] = {
 
 @dataclass(frozen=True, slots=True)
 class Row:
-    """The table row of one seeded bug. A finding names the failed check and the first seed, as in `agreement: 3`."""
+    """The table row of one injected bug. Its cells name the check that failed and the first seed, as in
+    `agreement: 3`.
+    """
 
     guard: str
     bug: str
@@ -85,7 +87,10 @@ class Row:
 
 
 def scenario_of(protocol: str, bug: SeededBug) -> AnyScenario:
-    """Return the attack scenario that exposes `bug`. Its liveness phase is far longer than a healthy cluster needs."""
+    """Return the attack scenario that exposes `bug`.
+
+    The scenario allows far more time for progress at the end than a correct cluster needs.
+    """
     if isinstance(bug, AgreementBug):
         kind = PROTOCOLS[protocol].scenario
         attack = replace(attack_scenario(kind, Attack(bug.attack)), liveness_phase_ms=3000)
@@ -97,7 +102,7 @@ def scenario_of(protocol: str, bug: SeededBug) -> AnyScenario:
 
 
 def simulate(seed: int, scenario: AnyScenario, bug: SeededBug | None = None, *, judge: bool = True) -> Any:
-    """Simulate one run with the seeded bug, or with the correct cores if `bug` is None."""
+    """Simulate one run with the injected `bug`, or with the correct implementation if `bug` is None."""
     cores: dict[str, Any] = {}
     if bug is not None:
         cores["make_core"] = bug.make_core
@@ -108,7 +113,7 @@ def simulate(seed: int, scenario: AnyScenario, bug: SeededBug | None = None, *, 
 
 
 def failed_oracle(bug: SeededBug | None, scenario: AnyScenario, seed: int) -> str | None:
-    """Return the name of the oracle that fails in this run, or None if all pass."""
+    """Return the name of the simulator check (oracle) that fails in this run, or None if all pass."""
     try:
         simulate(seed, scenario, bug)
     except OracleViolation as violation:
@@ -127,18 +132,20 @@ def refused_action(validator: Validator, bug: SeededBug, scenario: AnyScenario, 
 
 
 def correct_core_passes(scenario: AnyScenario, seed: int) -> bool:
-    """Return True if the correct core passes all oracles with this seed."""
+    """Return True if the implementation without an injected bug passes all of the simulator's checks with this seed."""
     return failed_oracle(None, scenario, seed) is None
 
 
 def rows(protocol: str, max_seeds: int = MAX_SEEDS) -> Iterator[Row]:
-    """Compute the table row for each of the protocol's seeded bugs."""
+    """Compute the table row for each bug that can be injected into the protocol."""
     validator = PROTOCOLS[protocol].load()
     return (row_of(protocol, validator, bug, max_seeds) for bug in PROTOCOLS[protocol].bugs.values())
 
 
 def row_of(protocol: str, validator: Validator, bug: SeededBug, max_seeds: int) -> Row:
-    """Try up to `max_seeds` seeds, and record the first that fails an oracle and the first that fails validation."""
+    """Try up to `max_seeds` seeds. Record the first that fails a simulator check, and the first that fails
+    validation.
+    """
     scenario = scenario_of(protocol, bug)
     by_oracle = by_trace = NONE
     for seed in range(max_seeds):
@@ -155,7 +162,9 @@ def row_of(protocol: str, validator: Validator, bug: SeededBug, max_seeds: int) 
 
 
 def published(readme: Path) -> dict[str, list[str]]:
-    """Parse the table in a protocol's README into a list of cells for each guard."""
+    """Parse the table of injected bugs in a protocol's README. Return the cells of each row, keyed by the removed
+    guard.
+    """
     section = readme.read_text(encoding="utf-8").partition(f"<!-- kills: {KIND} -->\n")[2]
     heading, _, *lines = [
         line.strip("|").split(" | ") for line in section.partition("<!-- end of kills -->")[0].splitlines()

@@ -28,7 +28,10 @@ class Service:
         self.answers: set[tuple[str, int]] = set()
 
     def take(self, action: str, client: str, token: int) -> dict[str, Any] | None:
-        """Apply one step and return its observations, or None if it is disabled. Only `acquired` uses `token`."""
+        """Apply one step, and return the values that its event observes. Return None if the step is disabled.
+
+        `token` is used only by the action `acquired`.
+        """
         held = self.held[client]
         match action:
             case "lease_granted" if self.owner is None:

@@ -1,4 +1,4 @@
-"""Simulates Raft in each scenario in turn. Every run must pass the oracles and trace validation.
+"""Simulates Raft in each scenario in turn. Every run must pass the simulator's checks and trace validation.
 
 python -m tests.conformance.raft_campaign --runs 10000 --workers 2
 """
@@ -42,7 +42,7 @@ def run_campaign(seeds: Iterable[int]) -> Campaign:
 
 
 def main() -> None:
-    """Run a campaign from the command line. Exit with 1 if an oracle fails or a trace does not conform."""
+    """Simulate and validate the runs that the command line asks for. Exit with 1 if any run fails a check."""
     parser = argparse.ArgumentParser(prog="python -m tests.conformance.raft_campaign", description="Run Raft.")
     add_options(parser)
     run_command(parser.parse_args(), run_campaign)

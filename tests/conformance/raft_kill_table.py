@@ -50,7 +50,7 @@ def by_model_checking(guard: str) -> str:
 
 
 def first_findings(validator: Validator, bug: SeededBug, scenario: str, seeds: int) -> tuple[str, str, str]:
-    """Return the first failure, with its seed, of the oracles, the linearizability check and trace validation."""
+    """Return the first failure and its seed for each of: the simulator's checks, linearizability, trace validation."""
     simulation = linearizability = conformance = NONE
     for seed in range(seeds):
         run = simulate(seed, scenario, make_core=bug.make_core, judge=False)

@@ -1,6 +1,6 @@
 """Simulates a replicated service on any registered protocol, in each scenario in turn.
 
-Every run must pass the oracles and trace validation.
+Every run must pass the simulator's checks and trace validation.
 
 python -m tests.conformance.replication_campaign zab --runs 2000 --workers 2
 """
@@ -21,7 +21,7 @@ from .harness import SPECS, replay
 
 CI_RUNS = 50
 SEEDS = range(100)
-"""The seeds that are tried to expose a seeded bug."""
+"""The random seeds that are tried in order to expose an injected bug."""
 
 
 @cache
@@ -61,17 +61,17 @@ def run_campaign(protocol: ReplicationProtocol, seeds: Iterable[int]) -> Campaig
 
 
 def assert_campaign_passes(protocol: ReplicationProtocol, runs: int = CI_RUNS) -> None:
-    """Assert that the protocol serves its clients, passes the oracles and conforms to its specification."""
+    """Assert that the protocol serves its clients, passes the simulator's checks and conforms to its specification."""
     campaign = run_campaign(protocol, range(runs))
     assert not campaign.faults, "\n".join(campaign.faults)
     assert all(campaign.counts.values()), campaign.counts
 
 
 def find_failure(protocol: ReplicationProtocol, make_core: CoreFactory, seeds: Iterable[int] = SEEDS) -> str | None:
-    """Simulate a buggy core until a check fails.
+    """Simulate an implementation with an injected bug, one seed after another, until a check fails.
 
-    Return the name of the failed oracle (such as `agreement`) or of the refused action (such as `Accept`). Return None
-    if all seeds pass.
+    Return the name of the failed simulator check (such as `agreement`) or of the refused action (such as `Accept`).
+    Return None if all seeds pass.
     """
     for seed in seeds:
         run = simulate(protocol, seed, scenario_of(seed), make_core=make_core, judge=False)
@@ -88,7 +88,7 @@ def _run_registered(name: str, seeds: Iterable[int]) -> Campaign:
 
 
 def main() -> None:
-    """Run a campaign from the command line. Exit with 1 if an oracle fails or a trace does not conform."""
+    """Simulate and validate the runs that the command line asks for. Exit with 1 if any run fails a check."""
     parser = argparse.ArgumentParser(
         prog="python -m tests.conformance.replication_campaign", description="Run services on a protocol."
     )

@@ -22,7 +22,7 @@ from .harness import numbered, raft_validator, replay
 Event = dict[str, Any]
 LEASE_LOCK = Path(__file__).parents[1] / "testdata" / "conformance" / "LeaseLock.tla"
 ONLY_SENDS = {"SendAppendEntries", "HandleVoteRequest", "HandleAppendRequest"}
-"""Raft actions that may change only the network, which traces do not observe."""
+"""Raft actions whose only effect may be on the set of messages in transit, which traces do not record."""
 
 
 @dataclass(frozen=True)
@@ -56,7 +56,7 @@ class Outcome:
 
     @property
     def is_named(self) -> bool:
-        """Return True if the closest refusal or the first hint identifies the injected fault."""
+        """Return True if the first reason or the first suggested edit in the report identifies the injected fault."""
         fault, hints = self.fault, self.result.causes.hints
         if fault.value is not None and self.result.refused is not None and self.result.refused.seq in fault.events:
             refusal = self.result.refusals[0]
@@ -128,7 +128,7 @@ def _wrong_sender(event: Event, out: list[Event], at: int, make: Callable[..., F
 
 
 def lease_faults() -> Iterator[Fault]:
-    """Yield 25 corrupted runs of the lock service, five of each kind, all impossible in the Python model."""
+    """Yield 25 corrupted runs of the lock service, five per kind of fault. The Python model rules out each of them."""
     for kind in ("dropped", "duplicated", "swapped", "wrong value", "wrong sender"):
         rng = random.Random(kind)
         for seed in range(5):
@@ -169,7 +169,7 @@ def _is_detectable(kind: str, event: Event, next_event: Event) -> bool:
 
 
 def outcomes(every: int = 1) -> Iterator[Outcome]:
-    """Validate every `every`-th fault and yield the outcomes."""
+    """Validate a sample of the corrupted traces, one in `every`, and yield the outcomes."""
     validators: dict[str, Validator] = {"locks": load_validator(LEASE_LOCK), "Raft": raft_validator()}
     for fault in (*lease_faults(), *raft_faults())[::every]:
         yield Outcome(fault, replay(validators[fault.system], fault.lines, hinted=True))

@@ -1,4 +1,4 @@
-"""Tests that an oracle or trace validation detects each seeded bug in the EPaxos* core."""
+"""Tests that the simulator's checks or trace validation detect each bug injected into the EPaxos* implementation."""
 
 from __future__ import annotations
 
@@ -15,5 +15,5 @@ def test_a_missing_rule_is_noticed(bug: str) -> None:
 
 
 def test_older_saved_state_does_not_overwrite_a_snapshot():
-    """With this seed, saved state and a snapshot reach the core together, and then the server crashes."""
+    """With this seed, a server receives its saved state and a snapshot at the same time, and then crashes."""
     assert run_campaign(PROTOCOL, [995]).faults == []

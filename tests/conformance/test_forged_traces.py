@@ -16,7 +16,10 @@ from .harness import numbered, raft_validator, replay
 
 Event = dict[str, Any]
 ONLY_SENDS = {"SendAppendEntries", "HandleVoteRequest", "HandleAppendRequest"}
-"""Actions that may change only the unobserved network, so dropping or reordering them may go unnoticed."""
+"""Actions whose only effect may be on the messages in transit.
+
+Traces do not record those, so dropping or reordering these events may go unnoticed.
+"""
 FIELDS = {
     "mterm",
     "mlastLogTerm",
@@ -99,7 +102,8 @@ def test_a_forged_message_is_refused_and_compared_with_the_true_one(run: Run) ->
         message = event["args"]["m"]
         # Add 100 so that the forged message cannot equal another real message.
         value = message[field] + 100 if type(message[field]) is int else changed(message[field])
-        # Use a new id: the real message may arrive again, and the id clash would be reported instead.
+        # Give the forged message a new id. If the real message arrived again under the same id, validation would report
+        # that clash instead of the forgery.
         forged = {**event, "args": {**event["args"], "m": {**message, field: value}}, "msg_id": "forged"}
         result = run.replay([*run.events[:index], forged, *run.events[index + 1 :]])
         assert (result.verdict, result.explained) == (Verdict.DOES_NOT_CONFORM, index)

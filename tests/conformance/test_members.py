@@ -1,7 +1,7 @@
-"""Tests that the traces written by cluster members conform, no matter where a crash interrupts a member.
+"""Tests that the traces written by the servers of a cluster conform, no matter when a server crashes.
 
-The members run without a real disk or network. A crash may happen before a record is durable, after it, or after only
-some of the messages were sent.
+The servers run without a real disk or network. A crash may happen before a write is durable, after it is durable, or
+after only some of the messages were sent.
 """
 
 from __future__ import annotations
@@ -35,7 +35,7 @@ CRASHES_BEFORE_WRITING, CRASHES_BEFORE_SENDING = 0.01, 0.002
 
 
 class Host:
-    """One member with its simulated disk and its queue of incoming messages."""
+    """One server of the cluster, with its simulated disk and its queue of incoming messages."""
 
     def __init__(self, name, nodes, protocol, rng):
         self.name, self.nodes, self.protocol, self.rng = name, nodes, protocol, rng

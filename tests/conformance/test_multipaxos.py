@@ -1,4 +1,4 @@
-"""Tests that an oracle or MultiPaxos.tla detects each seeded bug in the Multi-Paxos core."""
+"""Tests that the simulator's checks or validation against MultiPaxos.tla detect each bug injected into Multi-Paxos."""
 
 from __future__ import annotations
 
@@ -47,7 +47,9 @@ class Script:
 
 
 def leave_gap(script: Script) -> None:
-    """Leader a fails after its second command reached c and its first reached nobody. Then c becomes leader."""
+    """Leave a gap in the log: leader `a` proposes two commands, and only the second reaches `c`. Then `c` takes
+    over.
+    """
     script.deliver(script.give("a", ELECTION), "abc")
     script.give("a", [Proposal(b"x")])
     script.deliver(script.give("a", [Proposal(b"y")]), "c")
@@ -55,14 +57,18 @@ def leave_gap(script: Script) -> None:
 
 
 def answer_late(script: Script) -> None:
-    """Deliver the promise for a's first ballot during its second ballot."""
+    """Let server `a` start two ballots, and deliver a promise for the first ballot only after the second has begun."""
     request = script.give("a", ELECTION)[0]
     script.give("a", ELECTION)
     script.deliver([request], "ab")
 
 
 def vote_twice(script: Script) -> None:
-    """Let a alone vote for x, then b and c vote for y in a later ballot, then a lead again with c's promise."""
+    """Get two different votes for one slot, and then elect a leader that sees both.
+
+    Server `a` alone votes for x. In a later ballot, `b` and `c` vote for y. Then `a` leads again with a promise from
+    `c`.
+    """
     script.deliver(script.give("a", ELECTION), "abc")
     script.give("a", [Proposal(b"x")])
     script.deliver(script.give("b", ELECTION), "bc")
@@ -76,7 +82,7 @@ SCRIPTS = {
     "counts old answers": answer_late,
     "takes the first vote": vote_twice,
 }
-"""Scripted scenarios for the seeded bugs that random runs rarely expose."""
+"""Scripted message schedules for those injected bugs that random runs rarely expose."""
 
 
 def test_a_gap_is_filled() -> None:
@@ -106,5 +112,8 @@ def test_a_missing_rule_is_noticed(bug: str) -> None:
 
 
 def test_a_snapshot_of_many_slots_is_installed_in_one_way():
-    """Several quorums chose each slot. A specification that distinguished them would have 2^41 successors here."""
+    """In this run, a server installs a snapshot of many slots, each of which several quorums chose.
+
+    If the specification distinguished those quorums, that step would have 2^41 successors.
+    """
     assert run_campaign(PROTOCOL, [512]).faults == []

@@ -1,4 +1,4 @@
-"""Tests that runs of the Paxos core conform to Paxos.tla, and that the seeded bugs are detected.
+"""Tests that runs of the Paxos implementation conform to Paxos.tla, and that the seeded bugs are detected.
 
 To validate more seeds: python -m tests.conformance.test_paxos 2000
 """
@@ -23,7 +23,7 @@ from .replication_campaign import find_failure
 RUNS = 60
 MAX_SEEDS = 80
 SHOWN_BY_RUNS = ("ignores votes", "takes any vote", "half is enough", "forgets its vote")
-"""The seeded bugs that an oracle finds within a few runs. The others need hundreds."""
+"""The injected bugs that the simulator's checks find within a few runs. The other bugs need hundreds of runs."""
 
 
 @pytest.fixture(scope="module")

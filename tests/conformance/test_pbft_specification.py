@@ -150,6 +150,8 @@ def test_an_invalid_run_is_refused(validator: Validator, name: str) -> None:
 
 
 def test_a_faulty_replica_may_report_a_batch_that_was_prepared(validator: Validator) -> None:
-    """Control for the invalid traces: a faulty replica's VIEW-CHANGE is accepted if its report is true."""
+    """The counterpart of the tests with invalid traces: a faulty replica's VIEW-CHANGE is accepted if it tells the
+    truth.
+    """
     proof = changes(view_change("r0", [0, 1, [X]]), view_change("r1", [0, 1, [X]]), view_change("r2"))
     assert replay(validator, numbered(HEADER, [*PREPARED, *VIEW_CHANGE_SENT, *new_view(proof, [[X]])])).exit_code == 0

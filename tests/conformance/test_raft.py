@@ -1,4 +1,4 @@
-"""Tests that runs of the Raft core conform to Raft.tla, and that each seeded bug is detected within 50 seeds."""
+"""Tests that simulated Raft runs conform to Raft.tla, and that each injected bug is detected within 50 random seeds."""
 
 from __future__ import annotations
 
@@ -21,7 +21,7 @@ from .raft_campaign import run_campaign
 SEEDS = 8
 SERVICE_SEEDS = 3
 RUNS = 140
-"""Number of campaign runs across all scenarios. With the other tests here, more than 200 runs are validated."""
+"""Number of simulated runs across all scenarios. Together with the other tests in this file, over 200 are validated."""
 MAX_SEEDS = 50
 FOUND_IN_SERVICES = [bug for bug in SERVICE_BUGS if bug.scenario is not None]
 FOUND_IN_RUNS = [bug for bug in SEEDED_BUGS.values() if bug.scenario is not None]
@@ -100,7 +100,7 @@ NOT_THE_SAME = {
     "KeepVoteInTerm": "the specification forgets the vote at every request of the leader, the core where it steps down",
     "RefuseStaleLeader": "a leader of the specification has no step for an earlier request, the core refuses it",
 }
-"""Guards whose removal has different effects in the core and in the specification, with the reason."""
+"""Guards whose removal affects the implementation and the specification differently, each with the reason."""
 
 
 @pytest.mark.parametrize("bug", FOUND_IN_RUNS, ids=[bug.guard for bug in FOUND_IN_RUNS])

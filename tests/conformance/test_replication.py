@@ -1,4 +1,4 @@
-"""Tests that a simulated service on each registered protocol passes the oracles and conforms to its specification."""
+"""Tests that a simulated service on each protocol passes the simulator's checks and conforms to its specification."""
 
 from __future__ import annotations
 

@@ -60,7 +60,9 @@ def test_members_are_killed_while_another_attacks(tmp_path, request):
 
 
 def test_pbft_conforms_although_the_primary_is_killed(tmp_path, request):
-    """PBFT.tla has no restarts, so a killed member counts as faulty. Each cluster therefore loses only one."""
+    """PBFT.tla does not model restarts, so a killed replica counts as faulty. The test therefore kills one per
+    cluster.
+    """
     for number in range(max(1, request.config.getoption("--crashes") // 2)):
         folder = tmp_path / str(number)
         cluster = make_cluster(folder, "pbft", dict(zip(NAMES, free_addresses(4), strict=True)))

@@ -1,7 +1,8 @@
 """Checks generated specs in both engines, under two hash seeds, and in TLC: `python -m tests.differential.campaign`.
 
 Each seed's result is appended to results.jsonl in the output folder, and a second run skips the seeds that are there.
-Each difference gets a folder with the spec, a shrunk copy and the outcomes. The exit code is 1 if there is one.
+Each difference gets a folder with the spec, a shrunk copy and the outcomes. The exit code is 1 if any difference is
+found.
 """
 
 from __future__ import annotations
@@ -47,7 +48,9 @@ MEASURED = {
 
 
 class Campaign:
-    """The seeds that are left, and the results so far. Each job has its own servers."""
+    """The seeds that are still to be checked, and the results so far. Each parallel job has its own checker
+    processes.
+    """
 
     def __init__(self, options: argparse.Namespace) -> None:
         self.options = options
@@ -82,7 +85,8 @@ class Campaign:
         bench.seconds.clear()
         if self.options.disable_each:
             bench.disabled = Optimisations._fields[seed % len(Optimisations._fields)]
-        # Decoding of values from C++ is reached only by running a program, so compile the specs that use TLCSet.
+        # The code that decodes values sent from C++ runs only if a compiled search runs. To cover it, also run specs
+        # that use TLCSet in the compiled engine.
         is_compiled = self.options.coverage and "TLCSet" in "".join(spec.files.values())
         outcomes = bench.run(spec, [*self.options.runs, *["compiled"] * is_compiled])
         seconds = dict(bench.seconds)
@@ -123,7 +127,10 @@ class Campaign:
 
 
 def _cause(outcomes: dict[str, Outcome], found: Difference) -> list[tuple[int, str]]:
-    """Identify the errors of a difference, so that shrinking does not drift to another error."""
+    """Return the exit codes and message prefixes of the errors in two differing outcomes.
+
+    Shrinking must preserve them, or it could end at an unrelated error.
+    """
     pair = (outcomes[found.run], outcomes[found.reference])
     return [(one.exit_code, one.message[:12]) for one in pair if one.verdict == "error" and "`" not in one.message[:12]]
 
@@ -203,7 +210,7 @@ def parsed(arguments: list[str]) -> argparse.Namespace:
 
 
 def main(arguments: list[str]) -> int:
-    """Run a campaign, and print its summary."""
+    """Check the generated specs that the command line asks for, and print a summary."""
     options = parsed(arguments)
     options.out = options.out.resolve()
     options.out.mkdir(parents=True, exist_ok=True)

@@ -1,4 +1,4 @@
-"""Small models in the corners of the language, with the results of TLC (April 2026, one worker).
+"""Small models that use unusual features of TLA+, with the results of TLC (April 2026, one worker).
 
 A result is `pass GENERATED DISTINCT DEPTH`, or the kind of violation.
 """
@@ -9,16 +9,16 @@ from pathlib import Path
 from typing import NamedTuple
 
 BIG = " + ".join(["0"] * 40)
-"""Makes a definition too large to be inlined."""
+"""A long sum of zeros. Adding it to a definition makes the definition too large to be inlined."""
 TWENTY = ", ".join(f"k{number} \\in {{x}}" for number in range(20))
 
 
 class BeyondTlc(str):
-    """The result of a model that TLC fails to evaluate, derived from the meaning of TLA+."""
+    """The expected result of a model that TLC fails to evaluate. It is derived from the semantics of TLA+ instead."""
 
 
 class Corner(NamedTuple):
-    """A module with the variables x and y, and perhaps a module Inner with the variables u and v."""
+    """A small test model: a module with the variables x and y, and optionally a module Inner with variables u and v."""
 
     body: str
     config: str

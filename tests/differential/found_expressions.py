@@ -52,7 +52,7 @@ FOUND: tuple[str, ...] = (
     # An empty lazy set does not behave exactly like the literal {}.
     "\\A R \\in {[a : {1}, b : {}], {5}} : <<1>> \\notin R",
     "<<1>> \\notin UNION {[a : {1}, b : {}]}",
-    # Equality and finiteness are undecided, and so an error, for some sets that are derived from infinite ones.
+    # For some sets derived from infinite ones, TLC cannot decide equality or finiteness, and reports an error.
     "{x \\in Nat : x = 1} = {1}",
     "{1} # {x \\in Nat : x = 1}",
     "{x \\in Nat : x > 0} = {x \\in Nat : x >= 1}",
@@ -109,6 +109,6 @@ FOUND: tuple[str, ...] = (
     '{"f1", "f2", "f3"}',
     '{"f4" : <<x, y>> \\in {<<"f6", "f5">>}}',
     '{"f4", "f5", "f6"}',
-    # A set map whose tuple starts with a set filter must not be parsed as a filter over tuples.
+    # `{<<{x \in S : p}, y>> : y \in T}` is a set map. It must not be parsed as the filter `{<<x, y>> \in T : p}`.
     "{<<{x \\in {1, 2} : TRUE}, y>> : y \\in {3}}",
 )

@@ -34,13 +34,18 @@ from .examples import examples
 ROOT = Path(__file__).resolve().parents[2]
 PACKAGE_FOLDERS = ("specs", "model", "checker", "impl")
 CPU_SECONDS = 8
-"""The limit for one model. Assumptions and initial states are evaluated on the way, which may take long."""
+"""The CPU time limit for generating the code of one model.
+
+Generation also evaluates the assumptions and initial states, which may take long.
+"""
 VARIANTS = {"plain": Options(), "coverage": Options(coverage=True)}
 UNFINISHED = ".unfinished"
 
 
 def targets(options: argparse.Namespace) -> Iterator[tuple[str, Target]]:
-    """Yield the catalog's models, the public examples and the models in further folders, each with a file name."""
+    """Yield the bundled models, the public examples and the models in any extra folders, each with a name for
+    its dump.
+    """
     for model in catalog()[:: options.every]:
         yield model.name.replace("/", "-"), find_target(model.name)
     for example in list(examples(options.examples))[:: options.every] if options.examples else ():
@@ -55,7 +60,7 @@ def targets(options: argparse.Namespace) -> Iterator[tuple[str, Target]]:
 
 
 def dump_model(name: str, target: Target, folder: Path) -> None:
-    """Write the code of one model. An error in the model is written in place of the code."""
+    """Write the generated code of one model to a file. If the model has an error, write the error message instead."""
     sources: list[str] = []
 
     def record(event: str, arguments: tuple[object, ...]) -> None:
@@ -85,7 +90,7 @@ def dump_model(name: str, target: Target, folder: Path) -> None:
 
 
 def dump(options: argparse.Namespace, folder: Path) -> None:
-    """Dump each model in a child process, which has its own string order and time limit."""
+    """Write each model's generated code from a child process, so that it has its own string order and time limit."""
     folder.mkdir(parents=True, exist_ok=True)
     with contextlib.redirect_stdout(io.StringIO()):  # imports the generators once, for all children
         translation(load_problem(find_target("paxos")), Options())
@@ -109,7 +114,7 @@ def dump(options: argparse.Namespace, folder: Path) -> None:
 
 
 def dump_commit(commit: str, arguments: list[str], folder: Path) -> None:
-    """Dump with the package and the script of another commit."""
+    """Write the code that another commit generates, using that commit's package and its version of this script."""
     with tempfile.TemporaryDirectory() as scratch:
         checkout = Path(scratch)
         archive = subprocess.run(["git", "archive", commit], cwd=ROOT, capture_output=True, check=True).stdout
@@ -123,7 +128,9 @@ def dump_commit(commit: str, arguments: list[str], folder: Path) -> None:
 
 
 def compare(before: Path, after: Path) -> int:
-    """Print the files that differ. Files that one side lacks because of the time limit are only counted."""
+    """Print the files that differ between two dumps. A file that is missing because of the time limit is only
+    counted.
+    """
     names = {path.name for folder in (before, after) for path in folder.iterdir()}
     slow = tuple(f"{name.removesuffix(UNFINISHED)}." for name in names if name.endswith(UNFINISHED))
     equal, different, missing = filecmp.cmpfiles(before, after, sorted(names), shallow=False)

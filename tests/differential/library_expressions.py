@@ -178,7 +178,10 @@ APPLICATIONS: dict[str, dict[str, tuple[Type, ...]]] = {
     },
     "VectorClocks": {"IsCausalOrder": (SEQS, "same"), "CausalOrder": ("log", "clock", "owner", "domain")},
 }
-"""The argument kinds of each operator, by module. A kind is a type, or a name that `LibraryGenerator` handles."""
+"""For each module and operator, the kinds of arguments to draw.
+
+A kind is a type, or the name of a special kind of argument that `LibraryGenerator` knows how to draw.
+"""
 
 CHOICES: dict[str, tuple[str, ...]] = {
     "fold": ("LAMBDA x, y : x + y", "LAMBDA x, y : x - 2 * y", "LAMBDA x, y : 3 * x - y"),
@@ -209,7 +212,10 @@ CHOICES: dict[str, tuple[str, ...]] = {
 
 
 class LibraryGenerator(Generator):
-    """Draws arguments, including those of special kinds. No argument fails, because native operators are strict."""
+    """Draws arguments for calls of CommunityModules operators.
+
+    Evaluating an argument never fails, because the Python implementations evaluate all arguments, even unused ones.
+    """
 
     def argument(self, kind: Type) -> str:
         if kind in CHOICES:

@@ -22,7 +22,7 @@ from .spec_files import Piece, SpecFiles, strings_in_order
 
 Outcome = tuple[object, ...]
 Check = Callable[[Path, Path], Outcome]
-"""Checks a module with a configuration, and returns the outcome that both versions must share."""
+"""A function that checks a module with a configuration. The original and the rewritten model must get equal results."""
 
 
 def applied_rewritings(files: SpecFiles, seed: str, steps: Sequence[int]) -> tuple[SpecFiles, list[str]]:
@@ -47,7 +47,10 @@ def _name(rewriting: Rewriting) -> str:
 
 
 def write(files: SpecFiles, folder: Path, strings: list[str]) -> Path | None:
-    """Write the model so that its strings keep this order, on which CHOOSE depends. Return None if that fails."""
+    """Write the model to `folder` so that its string literals first appear in the order `strings`.
+
+    CHOOSE depends on that order. Return the path of the root module, or None if the order cannot be achieved.
+    """
     literals = tuple(tree.String(HERE, text) for text in strings)
     listed = Piece.of(definition(next(files.fresh_names()), (), tree.SetEnumeration(HERE, literals)))
     versions = [files]

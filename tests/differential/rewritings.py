@@ -1,8 +1,8 @@
 """Random rewrites of a model that must preserve its verdict and all its counts.
 
-They preserve TLC's counts too. In `x' = e` and `UNCHANGED x`, TLC finds the variable only through parameterless names.
-An expression that may name a variable there is called a place; it never gets parameters, and is never wrapped in IF or
-LET.
+The rewrites preserve TLC's counts too. TLC recognises the variable in `x' = e` and `UNCHANGED x` only if it is written
+directly or through definitions without parameters. An expression that may stand for such a variable is called a place.
+Rewrites never give a place parameters, and never wrap it in IF or LET.
 """
 
 from __future__ import annotations
@@ -33,7 +33,9 @@ from .spec_files import ModuleText, Piece, SpecFiles
 
 HERE = Span(Source("rewriting", ""), 1, 1, 1, 1)
 PADDING = 70
-"""The number of nodes that `pad` adds to a definition. It exceeds every size threshold of the engines."""
+"""The number of syntax nodes that `pad` adds to a definition. It exceeds every size limit, such as that for
+inlining.
+"""
 LONGEST = 20_000
 """A definition with this many characters or more is not rewritten further."""
 Definition = tree.OperatorDefinition | tree.FunctionDefinition
@@ -90,14 +92,14 @@ def choices(files: SpecFiles, random: Random) -> Iterator[tuple[ModuleText, Defi
 
 
 def _is_value(site: Site, values: set[str]) -> bool:
-    """Return False if the site is an argument that may name an operator rather than a value."""
+    """Return False if the subexpression `site` is an argument that may name an operator rather than a value."""
     if not isinstance(site.node, tree.Name) or not isinstance(site.parent, tree.Apply | tree.Selector):
         return True
     return site.scope.get(site.node.name, 0 if site.node.name in values else 1) == 0
 
 
 def changed(files: SpecFiles, module: ModuleText, unit: Definition, site: Site, new: Any, *before: Any) -> SpecFiles:
-    """Return the model with `new` at the site, and with `before` inserted ahead of the enclosing definition."""
+    """Return the model with the subexpression `site` replaced by `new`, and `before` inserted above its definition."""
     rewritten = copied(replaced(unit, site.node, new))
     return files.with_module(module.with_unit(unit, rewritten, *map(copied, before)))
 
@@ -274,7 +276,8 @@ def pad(files: SpecFiles, random: Random) -> SpecFiles | None:
             continue
         item: Any = tree.Number(HERE, random.randrange(3))
         read = sorted(free_names(unit.body) & files.variables())
-        if read and _mentions(unit.body, {"'", "UNCHANGED"}):  # an action, so not part of Init
+        # The definition is an action, so Init does not use it and it may read a variable.
+        if read and _mentions(unit.body, {"'", "UNCHANGED"}):
             item = name(random.choice(read))
         many = tree.Tuple(HERE, (item,) * PADDING)
         test = applied(random.choice(["#", "="]), many, many)
@@ -293,7 +296,7 @@ def pad(files: SpecFiles, random: Random) -> SpecFiles | None:
 
 
 def _large_module(files: SpecFiles, random: Random) -> ModuleText | None:
-    """Pick a module that has enough units to be split, or return None."""
+    """Pick a module that has enough declarations and definitions to be split, or return None."""
     modules = [module for module in files.modules.values() if len(module.pieces) > 1]
     return random.choice(modules) if modules else None
 
@@ -334,7 +337,10 @@ def split_by_instance(files: SpecFiles, random: Random) -> SpecFiles | None:
 
 
 def _stands_alone(units: list[tree.Unit]) -> bool:
-    """Return True if the units can form a module: nothing is LOCAL, and every RECURSIVE name is defined."""
+    """Return True if these declarations and definitions can form a module of their own.
+
+    None of them may be LOCAL, and every name declared RECURSIVE must be defined among them.
+    """
     names = {each for unit in units if isinstance(unit, Definition) for each in defined(unit)}
     for unit in units:
         if isinstance(unit, Definition | tree.Instance) and unit.is_local:

@@ -12,7 +12,7 @@ from comitia.model.syntax import tree
 Names = Mapping[str, int]
 """Maps bound names to their arities."""
 Visit = Callable[[tree.Node, Names], tree.Node]
-"""Takes a child node and the names that its parent binds in it, and returns the child's replacement."""
+"""A callback that takes a child node and the names that its parent binds in it, and returns the child's replacement."""
 
 NOTHING: Names = {}
 PREVIOUS = "@"
@@ -81,7 +81,7 @@ def _mapped_let(node: tree.Let, visit: Visit) -> tree.Let:
 
 
 def defined(unit: tree.Node) -> Names:
-    """Return the names that a unit of a module or LET declares or defines."""
+    """Return the names that one declaration or definition, in a module or a LET, introduces."""
     match unit:
         case tree.OperatorDefinition():
             return {unit.name.name: len(unit.params)}
@@ -171,7 +171,7 @@ class Site:
 
 
 def sites(definition: tree.Node) -> Iterator[Site]:
-    """Yield the subexpressions of a definition. Operator names in calls and LET definitions are not sites."""
+    """Yield the subexpressions of a definition, except for the operator name in a call and for LET definitions."""
     out: list[Site] = []
 
     def visit(part: tree.Node, names: Names, parent: tree.Node, scope: Names, operators: frozenset[str]) -> tree.Node:

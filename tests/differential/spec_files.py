@@ -1,4 +1,4 @@
-"""Splits the files of a model into replaceable units, and writes them back."""
+"""Splits the modules of a model into their declarations and definitions, so that each can be replaced on its own."""
 
 from __future__ import annotations
 
@@ -53,7 +53,9 @@ class ModuleText:
         return {unit.name.name: unit for unit in units if isinstance(unit, tree.OperatorDefinition)}
 
     def with_unit(self, old: tree.Unit, new: tree.Unit, *before: tree.Unit) -> ModuleText:
-        """Return a copy in which `old` is replaced with the units `before`, followed by `new`."""
+        """Return a copy of the module in which the definition `old` is replaced with `new`, and `before` is put above
+        it.
+        """
         pieces: list[Piece] = []
         for piece in self.pieces:
             pieces += [*map(Piece.of, before), Piece.of(new)] if piece.unit is old else [piece]
@@ -61,7 +63,7 @@ class ModuleText:
 
 
 def module_text(module: tree.Module) -> ModuleText:
-    """Split the source text of a parsed module into units."""
+    """Split the source text of a parsed module into its declarations and definitions."""
     lines = module.span.source.lines
     starts = [(unit.span.line, unit.span.column) for unit in module.units]
     ends = [*starts, (module.span.end_line, 1)][1:]

@@ -1,4 +1,4 @@
-"""Comitia and TLC agree on the verdict, state counts and depth of every catalog model.
+"""Comitia and TLC agree on the verdict, state counts and depth of every bundled model.
 
     pytest tests/differential/test_catalog.py --catalog-states 0 --tlc-states 0
 
@@ -22,12 +22,12 @@ from comitia.model.diagnostics import InputError
 from ..conftest import JAVA_OPTIONS
 
 LONG_DISTINCT = 60_000
-"""Models with more distinct states than this are slow, so their tests start first."""
+"""Models with more distinct states than this take long to check, so their tests are started first."""
 TLC_SECONDS = 3_600
 INTERPRETED_STATES = 8_000
-"""Models that generate fewer states are interpreted, because compiling them would take longer."""
+"""Models that generate fewer states than this are interpreted, because compiling them would take longer."""
 QUICK_STATES = 20_000
-"""For models that generate more states, TLC runs with Java's optimising compiler."""
+"""For models that generate more states than this, TLC runs with Java's optimising compiler."""
 
 
 @pytest.fixture(autouse=True, scope="module")
@@ -39,7 +39,7 @@ def installed() -> None:
 
 
 def models() -> list[object]:
-    """Return every catalog model as a pytest parameter."""
+    """Return every model bundled with Comitia as a pytest parameter."""
     return [pytest.param(model, id=model.name, marks=marks_of(model)) for model in catalog()]
 
 

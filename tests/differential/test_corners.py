@@ -1,4 +1,4 @@
-"""Both engines give TLC's recorded results on models in the corners of the language."""
+"""Both engines give TLC's recorded results on small models that use unusual features of TLA+."""
 
 from __future__ import annotations
 
@@ -57,7 +57,11 @@ def test_the_recorded_result_matches_tlc(name, tmp_path):
 
 @pytest.mark.parametrize("place", ["Init", "Next"])
 def test_a_lazy_element_that_cannot_be_expanded_is_a_located_error(engine, place, tmp_path):
-    """The compiled search never expands the set and finds the violation. The interpreter fails to replay it."""
+    """The spec has a lazy set that fails when it is enumerated. Both engines must report that error with its location.
+
+    The compiled search never enumerates the set, and finds a violation. The error arises when the interpreter replays
+    it.
+    """
     parts = {"Init": "x = 0 /\\ y = 0", "Next": "x' = 1 /\\ y' = y"}
     parts[place] += r" /\ \E s \in {{t \in SUBSET {1} : Head(<<>>) = x}} : TRUE"
     body = f"Init == {parts['Init']}\nNext == {parts['Next']}\nInv == x = 0"
@@ -89,7 +93,10 @@ def test_a_guard_protects_a_field_test_along_a_trace():
 
 @pytest.mark.parametrize("seed", ["1", "2", "3"])
 def test_a_quantifier_along_a_trace_does_not_depend_on_the_hash_seed(seed, tmp_path):
-    """The first element is a witness, and evaluating the body fails for all other elements."""
+    r"""Trace validation must try the elements of an `\E` in TLC's order, not in Python's hash order.
+
+    In this spec the first element satisfies the body, and evaluating the body fails for every other element.
+    """
     names = ", ".join(f'"n{number}"' for number in range(20))
     step = r"""(\E n \in x : [n0 |-> TRUE][n]) = TRUE /\ UNCHANGED <<x, y>>"""
     spec = Corner(f"Init == x = {{{names}}} /\\ y = 0\nNext == {step}", "INIT Init NEXT Next", "").write(tmp_path)

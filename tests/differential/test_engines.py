@@ -56,9 +56,10 @@ OF_ALL_SHAPES = (
     "(5 :> <<>>)",
 )
 LARGEST = 2_000
-"""Only catalog models with fewer distinct states run here; `test_catalog` compares the others with TLC.
+"""Only bundled models with fewer distinct states than this are compared in both engines.
 
-Seeded bugs are left to `test_catalog` too, since each differs from a correct model by just one rule.
+`test_catalog` compares the others with TLC. It also covers the models with injected bugs, each of which differs from a
+correct model by just one rule.
 """
 MODELS = [model.name for model in catalog() if model.bug is None and (model.distinct or LARGEST) < LARGEST]
 
@@ -78,7 +79,7 @@ def facts(result: CheckResult) -> dict[str, object]:
 
 
 def compare(module: str, workers: int) -> None:
-    """Assert that both engines give the same result for a module or catalog model."""
+    """Assert that both engines give the same result for a module, or for a model bundled with Comitia."""
     problem = load_problem(find_target(module))
     theirs, ours = InterpretedEngine().check(problem), CompiledEngine(workers).check(problem)
     assert facts(ours) == facts(theirs)
@@ -107,7 +108,7 @@ def test_a_random_spec(seed: int, tmp_path: Path) -> None:
     "name", ["BagNetwork", "CaseAndIf", "EnabledInInstance", "Laziness", "Symmetric", "raft/single"]
 )
 def test_coverage(name: str) -> None:
-    """Only evaluated coverage points are compared, since the engines may differ in their unreached points."""
+    """Compare the coverage counts of expressions that were evaluated. The engines may list different unreached ones."""
     module = name if "/" in name else str(SPECS / f"{name}.tla")
     theirs, ours = (
         engine.check(load_problem(find_target(module)), options=Options(coverage=True))
@@ -135,7 +136,7 @@ def counted(result: CheckResult) -> list[tuple[str, str, int, int]]:
     ],
 )
 def test_a_definition_that_reads_an_unassigned_variable(tmp_path: Path, action: str, is_wrong: bool) -> None:
-    """The definition is too large to be inlined."""
+    """The definition that reads the unassigned variable is too large to inline, so it becomes a separate function."""
     cases = " ELSE ".join(f"IF n = {n} THEN y" for n in range(20))
     module = tmp_path / "Early.tla"
     for init in ("x = 0 /\\ y = 0", re.sub(r"\bx' = 1\b|'", lambda found: "x = 1" if found[0] != "'" else "", action)):
@@ -173,7 +174,10 @@ Inv == x < 2 \/ ENABLED ((x' = x + 1 /\ S' = S) \cdot (x' = 3 * x /\ S' = {}))
 
 
 def test_a_subset_condition_that_assigns(tmp_path: Path) -> None:
-    r"""`v \subseteq r` normally prunes the subsets, but assigns if v is a primed variable. TLC 2.15 rejects that."""
+    r"""The engines use `v \subseteq r` to skip subsets in `\E r \in SUBSET S`, but not if it assigns the variable v.
+
+    It does so when v stands for a primed variable. TLC 2.15 rejects such an assignment.
+    """
     module = tmp_path / "Given.tla"
     module.write_text(
         r"""---- MODULE Given ----
@@ -191,8 +195,10 @@ Next == (Below(x) /\ x' \in {{}, x}) \/ Below(x')
 
 @pytest.mark.parametrize("seed", SEEDS)
 def test_a_random_temporal_property(seed: int, tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
-    """Each counterexample must be a fair behaviour that violates the property under the reference lasso semantics."""
-    if seed % 4 > 1:  # also check the property after each level
+    """Each counterexample must be a fair behaviour that violates the property, according to an independent
+    evaluator.
+    """
+    if seed % 4 > 1:  # also check the property after each breadth-first level
         monkeypatch.setattr(Run, "first_early_check", 1)
         monkeypatch.setattr(Run, "early_growth", 1)
     random = Random(seed)
@@ -235,7 +241,7 @@ After == LET all == TLCGet("stats")
 
 
 def _unit_without_folding(compilation: Compilation) -> Unit:
-    """Create a generator that leaves constant expressions to the compiled search."""
+    """Create a C++ generator that does not fold constants, so that the compiled search has to evaluate them."""
     program = compilation._run.program
     optimisations = program.optimisations.without("constant_folding")
     return Unit(program, optimisations=optimisations, creates_strings=compilation.creates_strings)
@@ -266,7 +272,10 @@ def test_expressions_that_once_differed_from_tlc(tmp_path: Path) -> None:
 
 
 def test_membership_of_values_of_all_shapes(tmp_path: Path) -> None:
-    """The engine checks for TLC's comparison errors only if the shapes of the values may be incomparable."""
+    r"""Test `a \in {b}` for all pairs of sample values, many of which TLC cannot compare.
+
+    The compiled engine looks for that error only if the structure of the values allows it, and must not miss a case.
+    """
     batch = [f"{value} \\in {{{other}}}" for value, other in itertools.product(OF_ALL_SHAPES, repeat=2)]
     expected = _values(batch, tmp_path)
     assert 0.2 < sum(value is None for value in expected) / len(batch) < 0.8

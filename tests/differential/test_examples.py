@@ -26,7 +26,7 @@ from comitia.model.diagnostics import SpecError
 from .examples import Example, examples
 
 PATIENCE = 10
-"""A model may take this multiple of its recorded time, or one minute if that is longer."""
+"""The time limit for a model is its recorded TLC time multiplied by this factor, but at least one minute."""
 
 
 def pytest_generate_tests(metafunc: pytest.Metafunc) -> None:

@@ -61,7 +61,7 @@ def test_a_spec_exported(module: Path, tmp_path: Path) -> None:
 
 
 def test_raft_exported(tmp_path: Path) -> None:
-    """Compare TLC with the catalog's counts. Other tests check that Comitia matches those."""
+    """Compare TLC's counts on the exported model with the recorded ones. Other tests check Comitia against those."""
     target = find_target("raft/single")
     theirs = run_exported(target, tmp_path)
     model = target.model

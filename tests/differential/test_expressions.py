@@ -79,7 +79,10 @@ def compare(batch: list[str], tmp_path: Path) -> None:
 
 
 def evaluate(batch: list[str], folder: Path) -> list[str]:
-    """Return Comitia's printed value, or `error`, for each expression. Fast and checked code must agree."""
+    """Return Comitia's printed value, or `error`, for each expression.
+
+    The code generated with full error checks and the fast code without them must agree.
+    """
     file = folder / f"{tlc.CONSTANTS_MODULE}.tla"
     file.write_text(tlc.constants_module(batch), encoding="utf-8")
     module = load_module(file)
@@ -93,7 +96,10 @@ def evaluate(batch: list[str], folder: Path) -> list[str]:
 
 
 def value_of(program: Program, body: object) -> str:
-    """Return the printed value, or `error`. Checked code may not raise the raw Python errors that fast code may."""
+    """Return the printed value of an expression, or `error` if its evaluation fails.
+
+    A plain Python exception counts as `error` only in fast code. Code generated with error checks must not raise one.
+    """
     failures = (SpecError, RecursionError) if program.checked else (SpecError, RecursionError, *FAILURES)
     try:
         # TLC normalises a value before printing it, which fails for a set of incomparable elements.

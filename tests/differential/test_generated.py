@@ -1,4 +1,4 @@
-"""A sample of generated specs against the recorded answers of a current TLC, and the parts of the runner.
+"""Compares Comitia with TLC's recorded answers on a sample of generated specs, and tests the `runner` package.
 
 After a change to the generator: `TLA2TOOLS_JAR=… pytest tests/differential/test_generated.py --regenerate`.
 """
@@ -35,7 +35,7 @@ PASSED = Outcome("pass", 0, 5, 3, 2)
 
 @pytest.fixture
 def bench(tmp_path: Path) -> Iterator[Bench]:
-    """Start servers that compile with the flags that users get."""
+    """Start checker processes that compile C++ with the default flags, not the faster ones used by other tests."""
     made = Bench(Setup(tmp_path))
     yield made
     made.close()

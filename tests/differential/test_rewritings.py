@@ -1,8 +1,8 @@
-"""Rewriting a catalog, random or public model does not change its verdict or state counts.
+"""Rewriting a bundled, random or public model does not change its verdict or state counts.
 
     pytest tests/differential/test_rewritings.py --rewritings 5000 --examples ../Examples
 
-This rewrites 5,000 catalog and random models, and every public model with a short recorded TLC time.
+This rewrites 5,000 bundled and random models, and every public model with a short recorded TLC time.
 """
 
 from __future__ import annotations
@@ -25,11 +25,11 @@ from .rewriting import Check, difference, engine_check
 from .spec_files import SpecFiles, spec_files
 
 MAX_DISTINCT = 1_300
-"""Only catalog models with at most this many distinct states are rewritten."""
+"""Only bundled models with at most this many distinct states are rewritten."""
 MAX_STEPS = 6
 """The maximum number of rewrites applied to one model."""
 COMPILED_ONE_IN = 8
-"""One seed in this many uses the compiled engine. Compiling takes longer than checking these models."""
+"""One seed in this many uses the compiled engine. The rest do not, as compiling takes longer than these checks."""
 EXAMPLE_SECONDS = 2
 EXAMPLE_STATES = 3_000
 """Only public models with at most this many distinct states are rewritten; larger ones would take hours."""

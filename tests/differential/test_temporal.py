@@ -1,4 +1,6 @@
-"""Comitia and TLC agree on temporal properties, for random fair systems and for `checker.liveness.cases`."""
+"""Comitia and TLC agree on temporal properties, for random systems with fairness and for the fixed cases in
+`checker.liveness.cases`.
+"""
 
 from __future__ import annotations
 
@@ -68,7 +70,7 @@ def posed(folder: Path, indices: list[int]) -> Target:
 
 
 def is_unrolled(formula: Formula) -> bool:
-    r"""Return True if a `\A` splits the formula into separate properties, as in TLC since 2023 but not before."""
+    r"""Return True if the formula has a top-level `\A`, which TLC since 2023 splits into one property per element."""
     head, *parts = formula
     return head == "forall" or (head == "and" and any(map(is_unrolled, parts)))
 

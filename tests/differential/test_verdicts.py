@@ -18,7 +18,10 @@ pytestmark = pytest.mark.usefixtures("compiler")
 
 
 class Case(NamedTuple):
-    """A module body and configuration with the expected result. `figures` is (generated, distinct, depth, queued)."""
+    """A module body and a configuration, with the expected result.
+
+    `figures` holds the expected statistics: (generated states, distinct states, depth, states on the queue).
+    """
 
     body: str
     config: str
@@ -131,7 +134,7 @@ CASES = {
 }
 
 
-# As in TLC, a SYMMETRY set of explicitly listed permutations is ignored. Comitia warns about it.
+# A model for testing SYMMETRY. As in TLC, a set of explicitly listed permutations is ignored; Comitia warns about it.
 SEEN = r"""CONSTANTS a, b
 VARIABLE seen
 Init == seen = {}

@@ -7,7 +7,7 @@ from pathlib import Path
 
 from comitia.checker.compiled.toolchain import build
 
-# The definitions that generated code and the worker threads would normally provide.
+# C++ definitions that the runtime needs, and that generated code and the worker threads would normally provide.
 STATES_OF_ONE_WORD = """
 static Specification of_one_word() {
     Specification made{};

@@ -38,7 +38,7 @@ CONFIG = "CONSTANT Limit = 1000\nINIT Init\nNEXT Next\n"
 
 @pytest.fixture(autouse=True)
 def at_once(monkeypatch: pytest.MonkeyPatch) -> None:
-    """Compile synchronously, so that the test controls which engine reaches the verdict."""
+    """Make the `auto` engine compile synchronously, so that the test controls which engine reaches the verdict."""
     monkeypatch.setattr(handover, "Thread", _Now)
 
 
@@ -87,7 +87,10 @@ def test_a_property_that_overflows_in_the_compiled_engine_is_interpreted(
 
 @pytest.mark.parametrize("early", [100, 10_000])
 def test_slow_temporal_checks_are_handed_over(early: int, tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
-    """The hand-over also happens after the interpreted search has ended, or during an early liveness check."""
+    """`auto` also switches to the compiled engine while the interpreter is checking temporal properties.
+
+    That check may run after the interpreted search has ended, or as an early check during the search.
+    """
     monkeypatch.setattr(Run, "first_early_check", early)
     monkeypatch.setattr(Search, "_is_stopped", lambda search: False)
     result = check(tmp_path, "PROPERTY Again")

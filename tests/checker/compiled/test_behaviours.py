@@ -96,7 +96,7 @@ def test_a_search_that_stopped_early_says_what_was_checked(tmp_path: Path) -> No
 def test_a_counterexample_that_the_interpreter_rejects_is_not_a_verdict(
     tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
-    """Simulate a compiled search that evaluates every state predicate wrongly."""
+    """The test makes the compiled search report wrong values for all state predicates, and so a false violation."""
     monkeypatch.setattr(FairnessQuestions, "candidate", lambda _questions, _branch: None)
     monkeypatch.setattr(behaviours.np, "frombuffer", _wrong(behaviours.np.frombuffer))
     posed = problem(tmp_path, CONFIG + "SPECIFICATION Spec PROPERTY Begins", RING)

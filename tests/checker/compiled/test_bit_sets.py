@@ -61,11 +61,11 @@ CONSTRAINT Few
 CHECK_DEADLOCK FALSE
 """
 SIZES = [("a, b", 2), ("a, b, c", 3), ("a, b, c", 5), ("a, b, c", 6)]
-"""Model sizes whose message sets need one, two, three and four words."""
+"""Model parameters for which the set of messages, stored as a bit set, needs one, two, three and four words."""
 
 
 def posed_with(folder: Path, size: tuple[str, int], *claims: str) -> Problem:
-    """Return the model of the given size, with each claim as an invariant."""
+    """Return the test model of the given size, with each formula in the claims as an invariant."""
     names = [f"Claim{number}" for number in range(len(claims))]
     text = "\n".join(f"{name} == {claim}" for name, claim in zip(names, claims, strict=True))
     return problem(folder, CONFIG % size + "".join(f"INVARIANT {name}\n" for name in names), LETTERS % text)
@@ -247,7 +247,10 @@ Ever == {m \in mail : (Even(m) => m.c = "u") /\ m.c = "u"} = mail
 
 
 def test_prefilters_do_not_distort_vacuity_warnings(tmp_path: Path) -> None:
-    """An antecedent in a prefilter counts for exactly those elements that occur in some state."""
+    """The compiled engine may test the left side of an implication for all possible elements at once, before a loop.
+
+    The warning that the left side was never TRUE must still consider only elements that occur in some state.
+    """
     posed = problem(tmp_path, "INIT Init\nNEXT Next\nINVARIANT Never Ever\n", IMPLIED)
     expected = InterpretedEngine().check(posed)
     assert "Never" in str(expected.warnings) and "Ever" not in str(expected.warnings)

@@ -66,7 +66,7 @@ def test_a_specification_is_compiled_only_once(
 def test_prefetches_survive_optimisation(
     compiler: build.Compiler, tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
-    """g++ 12 removes calls to a function that only prefetches. Nothing but a slower search would reveal that."""
+    """g++ 12 removes calls to a function that only prefetches memory. The only symptom would be a slower search."""
     monkeypatch.delenv(build.FLAGS_VARIABLE, raising=False)
     source, made = build.RUNTIME / "search" / "states.cpp", tmp_path / "states.s"
     build._compile(compiler, build.RUNTIME_OPTIMISATION, ["-S", str(source), "-o", str(made)])
@@ -152,7 +152,8 @@ def test_a_check_that_is_stopped_while_it_compiles_leaves_no_executable(
         process.kill()
         for compiler in tmp_path.glob("*.pid"):
             with suppress(ProcessLookupError):
-                os.kill(int(compiler.stem), signal.SIGKILL)  # a killed check cannot stop its compilers
+                # The killed Comitia process could not stop the compilers that it started.
+                os.kill(int(compiler.stem), signal.SIGKILL)
     assert process.returncode == (130 if how is signal.SIGINT else -how), errors
     assert "Traceback" not in errors
     assert not list(cache.glob("*.check")) + list(cache.glob("*.o")), (

@@ -14,7 +14,7 @@ CONTENT = b"#!/bin/sh\nexit 0\n"
 
 
 class Maker:
-    """Writes a small program and counts how often it is called."""
+    """Stands in for the compiler: writes a small program, and counts how often it is called."""
 
     def __init__(self) -> None:
         self.made = 0

@@ -103,7 +103,7 @@ def _written(folder: Path) -> list[str | None]:
 
 
 class Both:
-    """Runs a check in both engines, in its own folder, and asserts that the results agree."""
+    """Runs a check in both engines, each in a folder of its own, and asserts that the results agree."""
 
     def __init__(self, folder: Path) -> None:
         self.folder = folder
@@ -291,7 +291,10 @@ def test_a_search_ends_if_its_callback_gets_no_reply(tmp_path: Path) -> None:
 @pytest.mark.parametrize("more", ["", "INVARIANT Order", "INVARIANT First", "PROPERTY Back"])
 @pytest.mark.parametrize("following", ["Next", "Plain"])
 def test_an_assumption_may_end_the_run(tmp_path: Path, both: Both, more: str, following: str) -> None:
-    """As in TLC, the initial states are still generated and checked. Stuttering in one of them violates `Back`."""
+    """An ASSUME calls `TLCSet("exit", TRUE)`. As in TLC, the initial states are still generated and checked.
+
+    So the run can still find a violated invariant, or a property that stuttering in an initial state violates.
+    """
     module = REGISTERS.replace("ASSUME TLCSet(1, 0)", 'ASSUME TLCSet("exit", TRUE) /\\ TLCSet(1, 0)')
     module = module.replace("\nNext ==", "\nFirst == x # 1\nPlain == x' = (x + 1) % 7 /\\ y' = y\nNext ==")
     posed = problem(tmp_path, BASE.replace("Next", following) + more, module)

@@ -36,7 +36,7 @@ def check(posed: Problem, options: Options = PLAIN, limits: Limits = Limits(), w
 
 
 def limits_of(size: int) -> Iterator[Limits]:
-    """Yield growing limits that bound in turn the number of states, the depth, and both."""
+    """Yield ever larger search limits. They take turns at limiting the number of states, the depth, and both."""
     for number, kind in enumerate(cycle("sdb"), start=1):
         states, depth = size * number, number + 1
         yield Limits(states if kind in "sb" else None, depth if kind in "db" else None)
@@ -187,7 +187,10 @@ DRAWN_CONFIG = "SPECIFICATION Spec CHECK_DEADLOCK FALSE INVARIANTS Order Listed 
 def test_order_dependent_operators_survive_a_resume(
     tmp_path: Path, capsys: pytest.CaptureFixture[str], extra: str, options: Options, size: int
 ) -> None:
-    """Resuming restores the registers and the random generator, although part of a level is searched twice."""
+    """Resuming restores the TLCSet registers and the random generator.
+
+    The result must be the same even though a resumed search repeats part of a breadth-first level.
+    """
     posed = problem(tmp_path, DRAWN_CONFIG + extra, DRAWN)
     expected = essence(InterpretedEngine().check(posed, Limits(), None, options))
     said = capsys.readouterr().err
@@ -261,7 +264,9 @@ def long_config(work: int) -> str:
 
 
 class Requester:
-    """Requests a stop as soon as a search of LONG finds a state of the third level."""
+    """A progress observer that asks the search to stop once it reaches the third breadth-first level of the
+    model LONG.
+    """
 
     def __init__(self) -> None:
         self.interruption = Interruption()
@@ -301,7 +306,9 @@ def test_registers_are_rolled_back_to_the_last_complete_level(
 
 
 def test_an_interrupt_of_the_command_stops_within_a_level(tmp_path: Path) -> None:
-    """The level is far too slow to finish, so the search must stop in the middle of it."""
+    """One breadth-first level of the model takes far too long to finish, so the search must stop in the middle
+    of it.
+    """
     file = write_model(tmp_path, long_config(100_000_000), LONG)
     folder = tmp_path / "checkpoint"
     options = ["--engine", "compiled", "--workers", "2", "--checkpoint", str(folder), "--checkpoint-minutes", "0"]
@@ -359,7 +366,7 @@ def test_a_full_disk_is_a_warning_during_the_search(tmp_path: Path, monkeypatch:
 
 @pytest.fixture
 def folder(tmp_path: Path) -> Path:
-    """Return a folder that holds a checkpoint of the `walk` model."""
+    """Return a folder that holds a checkpoint of the small test model `walk`."""
     folder = tmp_path / "checkpoint"
     check(walk(tmp_path), replace(PLAIN, checkpointing=Checkpointing(folder)), Limits(max_states=100))
     return folder
@@ -422,7 +429,9 @@ class _Now:
 
 @pytest.fixture
 def at_once(monkeypatch: pytest.MonkeyPatch) -> None:
-    """Compile synchronously, so that the hand-over happens at a predictable point."""
+    """Make the `auto` engine compile synchronously, so that it switches to the compiled engine at a predictable
+    point.
+    """
     monkeypatch.setattr(handover, "Thread", _Now)
 
 

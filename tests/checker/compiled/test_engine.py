@@ -100,7 +100,10 @@ Odd == v # -2
 def test_a_violation_is_reported_at_its_first_occurrence(
     tmp_path: Path, more: str, init: str, fingerprint: str
 ) -> None:
-    """A fast worker reaches the state from a late predecessor while a slow one still expands the first predecessor."""
+    """Two workers reach the same violating state, and the counterexample must not depend on which is faster.
+
+    The faster worker comes from a later predecessor, while the slower one is still expanding the first predecessor.
+    """
     config = f"CONSTANT Work = 3000000 INIT {init} NEXT Next CHECK_DEADLOCK FALSE {more}"
     options = Options(vacuity=False, fingerprint=fingerprint)
     short = problem(tmp_path, config.replace("3000000", "3"), TWICE)
@@ -132,8 +135,8 @@ Well == v \\notin {-1, -2}
 def test_a_superseded_violation_does_not_skip_later_states(tmp_path: Path, limit: int) -> None:
     """Regression test: the state limit was applied although some earlier states were still unexpanded.
 
-    One worker stops at a violation while another continues past it. Then an earlier state with the same view is found,
-    which does not violate the invariant.
+    One worker stops at a violating state, while another continues past it. Then a state with the same VIEW turns up
+    that comes earlier in breadth-first order. It replaces the violating state, and satisfies the invariant.
     """
     config = "CONSTANT Slow = 1000000 INIT Init NEXT Next CHECK_DEADLOCK FALSE VIEW View INVARIANT Fine"
     limits, options = Limits(max_states=limit), Options(vacuity=False)
@@ -176,7 +179,11 @@ def test_a_level_may_be_small_between_large_ones(tmp_path: Path, workers: int, m
 
 @pytest.mark.parametrize("limit", [2, 30, 3000])
 def test_the_observed_collision_estimate_does_not_depend_on_workers(tmp_path: Path, limit: int) -> None:
-    """More workers mean more table shards, and the two closest fingerprints may be in one shard or in two."""
+    """The estimate uses the two closest fingerprints. It must find them whether or not they are in the same table
+    shard.
+
+    The number of shards grows with the number of workers.
+    """
     posed = problem(tmp_path, COUNTER_CONFIG.replace("Limit = 3", f"Limit = {limit}"))
     found = [CompiledEngine(workers).check(posed, options=Options(vacuity=False)) for workers in (1, 3, 9)]
     first, *others = [one.stats.fingerprints and one.stats.fingerprints.observed for one in found]
@@ -199,7 +206,10 @@ def test_a_search_continues_after_violations(tmp_path: Path, more: str, limits: 
 
 @pytest.mark.parametrize(("limit", "verdict"), [("3", Verdict.PASS), ("2", Verdict.DEADLOCK)])
 def test_half_a_composed_step_is_not_a_deadlock(tmp_path: Path, limit: str, verdict: Verdict) -> None:
-    """An intermediate state counts as generated, and TLC reports deadlock only if none is generated (Worker.java)."""
+    r"""In `A \cdot B`, the state after A counts as generated even if B is disabled in it.
+
+    TLC reports a deadlock only if no state is generated (Worker.java).
+    """
     module = COUNTER.replace("Next == Inc \\/ Reset", "Next == Inc \\cdot (Inc /\\ x # 2)")
     posed = problem(tmp_path, COUNTER_CONFIG.replace("3", limit), module)
     expected = InterpretedEngine().check(posed)
@@ -209,7 +219,10 @@ def test_half_a_composed_step_is_not_a_deadlock(tmp_path: Path, limit: str, verd
 
 @pytest.mark.parametrize("late", [True, False])
 def test_an_error_counts_only_if_its_invariant_was_not_violated_earlier(tmp_path: Path, late: bool) -> None:
-    """A violated invariant is no longer evaluated. An evaluation error that comes first ends the search."""
+    """With `--continue`, an invariant is no longer evaluated once it was violated, so it cannot raise a later error.
+
+    If its evaluation error comes before any violation, that error ends the search.
+    """
     number = "6" if late else "1"
     module = GRID.replace("====", "Partial == \\A p \\in P : at[p] # 3 \\/ CHOOSE n \\in {1} : n = at[p]\n====")
     module = module.replace("Partial ==", f"Partial == (\\A p \\in P : at[p] < {number}) /\\")
@@ -372,7 +385,10 @@ Perms == Permutations(P)
 
 
 def test_fingerprints_are_spread_out_under_symmetry(tmp_path: Path) -> None:
-    """The minimum of 120 permuted hashes is biased towards zero, which would make table probes very long."""
+    """Under SYMMETRY, a fingerprint is derived from the least hash of a state's 120 permutations.
+
+    That minimum is biased towards zero. Used unchanged, it would make probes of the hash table very long.
+    """
     config = "CONSTANT P = {p1, p2, p3, p4, p5}\nINIT Init\nNEXT Next\nSYMMETRY Perms"
     stats = CompiledEngine().check(problem(tmp_path, config, CROWD), Limits(), None, Options(vacuity=False)).stats
     known = stats.fingerprints

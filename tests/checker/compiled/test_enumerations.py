@@ -65,7 +65,7 @@ CLAIMS = [
     r"\A m \in mail : m.kind = " + r'"end" \/ m.src \notin picked[c] \/ m.tone = HostOf[c]',
     r'\A s \in {"north", "south"} : told[s] \in {None, c} \/ \E m \in mail : m.kind = "reply" /\ m.dst = told[s]',
     r"Cardinality(mail) < 3 \/ \A p \in Client : Friends[p] # picked[p]",
-    # These claims fail to evaluate.
+    # Evaluating the following formulas raises an error.
     r"\A m \in mail : m.src # None",
     r"\A m \in mail : m.pid # c",
     r"\A m \in mail : Weight[m.src] < 3",

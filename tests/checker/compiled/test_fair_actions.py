@@ -1,4 +1,7 @@
-"""Fairness is read from step labels only if Next enumerates the whole action, and must match the interpreter."""
+"""The compiled engine can decide fairness from the action labels that it records on steps, without evaluating again.
+
+It may do so only if Next generates every step of the fair action, and the result must match the interpreter's.
+"""
 
 from __future__ import annotations
 
@@ -33,7 +36,9 @@ Live == []<>(x = 1)
 """
 EACH = r"\A i \in S : WF_vars(A(i))"
 BOTH, STEP, NEITHER = {"state", "step"}, {"step"}, set()
-"""The parts of a fairness condition that labels can decide: ENABLED and the step, only the step, or neither."""
+"""Which parts of `WF_v(A)` the action labels on steps can decide: both `ENABLED <<A>>_v` and `<<A>>_v`, only the
+second, or neither.
+"""
 
 
 @pytest.mark.parametrize(
@@ -144,7 +149,9 @@ def told(result):
 @pytest.mark.sampled(13)
 @pytest.mark.parametrize("seed", range(60))
 def test_random_fairness_as_in_the_interpreter(seed, tmp_path, monkeypatch):
-    """The engines also agree in truncated searches and early checks, where some states are still unexpanded."""
+    """The engines must also agree when some states are still unexpanded: after a limit, and in early liveness
+    checks.
+    """
     monkeypatch.setattr(Run, "first_early_check", 1)
     monkeypatch.setattr(Run, "early_growth", 1)
     posed = random_processes(Random(seed), tmp_path, SETTINGS[seed % len(SETTINGS)])
@@ -168,7 +175,10 @@ def test_fairness_does_not_change_the_behaviours_of_a_seed(tmp_path):
 
 @pytest.mark.usefixtures("compiler")
 def test_no_verdict_if_memory_runs_out_while_a_state_is_expanded_again(tmp_path, monkeypatch):
-    """The only state has a step that leaves the model and does not change x, so stuttering there is fair."""
+    """Memory runs out while the liveness check computes a state's successors again. That must be reported as an error.
+
+    The model has one state. Its only step violates the state constraint and leaves x unchanged, so stuttering is fair.
+    """
     text = FORMS.format(next="B(0, 1)", fairness="WF_x(B(0, 1))").replace("Live ==", "Low == y = 0\nLive ==")
     posed = problem(tmp_path, "SPECIFICATION Spec PROPERTY Live CONSTRAINT Low", text)
     assert CompiledEngine().check(posed).verdict is Verdict.PROPERTY

@@ -40,7 +40,7 @@ GRAPH = ("origins", "targets", "labels")
 
 @pytest.fixture
 def asked(monkeypatch: pytest.MonkeyPatch) -> list[str]:
-    """Return a list that records each query sent to a compiled search about its graph."""
+    """Return a list that records each query about the state graph that Python sends to a compiled search."""
     found: list[str] = []
     ask = SearchProcess.ask
 
@@ -66,7 +66,9 @@ def random_system(random: Random) -> System:
 
 
 def random_property(random: Random) -> Formula:
-    """Return a property whose premise combines fairness with []<> and <>[] pairs that may interfere with each other."""
+    """Return a random temporal implication whose premise mixes fairness with []<> and <>[] formulas that may
+    interact.
+    """
     premise = _condition(random)
     for _ in range(random.randint(1, 4)):
         premise = ("and", premise, _condition(random))
@@ -123,7 +125,10 @@ def test_random_properties(seed: int, tmp_path: Path, asked: list[str], monkeypa
 
 @pytest.mark.parametrize("seed", range(2))
 def test_fairness_equals_its_definition_on_a_graph_of_many_components(seed: int, tmp_path: Path) -> None:
-    """WF and SF are evaluated on cycles only. Their definitions, written out, are evaluated on every step."""
+    """WF and SF give the same results as their definitions written out with []<>, <>[] and ENABLED.
+
+    The engine treats them differently: it evaluates WF and SF only on cycles, but the definitions on every step.
+    """
     random, size = Random(seed), 120
     lines = ["---- MODULE Parts ----", "EXTENDS Integers", "VARIABLE x"]
     for action in "AB":
@@ -150,7 +155,7 @@ def test_fairness_equals_its_definition_on_a_graph_of_many_components(seed: int,
 
 # --- one system ------------------------------------------------------------------------------------------------------
 
-# State 0 is a hub that leads to three rooms. In the second room, some steps fail to evaluate.
+# A model that moves between a hub (`at = 0`) and three rooms. Evaluating some steps in room 2 raises an error.
 ROOMS = r"""---- MODULE Rooms ----
 EXTENDS Integers, TLC
 CONSTANTS a, b
@@ -208,7 +213,10 @@ CASES = [
 def test_a_property(
     statements: str, verdict: Verdict, most: int, tmp_path: Path, asked: list[str], monkeypatch: pytest.MonkeyPatch
 ) -> None:
-    """The graph is sent to Python only if a property is violated or fails, and only in part if it is large."""
+    """The compiled search sends its state graph to Python only if a property is violated or its evaluation fails.
+
+    If the graph is large, only a part of it is sent.
+    """
     monkeypatch.setattr(behaviours, "MAX_STEPS", most)
     posed = problem(tmp_path, CONFIG + statements, ROOMS)
     theirs, ours = (engine.check(posed) for engine in (InterpretedEngine(), CompiledEngine(2)))
@@ -222,7 +230,7 @@ def test_a_property(
 
 
 def test_cached_predicate_values_are_not_reused_for_other_inputs(tmp_path: Path, asked: list[str]) -> None:
-    """The model has more distinct variable values than the cache initially holds."""
+    """The engine caches the values of predicates. The model's 3,000 states exceed the initial size of that cache."""
     text = r"""---- MODULE Wheel ----
 EXTENDS Integers
 VARIABLE x

@@ -27,7 +27,8 @@ Late == ~(log = <<7, 1>> /\\ x = 3)
 ====
 """
 
-# The queue without a search around it. Each state's single word is its rank.
+# C++ code that runs the state queue without a search. Each state is one word, which holds the state's rank (its
+# position in breadth-first order).
 QUEUE = (
     """
 #include "search/frontier.cpp"
@@ -49,9 +50,10 @@ static void log_states(u32 worker, u64 first, u64 end) {
 """
 )
 
-# A level of three segments: ranks 10 and 11 in worker 0's log, 20 in worker 1's, and 30 to 32 in worker 0's again, with
-# 30 superseded. The threads are synchronised so that one takes the first and last segments, and the other takes the
-# middle one. The program prints the states in level order.
+# A C++ program that queues one breadth-first level as three segments (runs of states from one worker). Worker 0 queues
+# the states of ranks 10 and 11, worker 1 that of rank 20, and worker 0 those of ranks 30 to 32. State 30 is then
+# superseded by an earlier duplicate. The threads are synchronised so that one takes the first and last segments, and
+# the other takes the middle one. The program prints the states in level order.
 SEGMENTS = """
 static bool is_taken[5];
 
@@ -82,12 +84,15 @@ int main() {
 
 
 def test_segments_of_one_log_with_another_between_them(tmp_path: Path) -> None:
-    """Regression test: two segments of a log were joined if the superseded states matched the gap between them."""
+    """Regression test: the queue wrongly joined two runs of states from one worker, with another worker's in between.
+
+    It happened when the number of superseded (dropped duplicate) states equalled the gap between the two runs.
+    """
     assert output_of(QUEUE + SEGMENTS, tmp_path) == ["10", "11", "20", "31", "32"]
 
 
-# Worker 0 logs one segment, and worker 1 logs a state whose rank may fall inside it. The program prints the fault, if
-# any.
+# A C++ program in which worker 0 queues a run of states, and worker 1 queues a state whose rank in breadth-first order
+# may fall inside that run. It prints the resulting fault, if any.
 OUT_OF_ORDER = """
 int main() {
     start_frontier(2, false);

@@ -70,7 +70,7 @@ def test_the_number_of_workers_changes_nothing(tmp_path: Path, init: str, monkey
 
 
 def test_a_limit_ends_the_search_among_the_initial_states(tmp_path: Path) -> None:
-    """Of ten million initial states, each engine generates only 1,000."""
+    """The model has ten million initial states. With a limit of 1,000 states, each engine generates only 1,000."""
     posed = problem(tmp_path, "INIT Init NEXT Next", MANY_INITIAL)
     for engine in (InterpretedEngine(), CompiledEngine(1), CompiledEngine(2)):
         folder = tmp_path / "checkpoint" / engine.name
@@ -83,7 +83,9 @@ def test_a_limit_ends_the_search_among_the_initial_states(tmp_path: Path) -> Non
 
 
 def test_a_counterexample_needs_no_other_initial_states(tmp_path: Path) -> None:
-    """The replay finds the counterexample's initial state without enumerating the ten million after it."""
+    """To replay a counterexample, the interpreter finds its initial state without enumerating the ten million later
+    ones.
+    """
     posed = problem(tmp_path, "INIT Init NEXT Next INVARIANT Low", MANY_INITIAL)
     expected = InterpretedEngine().check(posed)
     assert expected.violated == "Low"

@@ -40,7 +40,8 @@ Few == Len(q) < 2
 ====
 """
 
-# The values of `f` are kept for the whole search but not interned, and `Has` is memoised.
+# In this model, the values of the recursive function `f` stay in memory for the whole search without being interned,
+# and calls of the operator `Has` are memoised.
 STAYING = """---- MODULE Staying ----
 EXTENDS Integers, Sequences
 VARIABLES x, k, found
@@ -60,7 +61,7 @@ Next ==
 
 @pytest.fixture(autouse=True)
 def without_layouts(monkeypatch: pytest.MonkeyPatch) -> None:
-    """Turn off packed states, because packed variables are never interned."""
+    """Turn off the packing of variables into the bits of a word, because packed values are never interned."""
     monkeypatch.setattr("comitia.checker.compiled.optimise.layouts.model_layouts", lambda *_: None)
 
 

@@ -1,4 +1,7 @@
-"""With packed states, the compiled engine gives the same counts, violations and errors as the interpreter."""
+"""With variables packed into the bits of words, the compiled engine gives the interpreter's counts and errors.
+
+It also finds the same violations.
+"""
 
 from __future__ import annotations
 
@@ -64,7 +67,9 @@ CONFIG = "CONSTANTS a = a b = b c = c None = None\nSPECIFICATION Spec\nCHECK_DEA
 
 
 def essence(result: CheckResult) -> object:
-    """Return the parts of a result that must agree. Values become text, since those of two runs do not compare."""
+    """Return the fields of a result that must agree. Values become text, since values of two runs cannot be
+    compared.
+    """
     stats, path = result.stats, result.counterexample.steps if result.counterexample is not None else ()
     return (
         *(result.verdict, result.violated, str(result.error)),
@@ -197,7 +202,8 @@ Claim == {claim}
         posed = problem(tmp_path, config, body.replace("\\\\", "\\"))
         expected = InterpretedEngine().check(posed, options=OPTIONS)
         found = CompiledEngine().check(posed, options=OPTIONS)
-        if not isinstance(found.error, (UnsupportedModelError, EngineLimit)):  # these errors name the limit
+        # These errors describe a limit of the engine.
+        if not isinstance(found.error, (UnsupportedModelError, EngineLimit)):
             assert essence(found) == essence(expected)
 
 

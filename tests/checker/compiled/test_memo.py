@@ -91,7 +91,10 @@ Next == Leave \\/ Return \\/ \\E p \\in P : Send(p) \\/ Take(p)
 def test_memo_keys_use_parts_of_variables(
     tmp_path: Path, limit: str, outside: str, flags: str, monkeypatch: pytest.MonkeyPatch
 ) -> None:
-    """Keys may use parts of next values too. A missing part is an error only where the specification reads it."""
+    """A memo key may hold an entry such as `f[i]` or `f'[i]` instead of the whole variable.
+
+    If that entry does not exist, it is an error only where the specification really reads it.
+    """
     monkeypatch.setenv(build.FLAGS_VARIABLE, flags)
     text = RECEIVED.replace("LIMIT", limit).replace("OUTSIDE", outside)
     posed = problem(tmp_path, "INIT Init\nNEXT Next\nCHECK_DEADLOCK FALSE\n", text)
@@ -136,7 +139,9 @@ Alike == \\A u \\in V : <<{u}, u>> \\notin edges
 def test_lookups_and_recursive_calls_are_memoised(
     tmp_path: Path, invariant: str, flags: str, monkeypatch: pytest.MonkeyPatch
 ) -> None:
-    """Looking up a tuple that TLC cannot compare with the set's elements is an error every time."""
+    """Memoisation must not hide an error: testing whether an incomparable tuple is in a set fails every time, as in
+    TLC.
+    """
     monkeypatch.setenv(build.FLAGS_VARIABLE, flags)
     posed = problem(tmp_path, f"INIT Init\nNEXT Next\nINVARIANT {invariant}\nCHECK_DEADLOCK FALSE", PATHS)
     options = Options(vacuity=False)
@@ -155,7 +160,10 @@ def test_lookups_and_recursive_calls_are_memoised(
 @pytest.mark.parametrize("more", ["INVARIANT Once", "INVARIANT Short", "INVARIANT Once\nCONSTRAINT Short"])
 @pytest.mark.parametrize("flags", ["-O0", "-O0 -DTRIAL_MISSES=2"])
 def test_memoisation_changes_nothing(tmp_path: Path, more: str, flags: str, monkeypatch: pytest.MonkeyPatch) -> None:
-    """With the miss threshold lowered to two, memo sites are bypassed and enabled again all the time."""
+    """A memo table is bypassed for a while after too many misses.
+
+    Some cases lower that threshold to two, so that tables are bypassed and enabled again all the time.
+    """
     monkeypatch.setenv(build.FLAGS_VARIABLE, flags)
     posed = problem(tmp_path, CONFIG + more, VOTES)
     options = Options(vacuity=False)
@@ -175,7 +183,9 @@ def test_coverage_turns_off_memoisation(tmp_path: Path) -> None:
 
 @pytest.mark.parametrize(("limit", "verdict"), [("5", Verdict.PASS), ("2", Verdict.ERROR)])
 def test_a_discarded_next_value_need_not_be_finite(tmp_path: Path, limit: str, verdict: Verdict) -> None:
-    """An infinite next value is an error only if the state is generated, which depends on a later conjunct."""
+    """Assigning an infinite set to `x'` is an error only if the later conjuncts hold, so that the state is
+    generated.
+    """
     posed = problem(tmp_path, "INIT Init\nNEXT Next\n", UNREACHED.replace("LIMIT", limit))
     assert CompiledEngine().check(posed).verdict is InterpretedEngine().check(posed).verdict is verdict
 
@@ -203,7 +213,10 @@ Next == \E p \in {"a", "b"}, v \in 1..2 : Step(p, v)
 
 @pytest.mark.parametrize("flags", ["-O0", "-O0 -DTRIAL_MISSES=2"])
 def test_updated_items_and_loops_over_arguments_are_cached(tmp_path, flags, monkeypatch):
-    """The new item of an EXCEPT depends on `@`, bound names and variables. A failing argument is never evaluated."""
+    """The memo key for the new value in an EXCEPT must include `@`, bound names and state variables.
+
+    Building a key must not evaluate an unused operator argument, whose evaluation may fail.
+    """
     monkeypatch.setenv(build.FLAGS_VARIABLE, flags)
     posed = problem(tmp_path, "INIT Init NEXT Next", ITEMS)
     text = translation(posed, Options())
@@ -235,7 +248,9 @@ Incomparable == Absent /\ \A e \in Strings : e \notin edges
 
 @pytest.mark.parametrize(("invariant", "verdict"), [("Absent", Verdict.PASS), ("Incomparable", Verdict.ERROR)])
 def test_an_indexed_set_has_the_same_members_and_errors(tmp_path, invariant, verdict):
-    """SYMMETRY makes the engine store sets as arrays instead of bit sets."""
+    """The model uses SYMMETRY only to make the engine store sets as arrays, which it can index, instead of as
+    bit sets.
+    """
     posed = problem(tmp_path, f"{CONFIG}SYMMETRY Swaps INVARIANT {invariant}", EDGES)
     found, expected = (engine.check(posed) for engine in (CompiledEngine(2), InterpretedEngine()))
     assert found.verdict is expected.verdict is verdict
@@ -288,7 +303,10 @@ ASSUME TLCSet(1, 0)
     ],
 )
 def test_cached_elements_and_repeated_steps_change_nothing(tmp_path, name, verdict):
-    """Elements keep their order, and a property with side effects is evaluated on each repeated step."""
+    """Caching the elements of a loop keeps their order.
+
+    A property with side effects is evaluated on every step, even one that repeats an earlier step.
+    """
     posed = problem(tmp_path, f"INIT Init NEXT Next PROPERTIES {name}", WORDS)
     assert ("memo_elements(" in translation(posed, Options())) is (name != "Counts")
     found, expected = (engine.check(posed) for engine in (CompiledEngine(2), InterpretedEngine()))

@@ -30,7 +30,7 @@ VALUES: dict[str, Callable[[], core.Value]] = {
     "sequences": lambda: sets.Sequences(frozenset({1})),
     "function": lambda: core.function({core.model_value("m1"): 1, core.model_value("A_1"): 2}),
 }
-"""Factories, because values must be built after the string order is set: domains are sorted by it."""
+"""Functions that build the test values. A value must be built after the string order is set, which sorts its domain."""
 
 
 @pytest.mark.parametrize("name", VALUES)

@@ -19,7 +19,7 @@ from comitia.checker.runs.interpreted import InterpretedEngine
 FILES = Path(__file__).parents[2] / "testdata" / "checkpoints"
 ENGINES: dict[str, Engine] = {"interpreted": InterpretedEngine(), "compiled": CompiledEngine(2)}
 WHOLE = ("pass", 457, 168, 9)
-"""The verdict, generated states, distinct states and depth of the full search. Each checkpoint holds 30 states."""
+"""(verdict, generated, distinct, depth) of the complete search. Each stored checkpoint was taken after 30 states."""
 
 pytestmark = pytest.mark.usefixtures("compiler")
 

@@ -78,7 +78,9 @@ def test_no_verdict(tmp_path: Path, script: str, reason: str) -> None:
 
 
 def test_a_contradiction_in_the_search_is_an_internal_error(tmp_path: Path) -> None:
-    """The process may report the contradiction as its result, or in reply to a query about its graph."""
+    """The C++ process may report an internal inconsistency as its result, or in reply to a query about its
+    state graph.
+    """
     fault = '"fault":"contradiction","what":"a state was found twice"'
     with pytest.raises(AssertionError, match="a state was found twice"):
         answer(tmp_path, f'echo \'{{"verdict":"failed",{fault}}}\'')

@@ -17,7 +17,8 @@ from .pieces import output_of
 
 pytestmark = pytest.mark.usefixtures("compiler")
 
-# Word n of a state varies in 8 * n bits, at a bit offset that depends on the block. Some batches end inside a block.
+# A C++ program that tests the compression of stored states. Word n of each state has 8 * n varying bits, whose position
+# differs between blocks of states. States are added in batches, some of which end inside a block.
 COMPRESSED = """
 #include "search/compressed.hpp"
 
@@ -59,8 +60,8 @@ def test_compressed_states_are_read_as_they_were_written(tmp_path):
     assert output_of(COMPRESSED, tmp_path) == ["45648", "0"]
 
 
-# The levels are large enough for several workers. The steps include duplicates, self-loops, and edges to earlier and
-# later levels.
+# A model whose breadth-first levels are large enough to occupy several workers. Its steps include duplicates,
+# self-loops, and edges to earlier and later levels.
 TANGLE = r"""---- MODULE Tangle ----
 EXTENDS Integers
 VARIABLES x, y
@@ -131,7 +132,10 @@ Rests == <>[](x # 259)
 
 
 def test_the_first_early_check_waits_for_steps(tmp_path, monkeypatch):
-    """The spec has no fairness, so checking the initial states alone would already show the violation."""
+    """The first liveness check during the search must wait until some steps are recorded.
+
+    The spec has no fairness, so a check of the initial states alone would already report the violation.
+    """
     text = r"""---- MODULE Up ----
 EXTENDS Integers
 VARIABLE x

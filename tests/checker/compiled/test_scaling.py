@@ -20,9 +20,9 @@ def module(*lines: str) -> str:
 
 
 def optional_updates(count: int) -> str:
-    """Return a module in which each variable may or may not change.
+    """Return a module whose Next may or may not change each variable.
 
-    The variables cycle through three kinds: integers, multi-word bit sets and unpacked values.
+    The variables are of three kinds in turn: integers, bit sets of several words, and values that are not packed.
     """
     kinds = [("0", "1"), ("{}", "{e \\in 1..100 : e > step}"), ('""', "ToString(step)")]
     variables = [(f"v{number}", *kinds[number % 3]) for number in range(count)]

@@ -73,7 +73,7 @@ def test_an_invariant_sees_a_change_of_any_word(tmp_path, changing):
 @pytest.mark.parametrize(
     ("action", "verdict"),
     [
-        # A function application is reused only if it was evaluated on every path.
+        # The value of `s[i]` may be reused only if every path to that point has evaluated it.
         (r"\E i \in 1..4 : (i <= Len(s) /\ s[i] = 1 /\ Push(2)) \/ (i <= Len(s) /\ Push(s[i]))", Verdict.PASS),
         (r"\E i \in 1..2 : Push(2) \/ (s[i] = 1 /\ Push(3)) \/ Push(s[i])", Verdict.ERROR),
         (r"(s[1] = 1 /\ s' = <<2>> /\ s'[1] = 2) \/ (s[1] = 2 /\ Push(s[1]))", Verdict.PASS),
@@ -224,7 +224,8 @@ Refined == [][%s]_<<values, %s>>
         ("Grow", "0", Verdict.PASS),
         ("Grow /\\ noise < 2", "0", Verdict.ACTION),
         ("Grow /\\ Cardinality(values') < 3", "noise - noise", Verdict.ACTION),
-        # In the first case, the action does not read `second` in the states where its evaluation fails.
+        # In the first of these two cases, the action does not read `second` in the states where evaluating it would
+        # fail.
         ("(Grow \\/ UNCHANGED values) /\\ (values # {1, 2} \\/ second < 3)", "second", Verdict.PASS),
         ("Grow /\\ second < 4", "second", Verdict.ERROR),
     ],

@@ -10,8 +10,8 @@ from .pieces import STATES_OF_ONE_WORD, output_of
 
 pytestmark = pytest.mark.usefixtures("compiler")
 
-# The seen set without a search around it. Workers sometimes yield just before or just after claiming a slot, to provoke
-# races. Setting `is_memory_short` makes table growth fail.
+# C++ code that runs the set of seen states without a search. Workers sometimes yield the processor just before or just
+# after claiming a slot, to provoke races. Setting `is_memory_short` makes the growth of a table fail.
 TABLES = (
     """
 #include <sched.h>
@@ -62,9 +62,10 @@ static Novelty add(u64 state, u64 rank) {
 """
 )
 
-# Each worker adds all states, in its own order and with its own ranks, while the tables grow. The program prints the
-# number of states, the number of errors, and whether the tables grew. Errors are: a state that is new to two workers, a
-# final rank that is not the least, a lowered rank whose old one was not superseded, and a shared or inconsistent id.
+# A C++ program in which each worker adds all states while the tables grow. Each worker uses its own order and its own
+# ranks (positions in breadth-first order). The program prints the number of states, the number of errors, and whether
+# the tables grew. It counts as an error if two workers both find a state new, if a state does not end up with its least
+# rank, if a rank is lowered without the old one being marked as superseded, or if a state's id is shared or changes.
 ADDED_AT_ONCE = """
 constexpr u64 STATES = 1000003;  // a prime
 static StateId ids[WORKERS][STATES];
@@ -113,8 +114,8 @@ def test_concurrent_insertions_keep_the_least_rank(tmp_path: Path) -> None:
     assert output_of(TABLES + ADDED_AT_ONCE, tmp_path) == ["1000003", "0", "1"]
 
 
-# Adds states until a table cannot grow. Then prints the outcome of adding that state again, first without memory and
-# then with it, and whether the level's size is right.
+# A C++ program that adds states until a table cannot grow. It then adds the last state again, first without memory and
+# then with memory, and prints both outcomes. Finally it prints whether the number of states in the level is right.
 MEMORY_IS_SHORT = """
 static void print_outcome(u64 state) {
     try {

@@ -46,7 +46,7 @@ def save(engine: str, posed: Problem, folder: Path, options: Options = GOING_ON,
 def resume(
     engine: str, posed: Problem, folder: Path, options: Options = GOING_ON, *, restarts: bool = False
 ) -> CheckResult:
-    """Resume a search, and require the result of an uninterrupted one."""
+    """Resume a search from a checkpoint, and assert that its result equals that of an uninterrupted search."""
     resuming = replace(options, checkpointing=Checkpointing(folder, resume=folder))
     result = ENGINES[engine].check(posed, Limits(), None, resuming)
     assert any("starts again" in warning for warning in result.warnings) == restarts
@@ -88,7 +88,10 @@ def test_format_3_starts_again_if_states_are_packed_differently(
 
 
 def renumber_generated_code(monkeypatch: pytest.MonkeyPatch) -> None:
-    """Number labels and coverage points in reverse: translate once to learn them, and then again."""
+    """Simulate a later version of the C++ generator, which numbers action labels and coverage counters in reverse.
+
+    Each model is translated twice: once to learn the usual numbers, and once with the reversed ones.
+    """
     translation = Unit.translation
 
     def reversed_translation(unit: Unit) -> object:

@@ -1,4 +1,7 @@
-"""Helpers that build traces and mappings in memory for Courier.tla (in tests/testdata/conformance)."""
+"""Helpers that build traces and mappings in memory for Courier.tla, a test spec of parcel delivery.
+
+The spec is in tests/testdata/conformance.
+"""
 
 from __future__ import annotations
 

@@ -42,7 +42,10 @@ def part(*events: dict, first: int = 40) -> Trace:
 
 
 def test_the_first_event_defines_the_start_state(module):
-    """The first event is not replayed, as its previous state is unknown. `mood` may start with any allowed value."""
+    """The first event only defines the start state. It is not replayed, because the state before it is unknown.
+
+    A variable that the event does not observe may start with any value that the invariants allow.
+    """
     trace = part({"action": "Work", "obs": {"sent": 9, "done": 8}}, {"action": "Work"}, {"action": "Rest"})
     assert validate(trace, MAPPING, module=module).verdict is Verdict.CONFORMS
     trace = part({"action": "Work", "obs": {"sent": 9, "done": 8}}, {"action": "Work"}, {"action": "Work"})
@@ -86,7 +89,7 @@ def test_an_observed_start_needs_an_invariant(module):
 
 
 def test_an_invariant_that_is_false_in_one_state_only_is_found(tmp_path):
-    """The violation is found even though it comes after many states and the next state is fine again."""
+    """Only state 150 of a 300-event trace violates the invariant, and validation must still report it."""
     path = tmp_path / "Light.tla"
     path.write_text(
         "---- MODULE Light ----\nEXTENDS Integers\nVARIABLE n\nInit == n = 0\nNext == n' = n + 1\n"

@@ -1,4 +1,7 @@
-"""Tests for the diagnosis of a refused trace: the closest match, the steps taken, and who last set each value."""
+"""Tests for the diagnosis of a refused trace.
+
+It shows the attempt closest to a match, the steps taken, and the event that last set each value.
+"""
 
 from __future__ import annotations
 

@@ -56,11 +56,14 @@ CLAIMS = (
     r'~ \E m \in sent : m.type = "a" /\ m.n = {n} /\ m.from = {i} /\ m.text = 2',
     r"\A m \in sent : m.n < 9 \/ m.text = 0",
 )
-"""Invariant templates. Those that read `m.n` raise an error for a letter without that field."""
+"""Templates for the invariants under test. Those that read `m.n` raise an error if the record `m` has no field `n`."""
 
 
 def letter(random: Random, kinds: str) -> Value:
-    """Return a random letter record. Kind c has no field `n`; kind d is a b that sometimes lacks it."""
+    """Return a random message record whose kind is one of the characters in `kinds`.
+
+    Records of kind c have no field `n`. Kind d gives a record of type b that sometimes lacks `n`.
+    """
     kind = random.choice(kinds)
     number = {} if kind == "c" or (kind == "d" and random.random() < 0.3) else {"n": random.randrange(10)}
     kind = "b" if kind == "d" else kind
@@ -78,7 +81,10 @@ def written(log: Value, node: int, kept: int, entries: list[Value]) -> Value:
 
 
 def random_changes(random: Random, kinds: str) -> Iterator[Change]:
-    """Yield random state updates. Only letters that were sent can be seen, and sent letters may get lost."""
+    """Yield random functions that update a state.
+
+    They add messages to the set of sent ones, lose some of them, or mark sent messages as seen, among other changes.
+    """
     sent: list[Value] = []
     is_lossy = random.random() < 0.5
     for _ in range(60):
@@ -133,7 +139,7 @@ def test_all_violations_are_found(seed: int, tmp_path: Path) -> None:
             found = outcome(lambda state=successor, invariant=invariant: invariants.holds(invariant, state))
             claim = chosen[int(invariant.name[3:])]
             assert (found is True) == (expected is True), (claim, number)
-            # after a failure, FALSE or an error may depend on element order
+            # once an invariant has failed, the order of set elements may decide between FALSE and an error
             assert found == expected or has_failed, (claim, number)
             if expected is True:
                 state = successor
@@ -145,5 +151,5 @@ def outcome(evaluate) -> object:
     """Return the result of `evaluate`, or "no value" if it raises an evaluation error."""
     try:
         return evaluate()
-    except Exception as error:  # unchecked generated code raises various exception types
+    except Exception as error:  # code generated without error checks raises plain Python exceptions of many types
         return "no value" if not isinstance(error, AssertionError) else error

@@ -219,7 +219,10 @@ def test_the_files_of_a_run(tmp_path: Path) -> None:
 
 @pytest.mark.parametrize("log", ['time = "ts"', ""])
 def test_logs_of_several_nodes_whose_clocks_differ(log: str, tmp_path: Path) -> None:
-    """The delivery must be ordered after the door opens, although the office's clock is 4 ms behind."""
+    """The delivery needs an open door, but has an earlier timestamp, because the clock of its node is 4 ms behind.
+
+    Merging the logs must still allow the delivery to come second.
+    """
     mapping = MAPPING + log + '\n[events.got]\naction = "Deliver"\nargs = { c = "who", p = "parcel" }\n'
     parcel = {"to": "ann", "weight": 2}
     write_log(
@@ -259,7 +262,10 @@ def test_vector_clocks_that_contradict_themselves(tmp_path: Path) -> None:
 
 
 STEPS = st.lists(st.tuples(st.integers(0, 2), st.integers(0, 4), st.none() | st.integers(0, 2)), max_size=25)
-"""Strategy for steps: (node, time since the previous step, node whose latest message it receives or None)."""
+"""Hypothesis strategy for a run. Each step is (node, time since the previous step, sender or None).
+
+If there is a sender, the step receives that node's latest message.
+"""
 
 
 @given(STEPS, st.tuples(*[st.integers(0, 5)] * 3), st.sampled_from(["time", "clocks", "nodes"]))

@@ -106,7 +106,7 @@ def received(message_id: str, to: str, weight: int) -> dict[str, Any]:
 
 
 def test_one_message_id_is_one_message() -> None:
-    """The same parcel may be received twice under one id, but two different parcels may not."""
+    """Two events with the same message id may carry the same message, but not two different messages."""
     start = [OPEN_ANN, event("Send", c="ann", w=1)]
     again = trace_of(*start, received("m1", "ann", 1), event("Send", c="ann", w=1), received("m1", "ann", 1))
     assert validate(again).verdict is Verdict.CONFORMS

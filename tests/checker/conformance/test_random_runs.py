@@ -1,4 +1,4 @@
-"""Compares the validator with a brute-force search over an independent Python model of the courier.
+"""Compares the validator with a brute-force search over an independent Python model of the test spec Courier.tla.
 
 The traces are random runs that may be partially observed, partially ordered or corrupted.
 """
@@ -81,7 +81,7 @@ def steps(state: State, action: str, args: dict[str, Any]) -> Iterator[tuple[Sta
 
 
 def taken(state: State, meaning: list[tuple[str, bool]], args: dict[str, Any]) -> set[State]:
-    """Return the states reachable by `meaning`, a sequence of (action, is_optional) pairs."""
+    """Return the states reachable by the steps in `meaning`, a sequence of (action, is_optional) pairs."""
     states = {state}
     for action, may_skip in meaning:
         known = {name: value for name, value in args.items() if action in ("Send", "Deliver") or name == "c"}
@@ -92,7 +92,7 @@ def taken(state: State, meaning: list[tuple[str, bool]], args: dict[str, Any]) -
 
 @dataclass(frozen=True)
 class Budgets:
-    """The silent step budgets for (Lose, Open): between two events, and in total."""
+    """Limits on the unlogged steps of the actions Lose and Open: between two events, and in the whole trace."""
 
     gap: tuple[int, int]
     total: tuple[int, int]
@@ -135,7 +135,7 @@ def has_behaviour(events: list[dict[str, Any]], after: list[tuple[int, ...]], bu
 
 
 def run(random: Random, length: int) -> list[dict[str, Any]]:
-    """Return the events of a random run. Some Lose and Open steps are silent and leave no event."""
+    """Return the events of a random run. Some steps of the actions Lose and Open are left out of the trace."""
     state, events = State(), []
     for _ in range(length):
         name = random.choice(["Lose", "Open", *MEANINGS])
@@ -211,7 +211,7 @@ def test_the_verdict_equals_that_of_an_exhaustive_search(seed: int, is_corrupted
         )
     try:
         result = validate(trace, budgets.mapping())
-    except TraceError as error:  # a trace that checks nothing is refused before it is replayed
+    except TraceError as error:  # a trace whose events would match any run is refused before it is replayed
         assert "checks nothing" in str(error)
         return
     expected = Verdict.CONFORMS if has_behaviour(events, after, budgets) else Verdict.DOES_NOT_CONFORM

@@ -1,4 +1,8 @@
-"""Tests for the search behind a verdict: silent steps, sequences, alternatives, stuttering, partial observations."""
+"""Tests for the search that matches a trace to a behaviour.
+
+They cover unlogged (silent) steps, events that stand for several steps or alternative actions, stuttering, and events
+that observe only part of the state.
+"""
 
 from __future__ import annotations
 
@@ -40,7 +44,9 @@ def test_order_matters() -> None:
 
 
 def test_a_silent_step_is_taken_only_where_the_mapping_allows_it() -> None:
-    """There is room for only one parcel, so the second Send needs a silent Lose before it."""
+    """The spec has room for only one parcel, so two Send events conform only with an unlogged Lose step between
+    them.
+    """
     trace = trace_of(SEND_ANN, SEND_BOB)
     assert not conforms(validate(trace))
     result = validate(trace, "[silent]\nLose = 1")
@@ -50,7 +56,10 @@ def test_a_silent_step_is_taken_only_where_the_mapping_allows_it() -> None:
 
 @pytest.mark.parametrize(("budget", "expected"), [(1, False), (2, True), (3, True)])
 def test_a_budget_applies_to_each_gap(budget: int, expected: bool) -> None:
-    """The trace needs two silent Lose steps before its third event, and two more before its fifth."""
+    """A limit on unlogged (silent) steps applies anew between each two events.
+
+    The trace needs two unlogged steps of the action Lose before its third event, and two more before its fifth.
+    """
     both = [
         event("Send", c="ann", w=1),
         event("Send", {"way": {"#set": [parcel("ann", 1), parcel("bob", 2)]}}, c="bob", w=2),
@@ -63,7 +72,9 @@ def test_a_budget_applies_to_each_gap(budget: int, expected: bool) -> None:
 
 @pytest.mark.parametrize(("total", "expected"), [(1, False), (2, True)])
 def test_a_total_budget_applies_to_the_whole_trace(total: int, expected: bool) -> None:
-    """The trace needs one silent Lose before its second event, and another before its third."""
+    """The trace needs two unlogged steps in all: one of the action Lose before its second event, one before its
+    third.
+    """
     trace = trace_of(SEND_ANN, SEND_BOB, SEND_ANN)
     assert conforms(validate(trace, f"[silent]\nLose = {{ gap = 1, total = {total} }}")) is expected
     assert conforms(validate(trace, f"[silent]\nLose = {{ total = {total} }}")) is expected
@@ -165,7 +176,9 @@ def test_a_wildcard_parameter_gives_no_warning() -> None:
 
 
 def test_arguments_must_be_ones_that_next_can_choose() -> None:
-    """Send itself does not restrict `c` and `w`; only the quantifiers in Next do."""
+    """The action `Send(c, w)` accepts any arguments, but events may use only those that the quantifiers in Next
+    offer.
+    """
     assert not conforms(validate(trace_of(event("Send", c="ann", w=3))))
     assert not conforms(validate(trace_of(event("Send", c="Courier", w=1))))
 
@@ -223,7 +236,10 @@ def test_names_and_values_by_the_mapping() -> None:
 
 
 def test_every_choice_is_tried() -> None:
-    """The weight sent is observed only at delivery, so the search must backtrack over the wrong weights."""
+    """The Send event omits its argument, the parcel's weight, and only a later event observes that weight.
+
+    So the search must backtrack until it has guessed the right argument.
+    """
     for weight in (1, 2, 5):
         trace = trace_of(event("Send", c="ann"), OPEN_ANN, event("Deliver", {"stock[ann]": weight}, c="ann"))
         assert conforms(validate(trace))
@@ -231,7 +247,10 @@ def test_every_choice_is_tried() -> None:
 
 
 def test_a_dead_end_is_entered_once() -> None:
-    """Forty events with two choices each give 2^40 behaviours, but only four states per position need a visit."""
+    """The search must not revisit a state from which it has already failed.
+
+    Forty events with two possible actions each allow 2^40 behaviours, but only four states after each event.
+    """
     toggles = [event(["Open", "Shut"]) for _ in range(40)]
     result = validate(trace_of(*toggles, event("Deliver", {"stock[ann]": 99})), max_steps=2_000)
     assert result.verdict is Verdict.DOES_NOT_CONFORM
@@ -261,7 +280,10 @@ def test_invariants_are_checked_on_the_behaviour_that_is_found() -> None:
 
 
 def test_invariants_are_not_checked_on_dead_ends() -> None:
-    """Sending weight 5 twice would violate the invariant, but the final observation rules that branch out."""
+    """A state that violates an invariant is not reported if the search later backtracks out of it.
+
+    The events omit the parcel weights. Guessing 5 twice would violate the invariant, but the last event rules that out.
+    """
     send, deliver = event("Send", c="ann"), event("Deliver", c="ann")
     trace = trace_of(OPEN_ANN, send, deliver, send, event("Deliver", {"stock[ann]": 3}, c="ann"))
     assert conforms(validate(trace, 'invariants = ["Light"]'))
@@ -299,7 +321,9 @@ def partially_ordered(*events: tuple[dict[str, Any], tuple[int, ...]]) -> Trace:
 
 
 def test_unordered_events_are_reordered() -> None:
-    """The delivery is logged first, as if its clock were behind, but the search moves it to the end."""
+    """The Deliver event is logged first but is only possible last. It has no ordering constraint, so the search moves
+    it.
+    """
     result = validate(partially_ordered((DELIVER_ANN, ()), (SEND_ANN, ()), (OPEN_ANN, (1,))))
     assert conforms(result)
     assert result.order == (1, 2, 0)

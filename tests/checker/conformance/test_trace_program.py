@@ -1,4 +1,4 @@
-"""Tests that the loop prefilters used in trace replay never change the value of an expression."""
+"""Trace replay skips set elements that cannot satisfy a loop's first conditions. That must never change a result."""
 
 from __future__ import annotations
 

@@ -83,7 +83,9 @@ def simulate(posed: Problem, behaviours: int = 10, depth: int = 10, seed: int = 
 
 
 def behaviour(result: CheckResult) -> list[tuple[str | None, dict[str, str]]] | None:
-    """Return the counterexample as text. Values of two runs cannot be compared: each has its own string order."""
+    """Return the counterexample as text. Values from two runs cannot be compared, as each run orders strings its own
+    way.
+    """
     if result.counterexample is None:
         return None
     return [
@@ -101,7 +103,7 @@ def walk(folder: Path, extra: str = "") -> Problem:
 
 
 def shown(counterexample: Counterexample) -> list[tuple[str, str | None]]:
-    """Return the steps as text, because values of two runs have distinct domain objects and never compare equal."""
+    """Return the steps as text, because function values from two different runs never compare equal."""
     return [(str({n: show(v) for n, v in step.state.items()}), step.action) for step in counterexample.steps]
 
 

@@ -25,7 +25,7 @@ Size(n, S) == IF n = 0 THEN 0 ELSE Cardinality(S) + Size(n - 1, S)
 RECURSIVE Sum(_, _)
 Sum(Op(_), n) == IF n = 0 THEN 0 ELSE Op(n) + Sum(Op, n - 1)
 """
-"""`Counted` counts its own evaluations. `Times` and `Size` do not always use their second argument."""
+"""A module prefix. `Counted` counts how often it is evaluated. `Times` and `Size` may ignore their second argument."""
 
 
 def check(folder: Path, engine: Engine, body: str, config: str) -> CheckResult:
@@ -51,7 +51,7 @@ def check(folder: Path, engine: Engine, body: str, config: str) -> CheckResult:
 def test_a_value_captured_by_closures_is_evaluated_once(
     tmp_path: Path, engine: Engine, definitions: str, formula: str
 ) -> None:
-    """The invariant must evaluate `v` exactly once per state, as TLC does."""
+    """The invariant has a LET definition `v` that counts its evaluations. As in TLC, it is evaluated once per state."""
     inv = f"Inv == LET v == IF Counted THEN x + 1 ELSE 0\n {definitions}\n IN {formula}"
     body = f"{COUNTED}{inv}\nPost == TLCGet(1) = {STATES}"
     result = check(tmp_path, engine, body, "INVARIANT Inv\nPOSTCONDITION Post")
@@ -83,7 +83,7 @@ Next == {step} /\\ m' = m"""
 
 
 def test_next_values_that_were_assigned_are_shared(tmp_path: Path, engine: Engine) -> None:
-    """As in TLC, the definition is evaluated once in each of the two steps."""
+    """A LET definition that reads `x'` after `x'` was assigned is evaluated only once per step, as in TLC."""
     body = f"""{COUNTED.replace("Next ==", "After ==")}
 Next ==
     /\\ x < 2 /\\ x' = x + 1 /\\ m' = m

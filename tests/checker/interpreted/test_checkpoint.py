@@ -112,7 +112,7 @@ def test_an_unwritable_checkpoint_is_a_warning_during_the_search(tmp_path: Path)
 
 @pytest.fixture
 def folder(tmp_path: Path) -> Path:
-    """Return a folder that holds a checkpoint of the `walk` model."""
+    """Return a folder that holds a checkpoint of the small test model `walk`."""
     folder = tmp_path / "checkpoint"
     check(walk(tmp_path), Limits(max_states=20), Options(checkpointing=Checkpointing(folder)))
     return folder

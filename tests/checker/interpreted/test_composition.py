@@ -1,4 +1,7 @@
-r"""Action composition, `A \cdot B`. Expected counts come from TLC with its option on (tlc2/tool/impl/Tool.java)."""
+r"""Tests of action composition, `A \cdot B`.
+
+The expected counts come from TLC, run with its option that enables composition (tlc2/tool/impl/Tool.java).
+"""
 
 from __future__ import annotations
 
@@ -23,7 +26,7 @@ def figures(folder: Path, body: str, config: str = "INIT Init\nNEXT Next") -> tu
 
 
 def test_a_chain(tmp_path: Path) -> None:
-    """States just before the last part count as generated. Intermediate states within the first part do not."""
+    r"""In `A \cdot B \cdot C`, the states between B and C count as generated. The states between A and B do not."""
     body = """EXTENDS Naturals
 VARIABLE x
 Init == x = 0
@@ -50,7 +53,9 @@ def test_the_first_part_does_not_reassign_an_assigned_variable(tmp_path: Path) -
 
 
 def test_the_second_part_sees_the_intermediate_state(tmp_path: Path) -> None:
-    """This also holds for definitions and parameters that were already evaluated in the first state."""
+    r"""In `A \cdot B`, B reads the state after A, even through definitions and parameters already evaluated
+    before A.
+    """
     body = """EXTENDS Naturals, FiniteSets
 VARIABLES x, S
 Init == x = 0 /\\ S = {7}

@@ -134,7 +134,10 @@ Next == \\/ \\E n \\in 1..2 : Act(n, x' = 0)
 
 
 def test_why_through_parameters_and_branches(tmp_path: Path) -> None:
-    """Guards after a FALSE guard are still evaluated, unless they fail. Each branch is a separate path."""
+    """`--why` evaluates the guards that follow a FALSE guard too, unless evaluating them raises an error.
+
+    Each branch of the action is counted as a separate path.
+    """
     _, report = why(tmp_path, "Act", GUARDED, "INIT Init NEXT Next CHECK_DEADLOCK FALSE")
     assert figures(report) == {
         "\\E n \\in 1..2 : Act(n, x' = 0)": (4, 0, 0),

@@ -1,4 +1,5 @@
-"""Results do not depend on earlier evaluations, although caches may return an equal value in another representation.
+"""An operator's result must not depend on how its arguments are represented, since a cache may return an equal value in
+another representation.
 
 The representations are explicit and lazy sets (including every kind of empty set), and explicit and lazy functions.
 """
@@ -35,7 +36,10 @@ LET f[x \in a] == b \in x IN <<f, [x \in a |-> f[x]]>> | LET f[x \in {a, b}] == 
 """A formula for every operator that takes values, and for every kind of loop. `a` and `b` are the arguments."""
 
 Tree = tuple[str, list]
-"""The kind (set, sequence or function) and contents of a value. A function holds (argument, value) pairs."""
+"""Describes a value independently of its representation: its kind (set, sequence or function) and its contents.
+
+The contents of a function are (argument, value) pairs.
+"""
 
 _inner: st.SearchStrategy = st.recursive(
     st.integers(0, 2),
@@ -62,7 +66,7 @@ def _empty(form: int) -> object:
 
 
 def made(tree: object, forms: Iterator[int]) -> object:
-    """Build the value of a tree, taking the representation of each part from `forms`."""
+    """Build the value that `tree` describes. `forms` chooses the representation of each set and function in it."""
     if type(tree) is int:
         return tree
     kind, parts = tree  # type: ignore[misc]

@@ -1,4 +1,4 @@
-"""The Python generator: the scopes of its code tree, its printer, and the switches of its optimisations."""
+"""Tests of the Python code generator: scopes in its syntax tree, printing, and switching optimisations off."""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""The native implementations of community operators agree with their TLA+ definitions."""
+"""The Python implementations of CommunityModules operators agree with their TLA+ definitions."""
 
 from __future__ import annotations
 
@@ -53,7 +53,7 @@ DIFFERENT_ON_PURPOSE = {
 
 @contextmanager
 def without_native(*keys: tuple[str, str]) -> Iterator[None]:
-    """Temporarily remove the native implementations of these operators, so that their definitions are used."""
+    """Temporarily remove the Python implementations of these operators, so that their TLA+ definitions are used."""
     taken = {key: ROWS.pop(key) for key in keys if key in ROWS and ROWS[key].arity is not None}
     try:
         yield
@@ -107,7 +107,7 @@ def community(corpus: list[Path]) -> Path:
 @settings(max_examples=6, deadline=None, phases=[Phase.generate])
 @given(seed=st.integers(0, 2**32))
 def test_operators_match_the_community_modules(module: str, community: Path, seed: int) -> None:
-    """Compare our operators with the upstream definitions in the corpus, evaluated as ordinary TLA+."""
+    """Compare Comitia's operators with their definitions in a CommunityModules checkout, evaluated as ordinary TLA+."""
     random = Random(seed)
     names = [name for name in APPLICATIONS[module] if (module, name) not in DIFFERENT_ON_PURPOSE]
     texts = [application(module, name, random) for name in names]

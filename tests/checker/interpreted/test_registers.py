@@ -55,7 +55,7 @@ def test_properties() -> None:
 
 
 def test_the_level_follows_the_current_state(tmp_path: Path) -> None:
-    """The level is 0 in Init, the source state's in actions, and the checked state's in state predicates."""
+    """`TLCGet("level")` is 0 in Init. In an action or a state predicate, it is the level of the current state."""
     body = """EXTENDS Integers, TLC
 VARIABLES x, h
 Init == x = 0 /\\ h = TLCGet("level")

@@ -176,7 +176,7 @@ def test_the_number_of_warnings_is_limited(tmp_path: Path) -> None:
 
 
 def test_implications_in_large_definitions_are_found(tmp_path: Path) -> None:
-    """The definition is too large to inline, so it is compiled to a separate function."""
+    """The warning about an implication that is always vacuous also covers definitions that are too large to inline."""
     terms = " + ".join(["a"] * 40)
     module = MODULE.replace(
         "TypeOK ==", f"Large(a) == a > 10 => {terms} > 0\nCalls == Large(x) /\\ Large(x + 1)\nTypeOK =="
@@ -203,7 +203,10 @@ def test_enabled_does_not_count_as_a_step(tmp_path: Path) -> None:
 
 
 def test_implications_under_enabled_are_ignored() -> None:
-    """ENABLED enumerates its operand as an action, even if the same expression is a predicate elsewhere."""
+    """An implication under ENABLED gets no vacuity warning.
+
+    ENABLED evaluates its operand as an action, even if the same expression is used as a predicate elsewhere.
+    """
     posed = load_problem(find_target(str(SPECS / "RecursiveFunctionInAction.tla")))
     assert check(posed).warnings == (NO_TYPES,)
 
@@ -271,7 +274,11 @@ Next == Again \\/ Both \\/ Late \\/ Step("Step") \\/ Odd
 @pytest.mark.usefixtures("compiler")
 @pytest.mark.parametrize("engine", [InterpretedEngine(), CompiledEngine()], ids=["interpreted", "compiled"])
 def test_why_an_action_is_disabled(tmp_path: Path, engine: Engine) -> None:
-    """Report the call that was never TRUE, even if another call was. Do not report constant conditions."""
+    """The warning about an action that is never enabled names the guard that was never TRUE.
+
+    If a guard is an operator call, it is named even if another call of that operator was TRUE. Constant conditions are
+    not named.
+    """
     posed = problem(tmp_path, "CONSTANTS Dropped = {} Most = 0 INIT Init NEXT Next", GUARDS)
     result = engine.check(posed, Limits(), None, Options())
     assert [warning.replace(f"{tmp_path}/", "") for warning in result.warnings] == [

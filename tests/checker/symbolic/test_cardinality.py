@@ -54,7 +54,10 @@ def test_each_claim_has_its_expected_answer(claim: Claim) -> None:
 
 @pytest.mark.parametrize("claim", CLAIMS, ids=lambda claim: claim.text)
 def test_small_sets_agree(claim: Claim) -> None:
-    """Claims with `div` are skipped: they use `/`, which is integer division in z3 but not in Python."""
+    """Compare each claim with a brute-force search over small clusters.
+
+    Claims with `div` are skipped: they use `/`, which is integer division in z3 but not in Python.
+    """
     if "div" in claim.text:
         pytest.skip("`/` is not integer division in Python")
     found = small_refutations(claim, MOST_REPLICAS)

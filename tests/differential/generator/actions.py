@@ -17,13 +17,13 @@ UNION = re.compile(r"\\cup|\\union|UNION")
 
 
 def _after(scope: Scope, kind: str, indices: tuple[int, ...]) -> Scope:
-    """Allow reading the values that were just assigned."""
+    """Return a scope in which expressions may also read the variables at `indices`, which were just assigned."""
     return scope.allowing(*(f"{index}'" if kind == "act" else str(index) for index in indices))
 
 
 @rule(*ALIASES, is_leaf=True)
 def target(g: Generator, want: Type, scope: Scope, depth: int) -> str:
-    """Name a variable or its next value, through a parameter or LET definition if there is one."""
+    """Write the left side of an assignment: `x`, `x'`, or a parameter or LET definition that stands for one of them."""
     kind, index = want
     alias = g.choose([one for one in scope.visible() if one.type == want], scope)
     if alias is not None:
@@ -32,7 +32,10 @@ def target(g: Generator, want: Type, scope: Scope, depth: int) -> str:
 
 
 def choices(g: Generator, type_: Type, scope: Scope, depth: int) -> str:
-    """Draw a set that is not empty to assign from. It may be lazy, but no lazy union: TLC repeats elements of those."""
+    r"""Draw a non-empty set S for the assignment `x' \in S`.
+
+    S may be a lazy set, but not a lazy union, because TLC enumerates some elements of those twice.
+    """
     match type_ if g.chance(0.4) else None:
         case ("set", inner):
             return f"(SUBSET {domain(g, inner, scope, depth)})"
@@ -43,7 +46,7 @@ def choices(g: Generator, type_: Type, scope: Scope, depth: int) -> str:
         case ("tup", items):
             return "(" + " \\X ".join(choices(g, inner, scope, 0) for inner in items) + ")"
     if size_of(type_) <= 9 and g.chance(0.35):
-        return g.universe(type_)  # its unions are disjoint
+        return g.universe(type_)  # any union in this set is of disjoint sets, so TLC repeats no element
     if g.chance(0.25):
         bound = g.local(type_, scope)
         test = f"{bound.name} = {g.simplest(type_, scope.module)}{OR}({condition(g, scope.binding(bound), 0)})"
@@ -55,7 +58,7 @@ def choices(g: Generator, type_: Type, scope: Scope, depth: int) -> str:
 
 
 def _may_be_union(g: Generator, text: str, scope: Scope) -> bool:
-    """Check whether the text has a union, or a name that may lead to one."""
+    """Return True if the TLA+ text contains a set union, or a name whose definition may contain one."""
     modules = (g.root, *g.modules)
     heads = (re.match(r"(?:LOCAL |RECURSIVE )?(\w*)", str(line)) for one in modules for line in one.lines)
     names = {head[1] for head in heads if head}
@@ -65,7 +68,7 @@ def _may_be_union(g: Generator, text: str, scope: Scope) -> bool:
 
 
 def assignment(g: Generator, kind: str, index: int, scope: Scope, depth: int) -> str:
-    """Give one variable a value."""
+    """Write a conjunct of an initial predicate or an action that assigns a value to one variable."""
     type_, name = g.variables[index], scope.module.variables[index]
     if kind == "act" and g.chance(0.2):
         return f"UNCHANGED {g.pick('{}', '{}', '<<{}>>').format(g.expr(('var', index), scope, 0))}"
@@ -130,7 +133,7 @@ def existential(g: Generator, want: Type, scope: Scope, depth: int) -> str:
 
 @rule("act", weight=2.5)
 def handler(g: Generator, want: Type, scope: Scope, depth: int) -> str:
-    """Take a record from a set, and test a field that only some of the records have."""
+    """Write an action like a message handler: it picks a record from a set, and tests a field that only some have."""
     message = g.local("msg", scope)
     source = domain(g, "msg", scope, 1)
     test, inside = guard(g, scope.binding(message))
@@ -141,7 +144,7 @@ def handler(g: Generator, want: Type, scope: Scope, depth: int) -> str:
 
 @rule(*ASSIGNING, weight=0.4)
 def universal(g: Generator, want: Type, scope: Scope, depth: int) -> str:
-    """Assign under \\A: the first element assigns, and the others test."""
+    r"""Write assignments under `\A`. For the first element they assign, and for the other elements they are tests."""
     bounds, inside = binders(g, want, scope, depth, is_inhabited=True)
     return f"(\\A {bounds} : {g.expr(want, inside, min(depth, 1))})"
 
@@ -165,7 +168,7 @@ def subscript(g: Generator, scope: Scope) -> str:
 
 
 def whole_action(g: Generator, scope: Scope, depth: int) -> str:
-    """Draw an action on all variables, most often one that is defined already."""
+    """Draw an action that assigns all variables. Usually it is a call of an action that is already defined."""
     want = ("act", g.indices)
     symbol = g.choose([one for one in scope.visible() if one.type == want], scope) if g.chance(0.7) else None
     return g.marked(call(g, symbol, scope, 0), want, scope) if symbol else g.expr(want, scope, depth)
@@ -181,7 +184,7 @@ def subscripted(g: Generator, want: Type, scope: Scope, depth: int) -> str | Non
 
 @rule("act", weight=0.3)
 def unchanged_definition(g: Generator, want: Type, scope: Scope, depth: int) -> str:
-    """Leave the variables unchanged through a name for their tuple."""
+    """Write `UNCHANGED vars`, where `vars` is a new definition for a tuple of the variables."""
     name, variables = g.names.defined(), ", ".join(scope.module.variables[index] for index in want[1])
     if g.chance(0.3):
         return f"(LET {name} == <<{variables}>> IN UNCHANGED {name})"
@@ -191,7 +194,10 @@ def unchanged_definition(g: Generator, want: Type, scope: Scope, depth: int) -> 
 
 @rule("bool", weight=40)
 def enabled_in_instance(g: Generator, want: Type, scope: Scope, depth: int) -> str | None:
-    """Prefer ENABLED where a substitution changes its meaning."""
+    """Write ENABLED in a module that is instantiated with expressions for its variables, which changes its meaning.
+
+    This production has a high weight, so that the case is common.
+    """
     if not scope.module.is_mapped or not g.state <= scope.reads:
         return None
     g.fuel = max(g.fuel, 3)

@@ -17,13 +17,19 @@ from .unguarded import Generator as Unguarded
 T = TypeVar("T")
 Rule = Callable[["Generator", Type, Scope, int], str | None]
 EMPHASES = (0.0, 0.5, 1.0, 1.0, 1.0, 4.0)
-"""Each spec scales each production's weight by one of these, so that it is rich in a few constructs."""
+"""For each spec, the weight of each production is multiplied by one of these factors, picked at random.
+
+That makes each spec use a few constructs heavily.
+"""
 FIELDS = ("a", "b", "class", "value", "i_4", "self", "size", "id")
 
 
 @dataclass(frozen=True, slots=True)
 class Production:
-    """A way to write an expression. The rule returns None where it does not apply. Leaves apply at any depth."""
+    """A grammar rule of the generator: one way to write an expression of certain types.
+
+    The function `rule` returns None where it does not apply. A leaf production may be used even at the depth limit.
+    """
 
     rule: Rule
     kinds: tuple[str, ...]
@@ -36,10 +42,10 @@ class Production:
 
 
 class Grammar(list[Production]):
-    """The productions of one file."""
+    """The list of productions (grammar rules) that one Python file of the generator defines."""
 
     def rule(self, *kinds: str, weight: float = 1.0, is_leaf: bool = False) -> Callable[[Rule], Rule]:
-        """Register the decorated function for types of these kinds."""
+        """Register the decorated function as a production for the given kinds of type, such as "set" or "bool"."""
 
         def register(rule: Rule) -> Rule:
             self.append(Production(rule, kinds, weight, is_leaf))
@@ -49,7 +55,7 @@ class Grammar(list[Production]):
 
 
 class Generator:
-    """Holds all that the productions of one spec share."""
+    """The state shared by all productions while one spec is generated: random source, names, modules and types."""
 
     def __init__(self, random: Random, productions: Sequence[Production], *, is_plain: bool) -> None:
         self.random = random
@@ -69,9 +75,12 @@ class Generator:
         self.nodes = [] if is_plain or self.chance(0.5) else ["n1", "n2", "n3"][: random.randint(2, 3)]
         self.scalars = ["idx"] * 4 + ["bool", "key"] + ["node"] * (3 if self.nodes else 0)
         self.favourite: Type = self.pick("str", "msg", "msg", ("set", "idx"), self._record("idx"), self._record("idx"))
-        """A type that this spec uses often, so that its values meet each other."""
+        """A type that this spec uses often, so that its expressions often have the same type and can be combined."""
         self.is_opaque = False
-        """True behind a call that TLC does not unfold in a property, so that it would keep `[]P` temporal."""
+        """True while generating the body of an operator whose calls TLC does not expand when it analyses a property.
+
+        In such a body, TLC would check `[]P` as a temporal formula and not as an invariant.
+        """
         self._used: set[Symbol] = set()
         self._guards = 0
         self._weighted = [(one, one.weight * (1.0 if one.is_leaf else random.choice(EMPHASES))) for one in productions]
@@ -86,13 +95,15 @@ class Generator:
 
     @contextmanager
     def opaque(self, condition: bool) -> Iterator[None]:
-        """Set `is_opaque` for a block if the condition holds."""
+        """Set `is_opaque` for the duration of a `with` block, if `condition` is true."""
         before, self.is_opaque = self.is_opaque, self.is_opaque or condition
         yield
         self.is_opaque = before
 
     def formula(self, want: Type, scope: Scope, depth: int, fuel: int) -> str:
-        """Draw the body of a top-level definition from at most `fuel` productions that are not leaves."""
+        """Draw the body of a top-level definition. `fuel` limits its size: the number of non-leaf productions
+        applied.
+        """
         self.fuel = fuel
         return self.expr(want, scope, depth)
 
@@ -115,13 +126,15 @@ class Generator:
             self.fuel += not production.is_leaf
 
     def marked(self, text: str, type_: Type, scope: Scope) -> str:
-        """Mark a subexpression for the shrinker."""
+        """Wrap a subexpression in invisible markers, which let the shrinker replace it with the simplest of its
+        type.
+        """
         return mark(text, self.simplest(type_, scope.module))
 
     # --- symbols -----------------------------------------------------------------------------------------------------
 
     def choose(self, symbols: Sequence[Symbol], scope: Scope) -> Symbol | None:
-        """Choose a symbol, preferring local ones and above all those that nothing uses yet."""
+        """Choose one of the symbols at random. Local symbols are preferred, especially those that are still unused."""
         if not symbols:
             return None
         weights = [(2 if one in self._used else 10) if one in scope.locals else 1 for one in symbols]
@@ -130,16 +143,19 @@ class Generator:
         return chosen
 
     def unused(self, scope: Scope) -> list[Symbol]:
-        """List the visible local symbols that nothing uses yet."""
+        """List the local symbols that may be used in `scope` and that no expression uses yet."""
         return [one for one in scope.locals if one not in self._used and one.reads <= scope.reads]
 
     def local(self, type_: Type, scope: Scope, reads: Reads = CONSTANT, parameters: tuple[Symbol, ...] = ()) -> Symbol:
-        """Make a symbol whose name is free in the scope."""
+        """Make a local symbol whose name differs from all names in `scope`."""
         taken = {one.name for one in (*scope.locals, *parameters)}
         return Symbol(self.names.local(taken), type_, reads, parameters)
 
     def permission(self) -> str:
-        """Make a permission that is lost under a prime and in constant contexts."""
+        """Make a new token that marks the scope in which a guarded expression is safe to use (see `scopes`).
+
+        Primed expressions and constant contexts do not inherit the token.
+        """
         self._guards += 1
         return f"guard{self._guards}"
 
@@ -150,15 +166,15 @@ class Generator:
 
     @property
     def state(self) -> Reads:
-        """The permissions of a state predicate."""
+        """The permissions of a state predicate: it may read every unprimed variable and use ENABLED."""
         return frozenset([*map(str, self.indices), ENABLED])
 
     def stepping(self, scope: Scope) -> Scope:
-        """Allow all next values."""
+        """Return a copy of `scope` in which expressions may also read every primed variable."""
         return scope.allowing(*(f"{index}'" for index in self.indices))
 
     def declare_variables(self, module: Module) -> None:
-        """Declare the module's names for the variables."""
+        """Add a VARIABLES line to the module, and a symbol for each variable and for its primed form."""
         module.lines.append(f"VARIABLES {', '.join(module.variables)}")
         for index, (name, type_) in enumerate(zip(module.variables, self.variables, strict=True)):
             module.symbols += [Symbol(name + prime, type_, frozenset([f"{index}{prime}"])) for prime in ("", "'")]
@@ -166,11 +182,11 @@ class Generator:
     # --- types -------------------------------------------------------------------------------------------------------
 
     def scalar(self) -> Type:
-        """Draw a type that can be the domain of a function."""
+        """Draw a scalar type, whose set of values can serve as the domain of a function."""
         return self.pick(*self.scalars)
 
     def value_type(self, most: int = 30, depth: int = 2) -> Type:
-        """Draw a finite type with at most about `most` values."""
+        """Draw a finite type. Its estimated number of values is at most `most`."""
         while True:
             is_favourite = self.chance(0.3)
             type_ = self.pick(self.favourite, ("set", self.favourite)) if is_favourite else self._any_type(depth)
@@ -194,7 +210,9 @@ class Generator:
         return ("rec", tuple(zip(self.random.sample(FIELDS, 2), (first, self.scalar()), strict=True)))
 
     def universe(self, type_: Any) -> str:
-        """Write a finite set of values of the type. It holds all of them, except for int, str, seq and bag."""
+        """Write a finite set of values of the type. It is the set of all such values, except for int, str, seq
+        and bag.
+        """
         first, second = self.keys
         match type_:
             case ("set", inner):
@@ -218,7 +236,7 @@ class Generator:
         return {"idx": "(0..2)", "int": "(-1..1)", "bool": "BOOLEAN", "node": "Node"}[type_]
 
     def simplest(self, type_: Any, module: Module) -> str:
-        """Write the simplest expression of the type; nothing for temporal formulas."""
+        """Write the simplest expression of the type. For a temporal formula, return the empty string."""
         match type_:
             case ("fun", key, value):
                 name = f"z{len(str(type_))}"

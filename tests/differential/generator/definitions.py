@@ -44,7 +44,7 @@ SELECTORS = (
     ("<<LET inside(BOUND) == {} IN 0>>", "!1!inside(ARGUMENT)"),
     ("<<<<0, {}>>>>", "!1!>>"),
 )
-"""A context for an expression, and the subexpression selector that finds it there."""
+"""Pairs of a template that contains an expression, and the `!` selector that picks the expression out of it."""
 STANDARD = (
     ("IsFiniteSet", "bool", (("set", "idx"),)),
     ("IsABag", "bool", ("idx",)),
@@ -52,18 +52,21 @@ STANDARD = (
     ("RandomElement", "idx", ("idx",)),
     ("SubBag", ("set", "idx"), ("idx",)),
 )
-"""Standard operators that no other production uses, with the signatures of their replacements."""
+"""Standard operators that a configuration may replace, with the result and parameter types of the replacement.
+
+No other production uses these operators.
+"""
 
 
 def some_level(g: Generator, type_: Type, scope: Scope) -> Reads:
-    """Draw the permissions of a new symbol."""
+    """Draw the level of a new symbol (constant, state or action), as the set of variables that it may read."""
     if kind_of(type_) not in VALUES:
         return scope.reads
     return g.pick(CONSTANT, scope.unprimed, scope.reads, scope.reads)
 
 
 def bound_type(g: Generator, want: Type, *, is_formula_allowed: bool = True) -> Type:
-    """Draw the type of a parameter or a LET definition in an expression of the wanted type."""
+    """Draw a type for a new parameter or LET definition, for use inside an expression of type `want`."""
     kind = kind_of(want)
     if kind in ASSIGNING and is_formula_allowed and g.chance(0.35):
         index = g.pick(*want[1])
@@ -74,7 +77,7 @@ def bound_type(g: Generator, want: Type, *, is_formula_allowed: bool = True) -> 
 
 
 def parameters(g: Generator, want: Type, scope: Scope, *, is_higher_order: bool) -> tuple[Symbol, ...]:
-    """Draw the parameters of an operator whose body has this scope."""
+    """Draw the parameters of a new operator whose body will be generated in `scope`."""
     made: list[Symbol] = []
     if is_higher_order:
         result = want if g.chance(0.75) else "bool"
@@ -90,9 +93,10 @@ def parameters(g: Generator, want: Type, scope: Scope, *, is_higher_order: bool)
 
 
 def define(g: Generator, want: Type, scope: Scope, depth: int, *, is_higher_order: bool = False) -> Symbol:
-    """Add an operator to the scope's module."""
+    """Define a new operator of type `want` in the module of `scope`, and return its symbol."""
     top = Scope(scope.module, scope.reads)
-    # TLC does not take apart a property in an instance through a call with arguments.
+    # A property in an instantiated module gets no parameters, because TLC would not split such a call into its
+    # conjuncts.
     is_bare = want == "prop" and scope.module is not g.root
     given = () if is_bare else parameters(g, want, top, is_higher_order=is_higher_order)
     with g.opaque(bool(given) and scope.module is not g.root):
@@ -111,14 +115,20 @@ def new_operator(g: Generator, want: Type, scope: Scope, depth: int) -> str:
 @rule(*TEMPORAL, "act", weight=1.5)
 @rule(*ALL, weight=1.5)
 def higher_order(g: Generator, want: Type, scope: Scope, depth: int) -> str:
-    """Define an operator with an operator parameter. Its arguments see it as a local symbol, and so tend to call it."""
+    """Define and call an operator that takes an operator as a parameter.
+
+    While the arguments are drawn, the new operator counts as a local symbol, so that they tend to call it too.
+    """
     symbol = define(g, want, scope, g.pick(1, 1, 2), is_higher_order=True)
     return call(g, symbol, scope.binding(symbol), g.pick(0, depth))
 
 
 @rule(*ALL, weight=40, is_leaf=True)
 def pending(g: Generator, want: Type, scope: Scope, depth: int) -> str | None:
-    """Use a local symbol that nothing uses yet. Operators wait for a leaf, so that binders come around their calls."""
+    """Use a local symbol that no expression uses yet.
+
+    This happens only at the leaves of an expression, so that calls of local operators end up inside quantifiers.
+    """
     known = [one for one in g.unused(scope) if is_subtype(one.type, want)]
     symbol = g.choose(known, scope) if depth < 0 else None
     return symbol and call(g, symbol, scope, depth)
@@ -153,7 +163,10 @@ def let(g: Generator, want: Type, scope: Scope, depth: int) -> str:
 
 @rule("act", weight=16)
 def indirect_action(g: Generator, want: Type, scope: Scope, depth: int) -> str | None:
-    """Prefer LET and LAMBDA around assignments where a substitution changes their meaning."""
+    """Wrap assignments in LET or LAMBDA, in a module that is instantiated with expressions for its variables.
+
+    The substitution changes the meaning of such assignments.
+    """
     return g.pick(let, higher_order)(g, want, scope, depth) if scope.module.is_mapped else None
 
 
@@ -183,11 +196,12 @@ def guarded(g: Generator, want: Type, scope: Scope, depth: int) -> str:
 
 @rule(*VALUES, *ASSIGNING, weight=0.7)
 def recursion(g: Generator, want: Type, scope: Scope, depth: int) -> str:
-    """Define a recursive operator or function, in a LET or in the module, that counts down from at most 2."""
+    """Define and call a recursive operator or function, in a LET or in the module. It recurses at most twice."""
     is_local, is_function = g.chance(0.5), g.chance(0.4) and kind_of(want) != "init"
     name, permission = g.names.defined(), g.permission()
     inside = (scope if is_local else Scope(scope.module, scope.reads)).allowing(permission)
-    counter = g.local("idx", inside, inside.reads)  # SANY does not allow priming it
+    # SANY does not allow the parameter of a recursive definition to be primed.
+    counter = g.local("idx", inside, inside.reads)
     inside, n = inside.binding(counter), counter.name
     form = f"{name}[{{}}]" if is_function else f"{name}({{}})"
     again = Symbol(form.format(f"{n} - 1"), want, inside.reads)
@@ -222,7 +236,7 @@ def sign_operator(g: Generator, want: Type, scope: Scope, depth: int) -> str | N
 
 @rule("idx", "bool", "set", "fun", weight=0.4)
 def subexpression(g: Generator, want: Type, scope: Scope, depth: int) -> str:
-    """Refer to a part of a definition by position or label."""
+    """Write a subexpression reference such as `Op!1` or `Op!label` into a new definition."""
     context, path = g.pick(*SELECTORS)
     top = Scope(scope.module, scope.reads)
     given = (g.local("idx", top),) if g.chance(0.4) else ()
@@ -253,7 +267,9 @@ def theorem(g: Generator, want: Type, scope: Scope, depth: int) -> str:
 
 @rule(*VALUES, "act", *TEMPORAL, "test", weight=1.5)
 def replaced(g: Generator, want: Type, scope: Scope, depth: int) -> str | None:
-    """Use a constant or a definition that the configuration replaces, possibly by one of a higher level."""
+    """Use a constant or definition that the configuration replaces with `<-`. The replacement may have a higher
+    level.
+    """
     module = scope.module
     if g.is_plain or module is not g.root:
         return None
@@ -273,7 +289,10 @@ def replaced(g: Generator, want: Type, scope: Scope, depth: int) -> str | None:
 
 
 def _use_replaced(g: Generator, symbol: Symbol, scope: Scope) -> str:
-    """Call a replaced operator, directly or through a definition whose level changes with it."""
+    """Call an operator that the configuration replaces.
+
+    The call is either direct, or goes through a new definition whose level therefore depends on the replacement.
+    """
     if g.chance(0.4):
         return call(g, symbol, scope, 0)
     is_constant = kind_of(symbol.type) in (*VALUES, "test") and g.chance(0.6)

@@ -38,7 +38,10 @@ SOURCES = {
     "{1, 2, 3}": (("1", "3", "4", "{}"), ("x > 1", "x # 2"), ("x = {}", "x[1] = 1")),
     "1..4": (("1", "4", "9"), ("x > 1", "x % 2 = 0"), ('x = "a"', "Head(<<>>) = x")),
 }
-"""For each set to filter: test values (the last has another type), valid predicates, and predicates that fail."""
+"""Maps each set that is filtered to three tuples: sample elements, valid predicates, and predicates that raise errors.
+
+The last sample element has the wrong type.
+"""
 USES = (
     "{e} \\in {F}",
     "{e} \\notin {F}",
@@ -90,7 +93,7 @@ SHARED_AND_QUANTIFIED = (
 def filter_use(random: Random, *, quantified: bool = True) -> str:
     """Draw an expression that uses a filter. Its only free names are operators of the standard modules.
 
-    If `quantified`, it may be a quantifier over the filter.
+    If `quantified` is true, the expression may also be a quantifier whose domain is the filtered set.
     """
     source = random.choice(list(SOURCES))
     values, predicates, wrong = SOURCES[source]

@@ -1,4 +1,4 @@
-"""Productions that move an expression of any type into another module, and instantiate that."""
+"""Productions that put an expression of any type into a new module, and use it through an INSTANCE of that module."""
 
 from __future__ import annotations
 
@@ -14,7 +14,9 @@ MOST_NESTING = 2
 
 
 def _new_module(g: Generator, scope: Scope, *, is_inner: bool, is_mapped: bool) -> tuple[Module, list[str]]:
-    """Make a module with the spec's variables and some constants, and the substitutions for them."""
+    """Make a module that declares the spec's variables and some constants. Also return the WITH substitutions
+    for them.
+    """
     parent = scope.module
     keeps_names = not is_inner and g.chance(0.4)
     names = list(parent.variables) if keeps_names else [g.names.declared() for _ in g.variables]
@@ -98,7 +100,8 @@ def replaced_in_module(g: Generator, want: Type, scope: Scope, depth: int) -> st
         return None
     name, target = g.names.defined(), g.names.defined()
     module.lines.append(f"{name} == {g.simplest(want, module)}")
-    # A module without symbols keeps the replacement from using the definition that it replaces.
+    # Generate the replacement in a copy of the root module that has no symbols. Otherwise it might call the very
+    # definition that it replaces.
     empty = Module(g.root.name, g.root.variables, nesting=MOST_NESTING)
     g.root.lines.append(f"{target} == {g.expr(want, Scope(empty), 0)}")
     g.config.append(f"CONSTANT {name} <- [{module.name}] {target}")

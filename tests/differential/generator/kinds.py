@@ -34,7 +34,7 @@ SIZES = {"idx": 3, "int": 9, "bool": 2, "key": 2, "str": 6, "node": 3, "msg": 5}
 
 
 def kind_of(type_: Type) -> str:
-    """Return the constructor of a type."""
+    """Return the outermost constructor of a type, such as "set" for `("set", "idx")`."""
     return type_ if isinstance(type_, str) else type_[0]
 
 
@@ -46,7 +46,7 @@ def is_subtype(type_: Type, want: Type) -> bool:
 
 
 def components(type_: Type) -> tuple[Type, ...]:
-    """List the types that a total selection from a value of this type can yield."""
+    """List the types of the fields, tuple items or function values that every value of this type has."""
     match type_:
         case ("fun", _, value):
             return (value,)
@@ -60,7 +60,7 @@ def components(type_: Type) -> tuple[Type, ...]:
 
 
 def contains(type_: Type, want: Type) -> bool:
-    """Check that selections lead from a value of the first type to one of the second."""
+    """Return True if a value of `type_` is a `want`, or has one among its nested fields, items or function values."""
     return is_subtype(type_, want) or any(contains(inner, want) for inner in components(type_))
 
 

@@ -127,7 +127,7 @@ UNITS = (
     "RECURSIVE NAME(_) NAME(z1) == 0",
     "Outer(NAME) == 0",
 )
-"""Ways to introduce a name. Each pair of them clashes."""
+"""Templates for the ways to declare or define a name. Any two of them in one module make the name clash."""
 MODULE_UNITS = ("EXTENDS One, Two", "EXTENDS One\nINSTANCE Two", "INSTANCE One\nINSTANCE Two", "INSTANCE One\nUNIT")
 """Ways to bring together two modules that introduce the same name."""
 WHOLES = (
@@ -188,7 +188,7 @@ def _appended(module: str, units: str) -> str:
 
 
 def _with_units(files: dict[str, str], variable: str, random: Random) -> dict[str, str]:
-    """Add units that introduce one name twice, or that select a part which may not exist."""
+    """Add lines to the spec that introduce one name twice, or that refer to a subexpression which may not exist."""
     first, second = (random.choice(UNITS).replace("NAME", "Twice") for _ in range(2))
     form = random.random()
     if form < 0.3:

@@ -19,12 +19,12 @@ class Marked:
 
 
 def mark(text: str, simplest: str) -> str:
-    """Mark the text as a subexpression that `simplest` can replace."""
+    """Wrap `text` in markers that identify it as a subexpression, which the shrinker may replace with `simplest`."""
     return f"{OPEN}{simplest}{BODY}{text}{CLOSE}"
 
 
 def unmarked(text: str) -> str:
-    """Remove all marks."""
+    """Return the text without the invisible markers that delimit its subexpressions."""
     return MARK.sub("", text)
 
 

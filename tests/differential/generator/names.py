@@ -21,7 +21,9 @@ POSTFIX = ("^+", "^*", "^#")
 
 
 class Names:
-    """Hands out names. Module-level names are unique in a spec; local ones recur in disjoint scopes."""
+    """Hands out names for one spec. Module-level names are unique, but a local name may be reused in separate
+    scopes.
+    """
 
     def __init__(self, random: Random) -> None:
         self._random = random
@@ -36,7 +38,7 @@ class Names:
         return name
 
     def declared(self, pool: tuple[str, ...] = IDENTIFIERS) -> str:
-        """Draw a name for the top level of a module."""
+        """Draw an unused name for a module-level declaration or definition."""
         name = self._unique(self._random.choice(pool), set(self._local))
         self._global.add(name)
         return name
@@ -46,7 +48,7 @@ class Names:
         return self.declared(DEFINITIONS if self._random.random() < 0.7 else IDENTIFIERS)
 
     def sign(self, pool: tuple[str, ...]) -> str | None:
-        """Draw one of the pool's names, or None if it is in use."""
+        """Draw an operator symbol from `pool`. Return None if the spec already uses the symbol that was drawn."""
         sign = self._random.choice(pool)
         if sign in self._global:
             return None
@@ -54,7 +56,9 @@ class Names:
         return sign
 
     def string(self) -> str:
-        """Draw a string literal. Some look like the generated code's name for a bound variable."""
+        """Draw a string literal. Some, such as "i_4", imitate the names that generated code gives to bound
+        variables.
+        """
         form = self._random.random()
         if form < 0.4 and self._local:
             return f'"{self._random.choice(self._local[-4:])}_{self._random.randint(1, 12)}"'

@@ -13,12 +13,12 @@ AND, OR = " /\\ ", " \\/ "
 
 
 def call(g: Generator, symbol: Symbol, scope: Scope, depth: int) -> str:
-    """Apply a symbol to drawn arguments."""
+    """Write a call of `symbol` with random arguments."""
     return symbol.applied([argument(g, one, scope, depth) for one in symbol.parameters])
 
 
 def argument(g: Generator, parameter: Symbol, scope: Scope, depth: int) -> str:
-    """Draw a value for a parameter; for an operator parameter a LAMBDA, or the name of a new definition."""
+    """Draw an argument for a parameter. For an operator parameter, draw a LAMBDA or the name of an operator."""
     scope = scope.reading(parameter.reads)
     if not parameter.parameters:
         return g.expr(parameter.type, scope, min(depth, 1))
@@ -42,7 +42,9 @@ def argument(g: Generator, parameter: Symbol, scope: Scope, depth: int) -> str:
 
 
 def using(g: Generator, symbols: Sequence[Symbol], want: Type, scope: Scope, depth: int) -> str:
-    """Draw an expression that depends on the symbols. A construct whose parts are dead code would test little."""
+    """Draw an expression whose value depends on `symbols`, since an unused parameter or definition would test
+    little.
+    """
     text = g.expr(want, scope, depth)
     for symbol in symbols:
         is_testable = kind_of(symbol.type) in VALUES and symbol.type != "lazy"
@@ -67,7 +69,7 @@ def using(g: Generator, symbols: Sequence[Symbol], want: Type, scope: Scope, dep
 
 
 def _has_signature(operator: Symbol, parameter: Symbol) -> bool:
-    """Check that an operator can be passed for an operator parameter."""
+    """Return True if `operator` has the signature that the operator parameter `parameter` requires."""
     given, wanted = operator.parameters, parameter.parameters
     if operator.type != parameter.type or len(given) != len(wanted):
         return False
@@ -76,7 +78,10 @@ def _has_signature(operator: Symbol, parameter: Symbol) -> bool:
 
 
 def key_for(g: Generator, type_: Type, scope: Scope, depth: int) -> str:
-    """Draw a function argument. Below the leaves it is a plain name or a literal, which ends the recursion."""
+    """Draw an argument to apply a function to.
+
+    Far beyond the depth limit, it is a plain name or a literal, so that generation terminates.
+    """
     if depth >= -2:
         return g.expr(type_, scope, min(depth, 1))
     symbol = g.choose([one for one in scope.visible() if one.type == type_ and not one.parameters], scope)
@@ -84,7 +89,7 @@ def key_for(g: Generator, type_: Type, scope: Scope, depth: int) -> str:
 
 
 def selector(g: Generator, type_: Type, index: int, scope: Scope, depth: int) -> str:
-    """Write the selection of one of the type's components."""
+    """Write the suffix, such as `[k]` or `.field`, that selects component `index` from a value of this type."""
     match type_:
         case ("fun", key, _):
             return f"[{key_for(g, key, scope, depth)}]"
@@ -96,7 +101,7 @@ def selector(g: Generator, type_: Type, index: int, scope: Scope, depth: int) ->
 
 
 def select(g: Generator, text: str, type_: Type, want: Type, scope: Scope, depth: int) -> str:
-    """Select from a value until it has the wanted type."""
+    """Append selections such as `[k]` or `.field` to the expression `text` until it has the type `want`."""
     while not is_subtype(type_, want):
         index = g.pick(*(index for index, inner in enumerate(components(type_)) if contains(inner, want)))
         text, type_ = text + selector(g, type_, index, scope, depth), components(type_)[index]
@@ -104,7 +109,7 @@ def select(g: Generator, text: str, type_: Type, want: Type, scope: Scope, depth
 
 
 def part_of(g: Generator, text: str, type_: Type, scope: Scope, depth: int) -> tuple[str, Type]:
-    """Select from a value a random number of times."""
+    """Append a random number of selections such as `[k]` or `.field` to `text`. Return the new text and its type."""
     while components(type_) and g.chance(0.85):
         index = g.random.randrange(len(components(type_)))
         text, type_ = text + selector(g, type_, index, scope, depth), components(type_)[index]
@@ -112,18 +117,18 @@ def part_of(g: Generator, text: str, type_: Type, scope: Scope, depth: int) -> t
 
 
 def values_in(scope: Scope) -> list[Symbol]:
-    """List the visible symbols that denote comparable values."""
+    """List the symbols usable in `scope` that have no parameters and denote values which can be compared."""
     return [one for one in scope.visible() if kind_of(one.type) in VALUES and one.type != "lazy" and not one.parameters]
 
 
 def variable(g: Generator, scope: Scope, prime: str = "") -> tuple[str, Type]:
-    """Choose a variable."""
+    """Choose a state variable at random, and return its name and type."""
     index = g.pick(*g.indices)
     return scope.module.variables[index] + prime, g.variables[index]
 
 
 def comparison(g: Generator, text: str, type_: Type, scope: Scope, depth: int) -> str:
-    """Write a predicate about a value or a part of it."""
+    """Write a predicate about the expression `text`, or about one of its fields or entries."""
     text, type_ = part_of(g, text, type_, scope, depth)
     kind = kind_of(type_)
     if kind == "bool" and g.chance(0.6):
@@ -154,7 +159,9 @@ def state_test(g: Generator, scope: Scope, depth: int) -> str:
 
 
 def updated(g: Generator, text: str, type_: Type, scope: Scope, depth: int) -> str:
-    """Write a value of the same type that is derived from the given one, as actions do."""
+    """Write an updated value for the expression `text`, as an action would: for example, a set with one more
+    element.
+    """
     match type_:
         case "idx":
             return f"(({text} + {g.pick('1', '1', '2', g.expr('idx', scope, depth))}) % 3)"
@@ -185,7 +192,7 @@ def _change(g: Generator, type_: Type, scope: Scope, depth: int) -> str:
 
 
 def element_type(g: Generator, scope: Scope) -> Type:
-    """Draw the type of a bound variable, often that of the elements of a visible set."""
+    """Draw a type for a bound variable. Often it is the element type of a set that is in scope."""
     known = [one.type[1] for one in values_in(scope) if kind_of(one.type) == "set"]
     if known and g.chance(0.5):
         return g.pick(*known)
@@ -193,7 +200,7 @@ def element_type(g: Generator, scope: Scope) -> Type:
 
 
 def domain(g: Generator, type_: Type, scope: Scope, depth: int, *, is_inhabited: bool = False) -> str:
-    """Draw a set to bind a variable in."""
+    r"""Draw the set S for a bound such as `x \in S`."""
     form = g.random.random()
     if size_of(type_) <= 9 and form < 0.35:
         return g.universe(type_)
@@ -223,7 +230,10 @@ def binders(g: Generator, want: Type, scope: Scope, depth: int, *, is_inhabited:
 
 
 def _temporal_binder(g: Generator, scope: Scope) -> tuple[str, Scope]:
-    """Bind over a constant set of one or two elements, since a tableau grows exponentially with their number."""
+    """Write a quantifier bound for a temporal formula, over a constant set of one or two elements.
+
+    The set is small because the liveness tableau grows exponentially with its size.
+    """
     type_ = g.pick("idx", g.scalar(), *(one[1] for one in g.variables if kind_of(one) == "fun"))
     text = g.pick("{0, 1}", "(1..2)", "{2, 0}") if type_ == "idx" else g.universe(type_)
     if g.chance(0.2):
@@ -238,7 +248,9 @@ def _temporal_binder(g: Generator, scope: Scope) -> tuple[str, Scope]:
 
 
 def guard(g: Generator, scope: Scope) -> tuple[str, Scope]:
-    """Write a condition, and add to the scope an expression that has a value only where the condition holds."""
+    """Write a guard such as `s # <<>>`. Also return a scope that offers an expression it protects, such as
+    `Head(s)`.
+    """
     partial = [one for one in values_in(scope) if kind_of(one.type) in ("msg", "seq", "set", "bag", "idx")]
     messages = [one for one in partial if one.type == "msg"]
     symbol = g.choose(messages if messages and g.chance(0.8) else partial, scope)

@@ -1,7 +1,8 @@
 """Productions for syntax and sizes that specs seldom have.
 
-In the tables, N1 to N5 stand for new names, and $T, $I, $B, $S and $P for an expression of the wanted type, an idx, a
-bool, a set of idx and a state predicate. A form has the value of its $T. Its definitions go into the module.
+The tables hold templates. In them, N1 to N5 stand for new names. $T stands for an expression of the wanted type, $I for
+an integer in 0..2, $B for a Boolean, $S for a set of such integers, and $P for a state predicate. Each template
+evaluates to its $T. Any definitions that come with a template are added to the module.
 """
 
 from __future__ import annotations
@@ -197,7 +198,7 @@ def deep_nest(g: Generator, want: Type, scope: Scope, depth: int) -> str:
 
 @rule("act", weight=0.5)
 def function_as_action(g: Generator, want: Type, scope: Scope, depth: int) -> str:
-    """Apply a function whose values are actions: in place, from a LET, or through a parameter."""
+    r"""Write a function application `[i \in S |-> A][k]` whose body A is an action, directly or through a LET."""
     bound, name, given = g.local("idx", scope), g.names.declared(), g.names.declared()
     body, key = g.expr(want, scope.binding(bound), depth), g.expr("idx", scope.reading(scope.unprimed), 0)
     function = f"[{bound.name} \\in 0..2 |-> {body}]"
@@ -211,7 +212,10 @@ def function_as_action(g: Generator, want: Type, scope: Scope, depth: int) -> st
 
 @rule("bool", weight=4)
 def element_loop(g: Generator, want: Type, scope: Scope, depth: int) -> str | None:
-    """Compare a part of each element of a visible set with a name or a part of one, which the engines index."""
+    """Write a loop over a set that compares a field of each element with a value from outside the loop.
+
+    The engines optimise such loops with an index.
+    """
     known = values_in(scope)
     source = g.choose([one for one in known if kind_of(one.type) == "set"], scope)
     if source is None:
@@ -228,7 +232,10 @@ def element_loop(g: Generator, want: Type, scope: Scope, depth: int) -> str | No
 
 @rule("bool", weight=2)
 def partial_loop(g: Generator, want: Type, scope: Scope, depth: int) -> str | None:
-    """Evaluate a filter or a loop over subsets that may have no value. A module of its own keeps its names apart."""
+    """Write a set filter or a loop over subsets whose evaluation may fail.
+
+    It goes into a new module, so that its names cannot clash with those of the spec.
+    """
     if g.is_total or len(g.modules) >= 3:
         return None
     value, instance = g.names.declared(), g.names.declared()

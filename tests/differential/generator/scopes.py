@@ -1,8 +1,9 @@
 """Modules under construction, their symbols, and the scope of an expression.
 
-Levels are sets of permissions. "0" allows reading the first variable and "0'" its next value; ENABLED allows that
-operator; a guard adds a permission for the partial expression that it protects. A symbol can be used where all of its
-permissions are granted, so a constant context is one without any.
+The TLA+ level of a scope is modelled as a set of permissions, which say what an expression may use. "0" permits reading
+the first variable, "0'" permits reading it primed, and ENABLED permits that operator. A guard such as `s # <<>>` adds a
+permission for the expression that it protects, such as `Head(s)`. A symbol can be used in a scope that grants all
+permissions that the symbol needs. A constant context grants none.
 """
 
 from __future__ import annotations
@@ -18,7 +19,10 @@ ENABLED = "enabled"
 
 @dataclass(frozen=True, slots=True, eq=False)
 class Symbol:
-    """A name, or any other text that denotes a value or an operator. `form` is a template for calls with signs."""
+    """A name, or any other text that denotes a value or an operator.
+
+    For an infix or postfix operator, `form` is the format string for a call.
+    """
 
     name: str
     type: Type
@@ -27,7 +31,7 @@ class Symbol:
     form: str | None = None
 
     def applied(self, arguments: list[str]) -> str:
-        """Write a call."""
+        """Return the TLA+ text that applies this symbol to `arguments`."""
         if self.form is not None:
             return self.form.format(*arguments)
         return f"{self.name}({', '.join(arguments)})" if arguments else self.name
@@ -46,7 +50,7 @@ class Symbol:
 
 @dataclass(slots=True, eq=False)
 class Module:
-    """A module with its own names for the spec's variables. Each line is one declaration or definition."""
+    """A generated module. It has its own names for the spec's variables, and one declaration or definition per line."""
 
     name: str
     variables: list[str]
@@ -56,7 +60,10 @@ class Module:
     nesting: int = 0
     is_inner: bool = False
     is_mapped: bool = False
-    """True if expressions stand for its variables, so that its actions assign only under its own ENABLED."""
+    """True if the module is instantiated with expressions, not plain variables, substituted for its variables.
+
+    Its actions can then assign variables only under an ENABLED inside the module.
+    """
 
     def text(self, extends: str) -> str:
         """Write the module, with its inner modules."""
@@ -68,34 +75,34 @@ class Module:
 
 @dataclass(frozen=True, slots=True)
 class Scope:
-    """The module, the local symbols and the permissions at some place."""
+    """The context of a generated expression: its module, the local symbols, and the variables that it may read."""
 
     module: Module
     reads: Reads = CONSTANT
     locals: tuple[Symbol, ...] = ()
 
     def binding(self, *symbols: Symbol) -> Scope:
-        """Add local symbols."""
+        """Return a copy of this scope with additional local symbols."""
         return replace(self, locals=(*self.locals, *symbols))
 
     def reading(self, reads: Reads) -> Scope:
-        """Replace the permissions."""
+        """Return a copy of this scope in which expressions may read exactly the variables in `reads`."""
         return replace(self, reads=reads)
 
     def allowing(self, *reads: str) -> Scope:
-        """Add permissions."""
+        """Return a copy of this scope in which expressions may also read the variables in `reads`."""
         return replace(self, reads=self.reads | set(reads))
 
     def visible(self) -> list[Symbol]:
-        """List the symbols that can be used here."""
+        """List the symbols that an expression in this scope may use."""
         return [one for one in (*self.module.symbols, *self.locals) if one.reads <= self.reads]
 
     @property
     def unprimed(self) -> Reads:
-        """The permissions without those for next values."""
+        """The permissions of this scope (what an expression may read), without those for primed variables."""
         return frozenset(one for one in self.reads if not one.endswith("'"))
 
     @property
     def under_prime(self) -> Reads:
-        """The permissions of an expression that is primed here."""
+        """The variables that `e` may read if `e'` is written in this scope: those whose primed form is readable."""
         return frozenset(one[:-1] for one in self.reads if one.endswith("'"))

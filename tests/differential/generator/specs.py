@@ -18,14 +18,17 @@ from .scopes import Module, Scope, Symbol
 PRODUCTIONS = tuple(one for file in (values, definitions, instances, actions, temporal, rare) for one in file.GRAMMAR)
 STANDARD_MODULES = "Integers, Sequences, FiniteSets, Bags, TLC"
 FOCUSES = {"counts": 21, "invariant": 15, "action": 13, "liveness": 25, "trace": 8, "malformed": 18}
-"""The main subject of a spec, and its share in percent."""
+"""The aspects that a generated spec can concentrate on testing, each with its percentage of all specs."""
 MOST_STATES = 400
-"""Bounds the product of the sizes of the variables' types."""
+"""Upper bound on the number of states of a spec, estimated as the product of the sizes of the variables' types."""
 
 
 @dataclass(frozen=True, slots=True)
 class Spec:
-    """The files of a model, with the marks that shrinking needs. The root module is Main."""
+    """The files of a generated model, whose root module is Main.
+
+    `marked` holds their text with the invisible subexpression markers that shrinking needs.
+    """
 
     marked: dict[str, str]
     focus: str
@@ -49,15 +52,16 @@ class Spec:
 
 
 def generate(seed: int, focus: str | None = None, *, is_plain: bool = False) -> Spec:
-    """Generate the spec of a seed. A focus that is given replaces the one that the seed would choose.
+    """Generate the spec for a seed. `focus`, one of FOCUSES, overrides the aspect that the seed would choose to test.
 
-    A plain spec has no constants in its configuration and computes no strings.
+    With `is_plain`, the spec has no constants in its configuration and computes no strings.
     """
     random = Random(seed)
     (drawn,) = random.choices(list(FOCUSES), list(FOCUSES.values()))
     focus = focus or drawn
     g = Generator(random, PRODUCTIONS, is_plain=is_plain or focus == "trace")
-    # TLC and Comitia evaluate fairness on different steps, so they would meet different errors.
+    # Only some specs may contain expressions whose evaluation fails. Liveness specs may not: TLC and Comitia evaluate
+    # fairness on different steps, so they would meet different errors.
     g.is_total = focus not in ("counts", "invariant") or g.chance(0.85)
     _declare(g, MOST_STATES // 4 if focus == "liveness" else MOST_STATES)
     _behaviours(g, focus)
@@ -90,7 +94,9 @@ def _declare(g: Generator, most: int) -> None:
 
 
 def _add(g: Generator, statement: str, name: str, body: str) -> None:
-    """Define a formula, and name it in the configuration."""
+    """Define `name` in the root module. If `statement` is given, such as INVARIANT, also list it in the
+    configuration.
+    """
     g.root.lines.append(f"{name} == {body}")
     if statement:
         g.config.append(f"{statement} {name}")
@@ -158,7 +164,10 @@ def _simple_action(g: Generator, index: int) -> str:
 
 
 def _probe(g: Generator) -> str:
-    """Write stuttering steps that depend on a deep expression, so that the generated-state count tests it."""
+    """Write an action that only stutters, and whose number of steps depends on a deeply nested expression.
+
+    A wrong value of the expression then shows in the count of generated states.
+    """
     state, action = Scope(g.root, g.state), ("act", g.indices)
     inner = g.pick(g.favourite, g.favourite, g.value_type(9))
     type_ = g.pick("bool", "bool", "idx", inner, ("set", inner), ("set", inner), ("fun", "idx", ("set", inner)))
@@ -175,7 +184,7 @@ def _probe(g: Generator) -> str:
 
 
 def _register_probe(g: Generator) -> str:
-    """Write stuttering steps that depend on a value's round trip through a register of TLC."""
+    """Write a stuttering action that is enabled depending on a value stored with TLCSet and read back with TLCGet."""
     state, action = Scope(g.root, g.state), ("act", g.indices)
     type_, g.fuel = g.value_type(), 2
     test = f"{g.expr(type_, state, 1)} \\in TLCGet(1)"
@@ -210,7 +219,7 @@ def _restrictions(g: Generator, focus: str) -> None:
         _add(g, "CONSTRAINT", "Bound", temporal.likely(g, state, 2))
     if g.chance(0.08):
         _add(g, "ACTION_CONSTRAINT", "Allowed", temporal.step_test(g, state, 2))
-    if focus == "liveness":  # unsound under SYMMETRY and VIEW
+    if focus == "liveness":  # liveness checking is unsound under SYMMETRY and VIEW
         return
     if focus == "counts" and g.chance(0.08):
         _add(g, "CONSTRAINT", "Shallow", f'TLCGet("level") < {g.pick(2, 3, 4)}{OR}{g.expr("bool", state, 0)}')
@@ -225,7 +234,7 @@ def _restrictions(g: Generator, focus: str) -> None:
 
 
 def _files(g: Generator) -> dict[str, str]:
-    """Write the modules. Now and then the first part of the root module becomes a module that it extends."""
+    """Return the text of each file. Sometimes the first lines of the root module move into a module that it EXTENDS."""
     files = {f"{one.name}.tla": one.text(STANDARD_MODULES) + "\n" for one in g.modules if not one.is_inner}
     extends = STANDARD_MODULES
     if g.chance(0.12) and not any(isinstance(line, Module) for line in g.root.lines):

@@ -54,14 +54,17 @@ def random_system(random: Random) -> System:
 
 UNARY, BINARY = ("not", "always", "eventually"), ("and", "or", "implies", "leadsto")
 NEGATING = ("not", "implies", "leadsto")
-"""Operators that negate their first operand, which the generator therefore never negates again.
+"""Operators that negate their first operand. The generator never puts another negation directly in that operand.
 
-Under [] and <>, TLC loses one of two consecutive negations (LNNeg.java, pushNeg).
+The reason is a TLC bug: under [] and <>, it loses one of two consecutive negations (LNNeg.java, pushNeg).
 """
 
 
 def random_formula(random: Random, depth: int, *, free: bool = False) -> Formula:
-    """Draw a temporal formula. Unless `free`, keep to TLC's subset: actions only in top-level []<> and <>[] terms."""
+    """Draw a temporal formula.
+
+    Unless `free` is true, draw only formulas that TLC accepts: actions occur only in top-level []<> and <>[] terms.
+    """
     if free:
         return _mixed(random, depth, bound=False)
     return _boolean(random, depth)

@@ -11,7 +11,7 @@ from .scopes import Scope
 GRAMMAR = Grammar()
 rule = GRAMMAR.rule
 STRICTNESS = 0.2
-"""Makes about half of the invariants false."""
+"""The chance that a generated invariant is a conjunction, not a disjunction. It makes about half of them false."""
 
 
 def step_test(g: Generator, scope: Scope, depth: int) -> str:
@@ -25,7 +25,10 @@ def step_test(g: Generator, scope: Scope, depth: int) -> str:
 
 
 def likely(g: Generator, scope: Scope, depth: int, strictness: float = 0.0) -> str:
-    """Draw a state predicate that often holds in all reachable states. `strictness` is the chance of a conjunction."""
+    """Draw a state predicate that often holds in all reachable states.
+
+    It is a disjunction of random tests or, with probability `strictness`, a conjunction.
+    """
     parts = [state_test(g, scope, 0), *(g.expr("bool", scope, depth) for _ in range(g.pick(1, 1, 2)))]
     return f"({(AND if g.chance(strictness) else OR).join(g.random.sample(parts, len(parts)))})"
 
@@ -57,7 +60,10 @@ def nested_modality(g: Generator, want: Type, scope: Scope, depth: int) -> str:
 
 @rule("ltl", "live", weight=4)
 def modal_tree(g: Generator, want: Type, scope: Scope, depth: int) -> str:
-    """Nest modalities and connectives over a few atoms, which repeat so that the simplifications apply."""
+    """Write a random nest of [], <> and Boolean operators over three state predicates.
+
+    The predicates recur, so that the checker's simplifications of temporal formulas get exercised.
+    """
     atoms = [state_test(g, scope, -1) for _ in range(3)]
 
     def tree(size: int) -> str:

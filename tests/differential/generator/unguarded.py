@@ -1,4 +1,5 @@
-"""Random expressions that may be ill-typed or fail to evaluate. Specs use a few; other tests check whole batches.
+"""Random expressions that may be ill-typed or fail to evaluate. Generated specs contain a few of them, and other tests
+evaluate them in large batches.
 
 A type is `"int"`, `"bool"`, `"str"`, `("set", t)`, `("seq", t)`, `("fun", key, value)`, `("rec", ((field, t), …))` or
 `("tup", (t, …))`. Values are small, because TLC has 32-bit integers and must enumerate a set to print it.
@@ -29,7 +30,10 @@ class Generator:
     def __init__(self, random: Random, mistake_one_in: int = MISTAKE_ONE_IN, *, all_of_tlc: bool = False) -> None:
         self._random = random
         self._all_of_tlc = all_of_tlc
-        """True to draw all operators of the modules TLC and Bags. If False, they do not affect what a seed yields."""
+        """If True, all operators of the modules TLC and Bags are drawn too.
+
+        If False, those extra operators use no random numbers, so they do not change the expressions of a seed.
+        """
         self._mistake_one_in = mistake_one_in
         self._names = 0
 
@@ -208,8 +212,8 @@ class Generator:
         return f"({element} {operator} {domain})"
 
     def _str_expr(self, want: Type, scope: Scope, depth: int) -> str:
-        # ToString is left out: TLC orders strings by first appearance, so a computed string's order depends on
-        # evaluation.
+        # ToString is left out. TLC orders strings by first appearance, so the position of a computed string would
+        # depend on the order of evaluation.
         return self._one_of(*STRINGS)
 
     # --- sets --------------------------------------------------------------------------------------------------------

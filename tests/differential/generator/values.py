@@ -1,4 +1,4 @@
-"""Productions for values. Each has a value in every state, except for `unguarded`."""
+"""Productions for expressions that denote values. Only those from `unguarded` can fail to evaluate."""
 
 from __future__ import annotations
 
@@ -14,7 +14,7 @@ FINITE = tuple(kind for kind in VALUES if kind != "lazy")
 
 @rule(*VALUES, weight=5, is_leaf=True)
 def reference(g: Generator, want: Type, scope: Scope, depth: int) -> str | None:
-    """Use a visible symbol, or a part of it."""
+    """Write a use of a symbol that is in scope, or of one of its fields or entries."""
     known = [one for one in scope.visible() if contains(one.type, want) and (depth >= -1 or not one.parameters)]
     symbol = g.choose(known, scope)
     return symbol and select(g, call(g, symbol, scope, depth), symbol.type, want, scope, depth)
@@ -22,7 +22,7 @@ def reference(g: Generator, want: Type, scope: Scope, depth: int) -> str | None:
 
 @rule(*VALUES, weight=2, is_leaf=True)
 def literal(g: Generator, want: Type, scope: Scope, depth: int) -> str:
-    """Write a constructor of the type."""
+    """Write a literal of the wanted type, such as `{a, b}` or `<<a, b>>`, with random expressions inside."""
 
     def several(inner: Type, *counts: int) -> str:
         return ", ".join(g.expr(inner, scope, depth) for _ in range(g.pick(*counts)))
@@ -59,7 +59,7 @@ def literal(g: Generator, want: Type, scope: Scope, depth: int) -> str:
 
 @rule("set", "seq", "bag", "fun", "rec", "tup", "msg", weight=2)
 def constructor(g: Generator, want: Type, scope: Scope, depth: int) -> str | None:
-    """Write a constructor with deep parts."""
+    """Write a literal of the wanted type, as `literal` does, but with more deeply nested expressions inside."""
     return literal(g, want, scope, depth + 1)
 
 
@@ -70,7 +70,10 @@ def update(g: Generator, want: Type, scope: Scope, depth: int) -> str:
 
 @rule(*VALUES, weight=1.2)
 def selection(g: Generator, want: Type, scope: Scope, depth: int) -> str:
-    """Build a function, record or tuple and select from it. A lazy set in it outlives the loop that made it."""
+    """Write a function, record or tuple, and select one of its components.
+
+    This tests lazy sets that are evaluated only after the function constructor that made them has finished.
+    """
     holder = g.pick(("fun", g.scalar(), want), ("fun", "idx", want), ("rec", (("a", want),)), ("tup", ("bool", want)))
     if want == "lazy" or g.chance(0.5):
         text = str(literal(g, holder, scope, depth))
@@ -103,7 +106,9 @@ def choice(g: Generator, want: Type, scope: Scope, depth: int) -> str:
 
 @rule("idx", weight=3)
 def least_image(g: Generator, want: Type, scope: Scope, depth: int) -> str:
-    """CHOOSE the argument with the least image, so that the result reveals how values of some type are ordered."""
+    """Write a CHOOSE of the `i` for which `f[i]` is least. The result reveals how the checker orders the values
+    of `f`.
+    """
     bound = g.local("idx", scope)
     image = using(g, [bound], g.pick("str", g.value_type()), scope.binding(bound), g.pick(0, depth))
     i, j, least, table = bound.name, g.names.declared(), g.names.declared(), g.names.declared()
@@ -165,7 +170,7 @@ def connective(g: Generator, want: Type, scope: Scope, depth: int) -> str:
 
 
 def element_tests(g: Generator, scope: Scope) -> tuple[list[str], Scope]:
-    """Draw the conjuncts with which the body of a loop begins: perhaps a guard, then tests of the bound variable."""
+    """Draw the first conjuncts of a loop body: an optional guard, and then tests of the loop's bound variable."""
     element, tests = scope.locals[-1], []
     if g.chance(0.6):
         test, scope = guard(g, scope)
@@ -204,7 +209,10 @@ def membership(g: Generator, want: Type, scope: Scope, depth: int) -> str:
 
 
 def bounds_of(g: Generator, type_: Type, scope: Scope, narrowing: float) -> str:
-    """Write the set of a type invariant. `narrowing` is the chance that a part of it is an arbitrary set."""
+    r"""Write the set S for a type invariant `x \in S`.
+
+    Each component of S is, with probability `narrowing`, a random set instead of the set of all values of its type.
+    """
     if g.chance(narrowing):
         return g.expr(("set", type_), scope, 1)
     match type_:
@@ -225,7 +233,10 @@ def bounds_of(g: Generator, type_: Type, scope: Scope, narrowing: float) -> str:
 
 @rule("bool", weight=2)
 def lazy_family(g: Generator, want: Type, scope: Scope, depth: int) -> str:
-    """Build a filter for each element of a loop, and look at the filters after the loop has ended."""
+    r"""Write a collection of lazy sets such as `{{x \in S : p(x, i)} : i \in T}`, and a test of that collection.
+
+    The inner sets are then evaluated after the loop over `i` has ended.
+    """
     key = g.scalar()
     inner = g.pick(("set", key), ("set", key), ("tup", (key, "bool")), ("rec", (("a", key),)), ("fun", "bool", key))
     index = g.local(key, scope)
@@ -344,7 +355,7 @@ def tlc_operator(g: Generator, want: Type, scope: Scope, depth: int) -> str:
 
 @rule("int", "bool", weight=2)
 def unguarded(g: Generator, want: Type, scope: Scope, depth: int) -> str | None:
-    """Write an expression that may have no value."""
+    """Write an expression whose evaluation may fail."""
     if g.is_total:
         return None
     wider = {"idx": "int", "int": "int", "bool": "bool", ("set", "idx"): ("set", "int"), ("seq", "idx"): ("seq", "int")}

@@ -1,4 +1,4 @@
-"""One set of servers, which runs a spec in all the ways that a campaign compares."""
+"""Manages the TLC and Comitia processes that check a generated spec in all the ways that are to be compared."""
 
 from __future__ import annotations
 
@@ -24,13 +24,16 @@ from .servers import Comitia, Tlc
 HASH_SEEDS = {"": 1, "#2": 2}
 RUNS = (TLC, "interpreted", "interpreted#2", "compiled", "compiled#2", "traces")
 UNCOMPILED = ("translated", "translated#2", "varied")
-"""Runs that generate C++ without compiling it. `varied` also interprets the spec with other options."""
+"""The kinds of run that generate C++ without compiling it. `varied` also interprets the spec with other options."""
 STALE_SECONDS = 120
 
 
 @dataclass(frozen=True, slots=True)
 class Setup:
-    """`python` is the command that runs a script. `flags` replace the compiler flags that users get."""
+    """Settings for the checker processes.
+
+    `python` is the command that runs a Python script. `flags`, if set, replace the default C++ compiler flags.
+    """
 
     scratch: Path
     python: tuple[str, ...] = (sys.executable,)
@@ -40,7 +43,10 @@ class Setup:
 
 
 class Bench:
-    """Starts each server when it is first needed. `seconds` sums the CPU time of each run; for TLC the wall time."""
+    """Checks specs in long-lived TLC and Comitia processes, each of which is started when it is first needed.
+
+    `seconds` holds the total time for each kind of run: CPU time for Comitia, and wall time for TLC.
+    """
 
     def __init__(self, setup: Setup) -> None:
         self._setup = setup
@@ -54,7 +60,10 @@ class Bench:
         """The optimisation that is switched off in the next runs, if any."""
 
     def run(self, spec: Spec, runs: Collection[str], *, is_tlc_alone: bool = False) -> dict[str, Outcome]:
-        """Run the spec in these ways. Only a spec whose focus is `trace` has its traces validated."""
+        """Check the spec once for each kind of run in `runs`, and return the outcomes.
+
+        Trace validation runs only for specs that were generated for it, with the focus `trace`.
+        """
         outcomes: dict[str, Outcome] = {}
         with tempfile.TemporaryDirectory(dir=self._setup.scratch) as name:
             folder = spec.write(Path(name)).parent
@@ -74,7 +83,7 @@ class Bench:
 
     @property
     def tlc(self) -> Tlc:
-        """The TLC server. Raises InputError where there is no current TLC."""
+        """The long-lived TLC process. Raises InputError if no recent version of TLC is installed."""
         self._tlc = self._tlc or Tlc(Path(tempfile.mkdtemp(dir=self._setup.scratch)))
         return self._tlc
 
@@ -93,12 +102,12 @@ class Bench:
         return outcome
 
     def prune(self) -> None:
-        """Delete the programs of earlier specs from the cache."""
+        """Delete the compiled programs of earlier specs from the compiler cache."""
         for file in self._cache.rglob(f"*{PROGRAM}"):
             if file.stat().st_mtime < time.time() - STALE_SECONDS:
                 file.unlink()
 
     def close(self) -> None:
-        """Stop the servers."""
+        """Stop the TLC and Comitia processes."""
         for server in (*self._workers.values(), *filter(None, [self._tlc])):
             server.close()

@@ -13,19 +13,26 @@ TLC = "TLC"
 REFUSED = 150
 """The exit code for a module that is ill-formed."""
 ASSUMPTION = 10
-"""The exit code for an assumption that is false or has no value. TLC's verdict is the same for both."""
+"""The exit code for an assumption that is false or cannot be evaluated. TLC does not distinguish the two."""
 SAFETY_VIOLATIONS = ("invariant", "action", "deadlock")
 PRIME_LEVEL_ERROR = re.compile(
     r"line (?P<line>\d+), col (?P<start>\d+) to line (?P=line), col (?P<end>\d+) of module (?P<module>\w+)\s+"
     r"Level error in applying operator ('|UNCHANGED):"
 )
 UNNAMED_CALL = "events cannot name the call"
-"""Starts the message for an action that a trace may not name, and names the tolerance for it."""
+"""The start of the error message for an action that Next calls in a way that trace validation cannot follow.
+
+It is also the name of the rule that tolerates this error.
+"""
 
 
 @dataclass(frozen=True, slots=True)
 class Difference:
-    """Two runs that disagree. Shrinking keeps the kind. `rule` names the tolerance that covers it, if any."""
+    """Two runs of one spec whose outcomes disagree.
+
+    `kind` describes the disagreement, and must stay the same while the spec is shrunk. If the difference is a
+    documented one, `rule` names the rule that tolerates it.
+    """
 
     run: str
     reference: str
@@ -106,7 +113,10 @@ TOLERANCES: dict[str, Callable[[Spec, Outcome, Outcome], bool]] = {
     "both a finite and an infinite behaviour violate a property": _also_violated_finitely,
     "the exit code of an Assert that fails outside Next": _fails_in_assert,
 }
-"""The rows of docs/differences-from-tlc.md that generated specs can meet. The generator avoids the others."""
+"""Tests that recognise the known differences from TLC which generated specs can trigger.
+
+Each is a row of docs/differences-from-tlc.md. The generator avoids the differences in the other rows.
+"""
 
 
 def _with_eager_except(text: str) -> str:
@@ -129,7 +139,10 @@ def _with_unsplit_next(text: str) -> str:
 
 
 def _with_expanded_element(text: str) -> str:
-    """Make TLC expand the set that `rare.partial_loop` puts into another set. `Value` ignores its argument."""
+    r"""Rewrite `\in {I!Value(a)}`, which `rare.partial_loop` generates, so that TLC enumerates the set `I!Value(a)`.
+
+    The rewrite adds `TLCEval(I!Value(0))` as an element. That is the same set, because `Value` ignores its argument.
+    """
     return re.sub(r"\\in \{(\w+)!Value\(", r"\\in {TLCEval(\1!Value(0))} \\cup {\1!Value(", text)
 
 
@@ -138,9 +151,10 @@ WORKAROUNDS: dict[str, tuple[str, Callable[[str], str]]] = {
     "TLC evaluates a constant disjunction in an argument beforehand": ("other counts", _with_unsplit_next),
     "TLC does not expand a set that is an element of a set": ("error instead of", _with_expanded_element),
 }
-"""Documented differences that outcomes alone do not identify: how their kind starts, and a rewriting of a module.
+"""Documented differences from TLC that cannot be recognised from the outcomes alone.
 
-The rewriting keeps the meaning of the spec and avoids TLC's behaviour. See `with_workarounds`.
+Each has a prefix that `Difference.kind` must start with, and a function that rewrites a module. The rewritten module
+has the same meaning, but does not trigger TLC's deviation. See `with_workarounds`.
 """
 
 
@@ -162,7 +176,7 @@ def with_workarounds(
 
 
 def disagreement(ours: Outcome, theirs: Outcome) -> str | None:
-    """Describe how two outcomes differ, in words that do not depend on the spec's size."""
+    """Describe how two outcomes differ. The description stays the same when the spec is shrunk."""
     if ours.exit_code == theirs.exit_code == ASSUMPTION:
         return None
     if ours.verdict != theirs.verdict:
@@ -180,7 +194,8 @@ def disagreement(ours: Outcome, theirs: Outcome) -> str | None:
 
 
 def differences(spec: Spec, outcomes: dict[str, Outcome]) -> list[Difference]:
-    """Compare each run with TLC, and each run under the second hash seed with that under the first.
+    """Compare each of Comitia's runs with TLC. Also compare the runs under the two values of PYTHONHASHSEED with each
+    other.
 
     A run is named `interpreted`, `compiled`, `translated`, `varied` or `traces`, with `#2` for the second hash seed.
     """

@@ -9,7 +9,10 @@ INTERNAL, TIMEOUT = "internal", "timeout"
 
 @dataclass(frozen=True, slots=True)
 class Outcome:
-    """`verdict` is one of the checker's, INTERNAL or TIMEOUT. `steps` is the length of a finite counterexample."""
+    """The result of checking one spec with one tool.
+
+    `verdict` is a verdict of the checker, or INTERNAL or TIMEOUT. `steps` is the length of a finite counterexample.
+    """
 
     verdict: str
     exit_code: int = 0

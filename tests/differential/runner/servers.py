@@ -21,9 +21,12 @@ END = b"\n@@EXIT "
 TLC_SECONDS = 15
 GRACE_SECONDS = 10
 MESSAGE_CHARACTERS = 3000
-"""TLC lists the positions of nested expressions before it gives the cause of an error."""
+"""How much of an error message to keep. It is long, because TLC lists nested source positions before the cause."""
 WORKER_SECONDS = 600
-"""A worker limits each run itself. This only catches one that hangs, and leaves time to compile the runtime."""
+"""How long to wait for a worker's answer.
+
+A worker enforces its own limit on each run, so this only catches a hang. It includes time to compile the runtime.
+"""
 JAVA_OPTIONS = (
     "-XX:+UseSerialGC",
     "-XX:TieredStopAtLevel=1",
@@ -36,11 +39,11 @@ JAVA_OPTIONS = (
 )
 IN_MEMORY = ("-Dtlc2.tool.fp.FPSet.impl=tlc2.tool.fp.MemFPSet", "-Dtlc2.tool.queue.IStateQueue=MemStateQueue")
 RUNS_PER_PROCESS = 1000
-"""Restart a server after this many runs. TLC leaks files and threads whenever a run ends in an error."""
+"""Restart a checker process after this many runs, since TLC leaks files and threads whenever a run ends in an error."""
 
 
 class Server:
-    """A process that answers each line of input with some text, END and a number."""
+    """A long-lived child process that answers each input line with some text, then the marker END and a number."""
 
     def __init__(self, command: list[str], environment: dict[str, str | None]) -> None:
         self._command = command
@@ -49,7 +52,10 @@ class Server:
         self._runs = 0
 
     def ask(self, line: str, seconds: float) -> tuple[str, int] | None:
-        """Return the answer, or None after a timeout. The exit of the process also ends an answer."""
+        """Send one line, and return the answer's text and number, or None after a timeout.
+
+        If the process exits, its output so far counts as the answer.
+        """
         self._runs += 1
         if self._runs % RUNS_PER_PROCESS == 0:
             self.close()
@@ -77,18 +83,21 @@ class Server:
         return text.decode(errors="replace"), int(code)
 
     def close(self) -> None:
-        """Stop the process and its children. The next question starts another."""
+        """Stop the process and its children. The next call of `ask` starts a new process."""
         if self._process is not None:
             with self._process as process:
                 try:
-                    process.communicate(timeout=GRACE_SECONDS)  # the end of its input ends it
+                    process.communicate(timeout=GRACE_SECONDS)  # closing its standard input makes the process exit
                 except subprocess.TimeoutExpired:
                     os.killpg(process.pid, signal.SIGKILL)
             self._process = None
 
 
 class Tlc:
-    """A TLC of 2025 or later, which $TLA2TOOLS_JAR names. The server needs a JDK, since it runs from its source."""
+    """Runs TLC in a long-lived JVM. $TLA2TOOLS_JAR must name a version of 2025 or later.
+
+    A JDK is required, because the Java program that drives TLC is run from its source file.
+    """
 
     def __init__(self, scratch: Path) -> None:
         installed, java = tlc.installation(), shutil.which("java")
@@ -122,7 +131,8 @@ def _tlc_outcome(output: str, code: int) -> Outcome:
     message = result.message
     if code == 150:
         message = output[max(output.find("*** Error"), output.find("***Parse"), 0) :]
-    # TLC has one kind of message for action properties and for the initial predicate of a property.
+    # TLC prints the same kind of message for a violated action property and for a property that is false in the initial
+    # state.
     is_initial = result.verdict == "action" and "by the initial state" in output
     verdict = "property" if is_initial else str(result.verdict)
     counts = (result.generated, result.distinct, result.depth)
@@ -130,13 +140,13 @@ def _tlc_outcome(output: str, code: int) -> Outcome:
 
 
 class Comitia:
-    """The installation of Comitia that a Python interpreter has, under one hash seed."""
+    """Runs Comitia in a long-lived worker process, with a given Python interpreter and a fixed PYTHONHASHSEED."""
 
     def __init__(self, command: list[str], hash_seed: int, environment: dict[str, str | None]) -> None:
         self._server = Server([*command, str(HERE / "worker.py")], environment | {"PYTHONHASHSEED": str(hash_seed)})
 
     def check(self, folder: Path, runs: list[str]) -> dict[str, tuple[Outcome, float]]:
-        """Check a spec in these ways of `worker.RUNS`. Each outcome comes with the CPU seconds that it took."""
+        """Check a spec once for each name in `runs` (see `worker.RUNS`). Return each outcome with its CPU seconds."""
         answer = self._server.ask(json.dumps([str(folder), runs]), WORKER_SECONDS)
         if answer is None:
             return dict.fromkeys(runs, (Outcome(TIMEOUT), 0.0))

@@ -11,16 +11,17 @@ from ..generator.specs import Spec
 CONFIG = "Main.cfg"
 DEFINED = re.compile(r"(?:LOCAL |THEOREM |LEMMA |RECURSIVE )?(\w+)(?:\(.*?\)|\[.*?\])? ==(?! INSTANCE)")
 MOST_PARTS = 4
-"""The most descendants of a subexpression that are tried as replacements for it."""
+"""At most this many of a subexpression's own subexpressions are tried as replacements for it."""
 
 
 def shrink(spec: Spec, still_fails: Callable[[Spec], bool], most_trials: int) -> Spec:
-    """Return the smallest spec that still fails, of those found within the limit."""
+    """Return the smallest version of the spec found that still fails. The search stops at the given limit."""
     tried = {spec.digest}
     is_shrinking = True
     while is_shrinking:
         is_shrinking = False
-        # Going on from the same position, and not from the start, keeps the number of trials linear.
+        # After a successful edit, continue from the same position instead of restarting. That keeps the number of
+        # trials linear.
         for edits in (_deletions, _replacements):
             position = 0
             while position < len(groups := list(edits(spec.marked))):
@@ -44,7 +45,10 @@ def _size(spec: Spec) -> int:
 
 
 def _deletions(files: dict[str, str]) -> Iterator[list[dict[str, str]]]:
-    """Delete each statement of the configuration, and each line of a module that `_without_unused` would keep."""
+    """Yield versions of the spec that lack one configuration statement or one module line.
+
+    Lines that `_without_unused` removes anyway are not tried.
+    """
     for name, text in files.items():
         for line in text.splitlines():
             kept = ("INIT", "NEXT", "SPEC", "CHECK", "CONSTANT Node", "--", "==", "EXTENDS", "VARIABLES")

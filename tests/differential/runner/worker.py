@@ -1,4 +1,4 @@
-"""A script that checks specs with the Comitia of its interpreter, one after another.
+"""A script that checks specs one after another, with the Comitia that is installed for the Python that runs it.
 
 It imports nothing from the tests, so that any installation can run it. See `servers.Comitia` for the protocol.
 """
@@ -99,7 +99,10 @@ def translated(folder: Path) -> Fields:
 
 
 def varied(folder: Path) -> Fields:
-    """Check and translate the spec with coverage, or without any counters. Neither may change the result."""
+    """Interpret the spec, and generate its C++, with non-default options that must not change the result.
+
+    Depending on the spec, either coverage is turned on or the vacuity warnings are turned off.
+    """
     problem = problem_in(folder)
     options = Options(coverage=True) if (folder / "Main.tla").stat().st_size % 3 == 0 else Options(vacuity=False)
     with contextlib.suppress(UnsupportedModelError):
@@ -108,7 +111,10 @@ def varied(folder: Path) -> Fields:
 
 
 def traces(folder: Path) -> Fields:
-    """Validate a path of the state graph in several forms, and the same path with a step that the graph lacks."""
+    """Test trace validation with traces made from a path through the spec's state graph.
+
+    The path must conform in several forms. With a step that is not in the graph, it must be refused.
+    """
     graph = InterpretedEngine().check(problem_in(folder), LIMITS, options=Options(record_graph=True)).graph
     if graph is None or not graph.initial:
         return {"verdict": "pass", "steps": 0}
@@ -162,7 +168,7 @@ def cpu_seconds() -> float:
 
 
 def answer(folder: Path, runs: list[str]) -> None:
-    """Print the result of each run. An exception is a result too."""
+    """Check the spec in each requested way, and print each result. An exception is printed as a result too."""
     for run in runs:
         start = cpu_seconds()
         try:
@@ -177,14 +183,14 @@ def answer(folder: Path, runs: list[str]) -> None:
 
 
 def economise() -> None:
-    """Cut the fixed costs of a check."""
+    """Reduce the overhead that each check has regardless of the spec, such as looking for the compiler."""
     build.find_compiler = functools.cache(build.find_compiler)
-    translation.PART_CHARACTERS = sys.maxsize  # each further compiler process costs more than it saves
+    translation.PART_CHARACTERS = sys.maxsize  # use one compiler process; starting more costs more than it saves
     gc.freeze()
 
 
 def main() -> None:
-    """Answer each request. SIGPROF ends the process where a spec takes too long."""
+    """Answer requests from standard input. If a spec takes too long, the signal SIGPROF ends the process."""
     economise()
     for line in sys.stdin:
         folder, runs = json.loads(line)
