@@ -18,7 +18,7 @@ from comitia.model.verifying import VERIFY_VARIABLE
 
 pytest_plugins = ["tests.tiers"]
 
-# Set in the environment, so that subprocesses of the tests also verify generated code.
+# Set in the environment, so that subprocesses of the tests also verify their IR.
 os.environ.setdefault(VERIFY_VARIABLE, "1")
 
 JAVA_OPTIONS = "JDK_JAVA_OPTIONS"
