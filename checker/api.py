@@ -102,8 +102,8 @@ def simulate(
 def run_check(target: Target, request: Request, observer: Observer | None = None) -> CheckResult:
     """Load a model and check it. Raise SpecError if it cannot be loaded.
 
-    The TLA+ values in the result are valid only until the next check starts. A catalog model that is defined as a
-    simulation is simulated.
+    The TLA+ values in the result are valid only until the next check starts. If the target is a model bundled with
+    Comitia whose entry asks for simulation, it is simulated even without `request.simulation`.
     """
     simulation = request.simulation or _catalog_simulation(target)
     with _ONE_AT_A_TIME:
@@ -164,12 +164,13 @@ def _load(target: Target, request: Request) -> Problem:
 
 
 def _run_plain(target: Target, request: Request) -> Result:
-    with _ONE_AT_A_TIME:  # the conversion reads the string order of this check
+    # Hold the lock during `plain_result` too: it reads the process-wide order of strings that this check set.
+    with _ONE_AT_A_TIME:
         recursion_limit = sys.getrecursionlimit()
         try:
             return plain_result(run_check(target, request))
         finally:
-            sys.setrecursionlimit(recursion_limit)  # loading a module raises it
+            sys.setrecursionlimit(recursion_limit)  # loading a TLA+ module raises Python's recursion limit
 
 
 # --- arguments from Python --------------------------------------------------------------------------------------------
@@ -211,7 +212,10 @@ def _target(
 
 
 def _assignment(name: str, value: object) -> str:
-    """Return the configuration line that sets a constant. A string is TLA+ text, as on the command line."""
+    """Return the configuration line that sets a constant.
+
+    A `str` value is read as a TLA+ expression, as on the command line, and not as a TLA+ string.
+    """
     if not isinstance(value, int | str):
         raise TypeError(f"the constant {name} must be an int, a bool or a str of TLA+ text, not {value!r}")
     line = assignment(name, str(value).upper() if isinstance(value, bool) else str(value).strip())

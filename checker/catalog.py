@@ -1,4 +1,4 @@
-"""The catalog of bundled models, and the lookup of the target that a user names.
+"""Lists the models bundled with Comitia (the catalog), and finds the model or file that a user asks to check.
 
 `specs/PROTOCOL/models.toml` lists the models of one protocol; CONTRIBUTING.md explains the fields.
 """
@@ -21,11 +21,14 @@ CONSTANT = re.compile(r"\s*([A-Za-z0-9_]+)\s*(?:=|<-)\s*(?=\S)")
 """Matches the `NAME =` or `NAME <-` that starts the assignment of a constant."""
 MODELS = "models.toml"
 SUFFIX = ".tla"
-"""The suffix of a module's file. No name in the catalog ends with it."""
+"""The suffix of a TLA+ module's file. No bundled model's name ends with it, so such a target is always a file."""
 
 
 class Settings(Struct, eq=True):
-    """Changes to a configuration: assignments of constants, and more properties. `checker.settings` applies them."""
+    """Changes to a model's configuration: new values for constants, and further invariants and properties to check.
+
+    The module `checker.settings` applies them.
+    """
 
     constants: tuple[str, ...] = ()
     invariants: tuple[str, ...] = ()
@@ -52,10 +55,10 @@ def assignment(name: str, value: str) -> str:
 
 
 class CatalogModel(Struct, eq=True):
-    """A model of the catalog, with the expected result of checking it. Fields that the catalog omits are None.
+    """A model bundled with Comitia, with the expected result of checking it.
 
-    `module` and `config` are paths below specs/, `name` is `protocol/model`, and `source` says where the counts come
-    from.
+    Fields that its entry in `models.toml` omits are None. `module` and `config` are paths below specs/, and `name` is
+    `protocol/model`. `source` says where the expected state counts come from.
     """
 
     name: str
@@ -70,19 +73,28 @@ class CatalogModel(Struct, eq=True):
     depth: int | None = None
     source: str | None = None
     constants: dict[str, str] = field(default_factory=dict)
-    """Values that differ from those of the configuration; `<- Definition` replaces a constant or a definition."""
+    """The constants to which this model gives other values than its configuration file does.
+
+    A value `<- Definition` replaces a constant or a definition, as in a configuration file.
+    """
     invariant: str | None = None
     """An invariant to check in addition to those of the configuration."""
     bug: str | None = None
-    """A description of the seeded bug, for a model that leaves out a rule of the protocol."""
+    """A description of the deliberate bug, for a model that leaves out a rule of the protocol."""
     simulate: dict[str, int] | None = None
     """The values of `--num`, `--depth` and `--seed`, for a model that is checked by simulation."""
     file: str | None = None
-    """The model's former configuration file, if its name cannot be derived from the model's; see `had_file`."""
+    """The name of the .cfg file that this model had in earlier releases, which is still accepted (see `had_file`).
+
+    It is None if the file name can be derived from the model's name.
+    """
 
     @property
     def settings(self) -> Settings:
-        """The model's changes to its configuration. A model that should violate a property checks only that one."""
+        """The changes that this model makes to its configuration file.
+
+        If the model is expected to violate a property, only that property is checked.
+        """
         constants = tuple(assignment(name, value) for name, value in self.constants.items())
         if self.violated is None:
             return Settings(constants, () if self.invariant is None else (self.invariant,))
@@ -95,7 +107,8 @@ class CatalogModel(Struct, eq=True):
         return self.name.partition("/")[0]
 
     def had_file(self, path: Path) -> bool:
-        """Return whether `path` is this model's former configuration file, such as `raft/MCRaftSmall.cfg`.
+        """Return whether `path` is the .cfg file that this model had in earlier releases, such as
+        `raft/MCRaftSmall.cfg`.
 
         Those files have become entries of `models.toml`, but their paths are still accepted.
         """
@@ -106,7 +119,7 @@ class CatalogModel(Struct, eq=True):
 
 
 class Target(Struct, eq=True):
-    """A model to check. `name` is used in reports, and `model` is its catalog entry, if it has one.
+    """A model to check. `name` is used in reports, and `model` is set if it is bundled with Comitia.
 
     `library` lists the folders in which modules are looked for, after the module's own. If there are `settings`, the
     configuration file need not exist.
@@ -123,7 +136,7 @@ class Target(Struct, eq=True):
 
 @cache
 def catalog() -> tuple[CatalogModel, ...]:
-    """Return all models of the catalog, ordered by protocol name and then as in their `models.toml`."""
+    """Return all models bundled with Comitia, ordered by protocol name and then as in their `models.toml`."""
     return tuple(model for path in sorted(specs_folder().glob(f"*/{MODELS}")) for model in _models(path))
 
 
@@ -148,9 +161,10 @@ def specs_folder() -> Path:
 def find_target(
     text: str, config: Path | None = None, library: tuple[Path, ...] = (), settings: Settings = NO_SETTINGS
 ) -> Target:
-    """Find the target that a user names: a model or protocol of the catalog, or a .tla file. Raise InputError.
+    """Find the model that a user names: a bundled model or protocol, or a .tla file.
 
     Without `config`, a file's configuration is the .cfg file of the same name, or else the one embedded in the file.
+    Raise InputError if the model or its configuration does not exist.
     """
     path = Path(text)
     if config is not None and not is_file(config):
@@ -190,7 +204,7 @@ def find_target(
 
 
 def _catalog_model(name: str) -> CatalogModel | None:
-    """Return the catalog model with this name, or the default model of the protocol with this name."""
+    """Return the bundled model with this name, or the default model of the protocol with this name."""
     for model in catalog():
         if model.name == name or (model.default and model.protocol == name):
             return model

@@ -1,7 +1,8 @@
 """The command `comitia`: finds the subcommand, imports only that one, and turns errors into exit codes.
 
-The exit codes are TLC's (see `checker.result`), and in addition: 2 for a bad command line or a malformed trace, 3 if a
-limit stopped a search with nothing violated, 130 if the user did, and 255 for a target that does not exist.
+The exit codes are TLC's (see `checker.result`). Comitia adds four: 2 for a bad command line or a malformed trace, 3 if
+a limit stopped a search that found no violation, 130 if the user interrupted it, and 255 for a target that does not
+exist.
 """
 
 from __future__ import annotations
@@ -41,8 +42,8 @@ SUBCOMMANDS = {
 class Commands(click.Group):
     """The group of all subcommands, each imported on demand.
 
-    A SpecError, an interrupt, an error of the operating system or an internal error ends the command with an exit code
-    and, except for the interrupt, a message. The user never sees a raw traceback.
+    A SpecError, an error of the operating system or an internal error ends the command with a message and an exit code.
+    An interrupt ends it with an exit code only. The user never sees a raw traceback.
     """
 
     def list_commands(self, ctx: click.Context) -> list[str]:

@@ -10,14 +10,15 @@ from ..model.values import Value
 from ..model.values.persistent_sets import written_out
 
 MAX_ELEMENTS = 8
-"""A set that gains and loses more elements than this is shown whole, before and after."""
+"""If more than this many elements are added to or removed from a set, its whole old and new values are shown."""
 
 
 class Change(Struct, eq=True):
-    """One difference at `path`, such as `log[n1].term`. `before` is None for an addition, `after` for a removal.
+    """One difference between two values, at a `path` such as `log[n1].term`.
 
-    With `is_element`, the added or removed value is an element of the set at `path`; otherwise it is the function entry
-    at `path`. `moves_rest` marks an insertion into or removal from a sequence that shifts the later entries.
+    `before` is None for an addition, and `after` is None for a removal. With `is_element`, the added or removed value
+    is an element of the set at `path`; otherwise it is the function entry at `path`. `moves_rest` marks an insertion
+    into or removal from a sequence that shifts the later entries.
     """
 
     path: str
@@ -83,7 +84,10 @@ def _function_changes(path: str, before: Value, after: Value, finds_moves: bool)
 
 
 def _moving_changes(path: str, before: Sequence[Value], after: Sequence[Value]) -> list[Change]:
-    """Describe the difference as a few insertions or removals before the end. Return [] if it is not of that kind."""
+    """Describe the difference between two sequences as a few insertions or removals that shift the later entries.
+
+    Return [] if the sequences do not end alike, or if too many entries differ.
+    """
     short = min(len(before), len(after))
     first = next((i for i in range(short) if before[i] != after[i]), short)
     behind = next((i for i in range(short - first) if before[-1 - i] != after[-1 - i]), short - first)

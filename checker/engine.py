@@ -23,8 +23,8 @@ class Limits(Struct, eq=True):
 class Interruption(Struct, frozen=False):
     """A request to stop a search, set by a signal handler.
 
-    While `is_polled` is set, the search reads the request and stops after the current state. At other times the handler
-    must raise an exception.
+    While `is_polled` is set, the search checks `is_requested` regularly and stops after the current state. At other
+    times nothing checks it, so the signal handler must raise an exception instead.
     """
 
     is_requested: bool = False
@@ -49,7 +49,7 @@ class Interrupted(KeyboardInterrupt):
 
 
 class Checkpointing(Struct, eq=True):
-    """The folder to which a search writes checkpoints, their interval, and the folder to resume from, if any."""
+    """The checkpoint settings: where to write checkpoints, how often, and the folder to resume from, if any."""
 
     folder: Path
     minutes: float = 10.0
@@ -70,7 +70,7 @@ class Options(Struct, eq=True):
     """The options of an exhaustive search.
 
     keep_going: continue after a violated invariant or action property, and report each one once.
-    vacuity: if nothing is violated, warn about what was never enabled, true or evaluated.
+    vacuity: if nothing is violated, warn about actions that were never enabled and conditions never TRUE.
     coverage: count how often each conjunct and branch was evaluated, and how often it was true.
     why: the name of an action whose guards are evaluated separately in every state found.
     record_graph: keep the steps between states.

@@ -1,4 +1,4 @@
-"""Loads the module and the configuration of a target, and combines them into a Problem."""
+"""Loads the TLA+ module and the configuration of the model to check, and combines them into a `Problem`."""
 
 from __future__ import annotations
 
@@ -31,7 +31,7 @@ def load_problem(target: Target) -> Problem:
 
 
 def configuration(target: Target, module: ResolvedModule) -> Source:
-    """Return the text of the target's configuration, with the target's settings applied."""
+    """Return the text of the model's configuration, with changes such as `--constant` applied."""
     if target.settings == NO_SETTINGS:
         return read_source(target.config)
     from .settings import configured, default_configuration

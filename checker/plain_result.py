@@ -45,7 +45,7 @@ class Result(Struct, eq=True):
         return self.verdict == Verdict.PASS
 
     def __bool__(self) -> bool:
-        """Return `passed`, so that `assert comitia.check(...)` can fail."""
+        """Return `passed`, so that `assert comitia.check(...)` fails unless the check passed."""
         return self.passed
 
 
@@ -57,7 +57,10 @@ class _Function(dict[Any, Any]):
 
 
 def plain_result(result: CheckResult) -> Result:
-    """Convert an engine's result. Call this before the next check changes the string order."""
+    """Convert an engine's result to plain Python values.
+
+    Call this before the next check starts: that changes the process-wide order of strings, on which TLA+ values depend.
+    """
     stats, counterexample = result.stats, result.counterexample
     steps = () if counterexample is None else counterexample.steps
     return Result(

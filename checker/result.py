@@ -32,11 +32,17 @@ EXIT_CODES: dict[Verdict, int] = {
     Verdict.PROPERTY: 13,
     Verdict.ASSERT: 14,
 }
-"""TLC's exit codes (tlc2/output/EC.java), and 3, which is ours. A result with an error has the error's code."""
+"""The exit code for each verdict. The codes are TLC's (tlc2/output/EC.java), except 3 for an incomplete search.
+
+A result that holds an error exits with that error's code instead.
+"""
 
 
 class Step(Struct, eq=True):
-    """One state of a behaviour, as TLA+ values by variable, and the action that led to it (None if initial)."""
+    """One state of a behaviour, as a map from variable names to TLA+ values, and the action that led to it.
+
+    `action` is None for an initial state.
+    """
 
     state: dict[str, object]
     action: str | None = None
@@ -46,11 +52,14 @@ class Step(Struct, eq=True):
 
 
 class Counterexample(Struct, eq=True):
-    """A behaviour from an initial state. It is finite, or with `loop` repeats its last states for ever."""
+    """A behaviour from an initial state. If `loop` is set, its last states repeat for ever; otherwise it is finite."""
 
     steps: tuple[Step, ...]
     loop: int | None = None
-    """The index of the step that follows the last one. It is the last index if the behaviour stutters for ever."""
+    """The index in `steps` to which the behaviour returns after its last state.
+
+    If the behaviour ends by stuttering for ever, this is the index of the last state.
+    """
     closing_action: str | None = None
     """The action that leads from the last state back to the step `loop`; None if the behaviour stutters."""
     closing_span: Span | None = None
@@ -71,19 +80,23 @@ class Stats(Struct, eq=True, frozen=False):
     queue: int = 0
     seconds: float = 0.0
     actions: dict[str, tuple[int, int]] = field(default_factory=dict)
-    """For each action of Next in order, the states generated and the distinct ones. Filled in when a search ends."""
+    """For each action of Next, in order: how many states it generated, and how many of them were new.
+
+    It is filled in when a search ends.
+    """
     behaviours: int | None = None
     """The number of behaviours that a simulation has started; None for an exhaustive search."""
     fingerprints: Fingerprints | None = None
-    """None if the engine compares whole states instead of fingerprints, as the interpreter does."""
+    """Statistics of the fingerprint table. None if the engine compares whole states, as the interpreter does."""
 
 
 class Fingerprints(Struct, eq=True):
     """The fingerprint table of a search, and the chance that a collision made the search miss a state.
 
     `bits` is the width of a fingerprint, or None if whole states were compared. `table_bytes` is the size of the table.
-    `calculated` assumes that fingerprints are random. `observed` is estimated from the two closest fingerprints; it is
-    None with 128 bits, of which only half are examined. TLC reports the same two (tlc2/tool/fp/FPSet, `checkFPs`).
+    `calculated` and `observed` are two estimates of the chance. `calculated` assumes that fingerprints are random.
+    `observed` is derived from the two closest fingerprints; it is None for 128-bit fingerprints, because only 64 of
+    their bits are examined. TLC reports the same two estimates (tlc2/tool/fp/FPSet, `checkFPs`).
     """
 
     bits: int | None
@@ -115,9 +128,10 @@ class Count(Struct, eq=True):
 
 
 class Guard(Struct, eq=True):
-    """The number of times a guard of an action was TRUE and FALSE, and in how many states it alone was FALSE.
+    """How often a guard (an enabling condition) of an action was TRUE, and how often FALSE.
 
-    A guard is FALSE alone if, for some values of the bound variables around it, no other guard on its path was FALSE.
+    `alone` counts the states in which it was the only obstacle: for some values of the enclosing bound variables, it
+    was FALSE and no other guard in the same branch of the action was.
     """
 
     span: Span
@@ -143,7 +157,7 @@ class ActionReport(Struct, eq=True):
     def blocking(self) -> Guard | None:
         """The guard that most likely disabled the action; None if the action was enabled or no guard was FALSE.
 
-        It is the guard that was most often FALSE alone. Guards that were never TRUE take precedence.
+        It is the guard that was most often the only FALSE one. Guards that were never TRUE take precedence.
         """
         if self.generated:
             return None
@@ -163,7 +177,10 @@ class StateGraph(Struct, eq=True):
     origins: Sequence[int]
     targets: Sequence[int]
     labels: Sequence[int]
-    """For each step, an index into `actions`; `origins` and `targets` hold its states. A step may occur twice."""
+    """For each step, the index of its action in `actions`. The same step may be listed twice.
+
+    `origins` and `targets` are parallel lists with the indices of each step's two states.
+    """
 
     def steps(self) -> Iterator[tuple[int, int, str]]:
         """Yield (origin, target, action) for each distinct step, in order of discovery."""
@@ -198,9 +215,12 @@ class CheckResult(Struct, eq=True):
     violated_at: Span | None = None
     """The source location of a violated assumption."""
     is_postcondition: bool = False
-    """True if the verdict `assumption` refers to a postcondition."""
+    """True if the FALSE formula is a POSTCONDITION and not an ASSUME. Both give the verdict `assumption`."""
     possible: tuple[tuple[str, bool], ...] = ()
-    """Each _POSSIBLE predicate, and whether it was ever TRUE. `violated` may name one that never was."""
+    """Each predicate that the configuration lists under _POSSIBLE (it must be reachable), and whether it was ever TRUE.
+
+    `violated` may name a predicate that was never TRUE.
+    """
     coverage: tuple[Count, ...] | None = None
     why: ActionReport | None = None
     graph: StateGraph | None = None
@@ -212,5 +232,6 @@ class CheckResult(Struct, eq=True):
         if self.error is not None:
             return self.error.exit_code
         if self.violations and self.violations[0].is_of_prefix:
-            return EXIT_CODES[Verdict.INVARIANT]  # TLC reports such a violation like that of an invariant
+            # TLC exits as for an invariant if a finite behaviour violates a temporal property
+            return EXIT_CODES[Verdict.INVARIANT]
         return EXIT_CODES[self.verdict]

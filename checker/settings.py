@@ -22,9 +22,9 @@ NAME = re.compile(r"[A-Za-z0-9_!]*[A-Za-z][A-Za-z0-9_!]*")
 
 
 def configured(source: Source, settings: Settings, module: ResolvedModule) -> Source:
-    """Return the configuration text with the settings' constants and named properties applied.
+    """Return the configuration text with the constants of `settings`, and its invariants and properties that are names.
 
-    Raise ConfigError if the module has no such constant.
+    Those that are expressions are left to `add_checks`. Raise ConfigError if the module lacks one of the constants.
     """
     config = read_config(source)
     texts = _assignments(settings.constants, module)
@@ -44,7 +44,7 @@ def _assignments(constants: Sequence[str], module: ResolvedModule) -> dict[str, 
     texts: dict[str, str] = {}
     for text in constants:
         match = CONSTANT.match(text)
-        assert match is not None  # the caller has validated it
+        assert match is not None  # the caller has checked that the text has the form NAME=VALUE
         name = match[1]
         if name not in module.constants and name not in module.definitions and name not in module.operators:
             hint = did_you_mean(name, module.constants)
@@ -56,7 +56,7 @@ def _assignments(constants: Sequence[str], module: ResolvedModule) -> dict[str, 
 
 
 def expressions(texts: Sequence[str]) -> list[str]:
-    """Return the texts that are expressions instead of names. A configuration file cannot hold those."""
+    """Return those of `texts` that are expressions and not plain names. A configuration file accepts only names."""
     return [text for text in texts if not NAME.fullmatch(text)]
 
 
@@ -71,12 +71,17 @@ def _given(config: ModelConfig) -> Iterator[tuple[str, Span]]:
 
 
 def default_configuration(name: str, module: ResolvedModule) -> Source:
-    """Return the configuration for a module without one: `Spec` if it is defined, or else `Init` and `Next`."""
+    """Return the configuration for a module that has no .cfg file: `Spec` if it is defined, or else `Init`
+    and `Next`.
+    """
     return Source(name, "SPECIFICATION Spec\n" if "Spec" in module.definitions else "INIT Init\nNEXT Next\n")
 
 
 def add_checks(problem: Problem, settings: Settings, config: ModelConfig) -> None:
-    """Add the invariants and properties that are expressions to a problem. Raise SpecError if one is invalid."""
+    """Add to `problem` the `--invariant` and `--property` values that are expressions and not plain names.
+
+    Raise SpecError if one is invalid.
+    """
     for text in expressions(settings.invariants):
         definition, name = _defined(problem, "--invariant", text, Level.STATE, config)
         problem.invariants.append(NamedExpr(text, ir.Call(name.span, definition), name.span))

@@ -18,10 +18,10 @@ STACK_WORDS = 1 << 17
 
 
 def _with_large_stack(command: Callable[[], object]) -> None:
-    """Run a command below a frame so large that CPython allocates room for thousands of further frames with it.
+    """Run `command` from a function with a huge stack frame, to make deep recursion faster.
 
-    CPython keeps frames in chunks of 16 KiB. Each call across the end of a chunk maps and unmaps memory, which slows
-    deep recursion down.
+    CPython keeps frames in chunks of 16 KiB, and each call across the end of a chunk maps and unmaps memory. For the
+    huge frame it allocates one large chunk, which has room for thousands of further frames.
     """
     command()
 
@@ -48,4 +48,4 @@ def main() -> None:
             sys.exit(finish_streams(end.code))
         raise
     finally:
-        gc.freeze()  # skip the final collection: the system frees the memory faster
+        gc.freeze()  # skip the garbage collection at exit: the operating system frees the memory faster

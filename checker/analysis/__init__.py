@@ -1,1 +1,1 @@
-"""Analyses of the core IR that both engines use. They return decisions and write no code."""
+"""Analyses of the model's intermediate representation (IR), shared by both engines. They generate no code."""

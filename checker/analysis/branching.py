@@ -1,6 +1,7 @@
-r"""Finds the formulas in action position that can hold in several ways, each of which yields its own successor.
+r"""Finds the formulas of an action that can be satisfied in several ways, such as disjunctions and `\E`.
 
-Such a formula must be walked and not merely tested. The answer for a definition is computed once.
+Each way yields its own successor state, so the generated code must enumerate them, and cannot just test the formula.
+The answer for a definition is computed once.
 """
 
 from __future__ import annotations
@@ -13,9 +14,10 @@ from ..operators import native_of
 
 
 class Ways(Struct, eq=True):
-    """`several` is true if the formula may contain a disjunction in action position.
+    """Says whether a formula can be satisfied in several ways when it is used as part of an action.
 
-    `names` are the parameters in action position. The formula also branches if one of their arguments does.
+    `several` is true if it may contain a disjunction whose branches each yield a successor. `names` are the parameters
+    that it uses as parts of the action. It also branches if the argument for one of them does.
     """
 
     several: bool = False
@@ -29,13 +31,13 @@ _TEST, _SEVERAL = Ways(), Ways(True)
 
 
 class Branching:
-    """Computes the `Ways` of formulas, and caches those of definitions."""
+    """Finds out whether formulas can be satisfied in several ways (see `Ways`). Caches the answers for definitions."""
 
     def __init__(self, resolve: Callable[[object], object]) -> None:
         self._resolve = resolve
         self._definitions: dict[ir.Definition, Ways] = {}
         self._reused: set[ir.Definition] = set()
-        """Definitions whose ways were looked up. One that is still being computed lies on a cycle of calls."""
+        """The definitions whose cached answer was looked up. If that happens while it is computed, it is recursive."""
 
     def ways(self, node: ir.Argument) -> Ways:
         match node:
@@ -96,5 +98,6 @@ class Branching:
                 self._definitions[definition] = body
                 return body
             for other in self._definitions.keys() - known:
-                del self._definitions[other]  # they may have used an incomplete result for this definition
+                # these answers may rest on the provisional answer for the recursive definition
+                del self._definitions[other]
             found = self._definitions[definition] = body

@@ -25,7 +25,10 @@ def conjuncts(program: AnalysedProblem, expr: ir.Expr) -> Iterator[ir.Expr]:
 
 
 def leaves(program: AnalysedProblem, expr: ir.Expr, *, on_steps: bool) -> Iterator[ir.Expr]:
-    """Yield the operands of nested conjunctions and disjunctions. `on_steps` omits UNCHANGED of plain variables."""
+    """Yield the operands of nested conjunctions and disjunctions.
+
+    With `on_steps`, leave out each operand that is UNCHANGED of a variable or of a tuple of variables.
+    """
     match expr:
         case ir.Junction():
             for part in expr.items:
@@ -39,10 +42,10 @@ def leaves(program: AnalysedProblem, expr: ir.Expr, *, on_steps: bool) -> Iterat
 
 
 def entered(program: AnalysedProblem, expr: ir.Expr) -> ir.Expr:
-    """Expand an expression by one step, or return it unchanged.
+    r"""Expand an expression by one level, or return it unchanged if it cannot be expanded.
 
-    The name of a definition expands to its body. UNCHANGED of a tuple that has more than variables expands to a
-    conjunction with one UNCHANGED for each element.
+    The name of a definition expands to its body. `UNCHANGED <<a, b>>` expands to `UNCHANGED a /\ UNCHANGED b` if some
+    element is not a plain variable.
     """
     if isinstance(expr, ir.Call) and not expr.args:
         target = program.resolve(expr.target)
@@ -56,7 +59,10 @@ def entered(program: AnalysedProblem, expr: ir.Expr) -> ir.Expr:
 
 
 def variables_of(program: AnalysedProblem, expr: ir.Expr) -> list[int] | None:
-    """Return the indices of a variable or of a tuple of variables, which may be nested or named. Otherwise None."""
+    """Return the indices of the state variables in `expr`, if it is a variable or a tuple of variables; or else None.
+
+    The tuple may be nested, or be given by the name of a definition.
+    """
     expr = innermost(program, expr)
     if isinstance(expr, ir.VariableRef):
         return [expr.variable.index]
@@ -67,7 +73,7 @@ def variables_of(program: AnalysedProblem, expr: ir.Expr) -> list[int] | None:
 
 
 def innermost(program: AnalysedProblem, expr: ir.Expr) -> ir.Expr:
-    """Apply `entered` until the expression no longer changes."""
+    """Expand definition names and UNCHANGED (see `entered`) until the expression no longer changes."""
     while (body := entered(program, expr)) is not expr:
         expr = body
     return expr

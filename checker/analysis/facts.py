@@ -17,23 +17,26 @@ class Facts(NamedTuple):
     """A summary of an expression, including the bodies of the definitions that it calls."""
 
     free: frozenset[object] = frozenset()
-    """The locals and LET definitions that it uses but does not bind."""
+    """The bound variables, parameters and LET definitions that the expression uses but does not itself introduce."""
     shared: frozenset[ir.Definition] = frozenset()
-    """The top-level definitions without parameters that it uses directly."""
+    """The top-level definitions without parameters that the expression uses directly."""
     reads: frozenset[int] = frozenset()
-    """The variables that it reads, primed or not."""
+    """The indices of the state variables that the expression reads, primed or not."""
     primed_reads: frozenset[int] = frozenset()
-    """The variables whose next value it reads."""
+    """The indices of the state variables whose next value the expression reads."""
     under_prime: frozenset[object] = frozenset()
-    """The names that it uses under a prime, for which their current value is not enough."""
+    """The local names that the expression uses under a prime, so that knowing their current value is not enough."""
     own: frozenset[object] = frozenset()
-    """The names that are read in another step: those under a prime in ENABLED, and all those in `\\cdot`."""
+    """The local names that the expression evaluates in a step other than the current one.
+
+    These are the names under a prime inside ENABLED, and all names inside an action composition (`\\cdot`).
+    """
     impure: Effect = Effect.NONE
-    """The strongest side effect, or dependence on the time of evaluation, among its operators."""
+    """The strongest `Effect` (a side effect, or dependence on the time of evaluation) of the expression's operators."""
     size: int = 1
-    """The number of IR nodes it would have with all calls inlined."""
+    """The number of IR nodes that the expression would have with all calls inlined."""
     enabled: frozenset[object] = frozenset()
-    """The names that it uses in ENABLED."""
+    """The local names that the expression uses inside ENABLED."""
 
     @property
     def state(self) -> bool:
@@ -41,7 +44,9 @@ class Facts(NamedTuple):
 
     @property
     def primed(self) -> bool:
-        """True if it reads the next state, or may do so through a name under a prime."""
+        """True if the expression reads the next state, or may do so because it primes a parameter or another local
+        name.
+        """
         return bool(self.primed_reads or self.under_prime)
 
     def primes(self, param: object) -> bool:
@@ -53,7 +58,10 @@ _NOTHING = Facts()
 
 
 class Analysis:
-    """Computes and caches `Facts`. `resolve` applies the overrides of the configuration."""
+    """Computes and caches the `Facts` of expressions: what they read, their side effects and their size.
+
+    `resolve` maps a definition or constant to its replacement in the configuration, if it has one.
+    """
 
     def __init__(self, resolve: Callable[[object], object]) -> None:
         self._resolve = resolve
@@ -74,7 +82,10 @@ class Analysis:
         return found
 
     def body(self, definition: ir.Definition) -> Facts:
-        """Return the facts of a definition's body. Its parameters are not `free`, and recursion adds no `size`."""
+        """Return the `Facts` of a definition's body.
+
+        The definition's parameters are left out of `free`, and recursive calls add nothing to `size`.
+        """
         found = self._bodies.get(definition)
         if found is None:
             try:
@@ -93,7 +104,8 @@ class Analysis:
         facts, bodies = len(self._facts), len(self._bodies)
         found = self._body(definition)
         while self._active[definition] and _effects(found) != _effects(self._bodies[definition]):
-            # The facts computed meanwhile assumed too little about this recursive definition. Discard them and repeat.
+            # The recursive calls were analysed with provisional facts that have proved incomplete. Discard all results
+            # based on them, and analyse the body again.
             for key in list(self._facts)[facts:]:
                 del self._facts[key]
             for other in list(self._bodies)[bodies:]:
@@ -124,7 +136,8 @@ class Analysis:
         match node:
             case ir.Literal():
                 return _NOTHING
-            case ir.FunctionApplication():  # the most frequent compound node, which adds nothing to its children
+            # A fast path for the most frequent compound node, whose facts are just those of its two children.
+            case ir.FunctionApplication():
                 return _combined((self.facts(node.function), self.facts(node.arg)))
             case ir.LocalRef():
                 self._uses.setdefault(node.local, set()).add(id(node))
@@ -155,7 +168,8 @@ class Analysis:
                 pass
         if names := bound_by(node):
             bound = set(names)
-            values = bound - _operator_params(node)  # the arguments for these parameters may not be known here
+            # Keep operator parameters in the sets about primes and ENABLED: their arguments may not be known yet.
+            values = bound - _operator_params(node)
             found = found._replace(
                 free=found.free - bound,
                 under_prime=found.under_prime - values,
@@ -212,7 +226,7 @@ class Analysis:
         key = (definition, index)
         found = self._strict.get(key)
         if found is None:
-            self._strict[key] = False  # a recursive call proves nothing about itself
+            self._strict[key] = False  # assume False while the answer is computed, in case the definition is recursive
             found = self._strict[key] = self.is_strict(definition.body, definition.params[index])
         return found
 
@@ -269,12 +283,12 @@ class Analysis:
 
 
 def _effects(facts: Facts) -> Facts:
-    """Return the facts that a recursive call contributes to its caller."""
+    """Return the part of a definition's `Facts` that a recursive call of it adds: variables read and side effects."""
     return facts._replace(free=frozenset(), shared=frozenset(), size=1)
 
 
 def _combined(parts: Iterable[Facts]) -> Facts:
-    """Return the facts of a node that adds nothing to those of its children."""
+    """Merge the `Facts` of a node's children, for a node that itself reads nothing and has no side effect."""
     nothing: frozenset[Any] = frozenset()
     free = shared = reads = primed_reads = under_prime = own = enabled = nothing
     impure, size = Effect.NONE, 1

@@ -1,4 +1,4 @@
-"""A problem together with the analyses of its IR, which the generators of both engines share."""
+"""A model to check (`Problem`), together with the analyses of its expressions that both code generators use."""
 
 from __future__ import annotations
 
@@ -17,7 +17,10 @@ from .strings import StringAnalysis
 
 
 class AnalysedProblem(ABC):
-    """Resolves the overrides of the configuration and holds the analyses. A subclass evaluates constants."""
+    """Holds a model and its analyses, and applies the configuration's replacements of constants and definitions.
+
+    A subclass provides the evaluation of constant expressions.
+    """
 
     def __init__(self, problem: Problem) -> None:
         self.problem = problem
@@ -32,11 +35,15 @@ class AnalysedProblem(ABC):
         self.branching = Branching(self.resolve)
         self.variable_count = len(problem.module.variables)
         self.own_variables: dict[ir.Variable, ir.Variable] = {}
-        """The variables of instanced modules that an ENABLED assigns. Their indices follow those of the problem."""
+        """Maps each variable of an instantiated module that an ENABLED assigns to the extra variable that stands for
+        it.
+
+        The indices of the extra variables follow those of the model's state variables.
+        """
 
     @abstractmethod
     def constant_value(self, node: ir.Node) -> Value | None:
-        """Return the value of a closed expression, or None if it is not closed or cannot be evaluated now."""
+        """Return the value of a constant expression, or None if it is not constant or cannot be evaluated yet."""
 
     def resolve(self, target: object) -> object:
         """Return the definition or value that a definition or constant stands for under the configuration."""
@@ -49,14 +56,15 @@ class AnalysedProblem(ABC):
         return [*self.problem.module.variables, *self.own_variables.values()][index].name
 
     def own_variable(self, variable: ir.Variable) -> ir.Variable:
-        """Return the extra variable that represents a variable of an instanced module."""
+        """Return the extra variable that stands for a variable of an instantiated module while ENABLED is evaluated."""
         index = self.variable_count + len(self.own_variables)
         return self.own_variables.setdefault(variable, ir.Variable(variable.name, index, variable.span))
 
     def verify(self, node: ir.Expr, names: Iterable[object] = (), own: Collection[ir.Variable] = ()) -> None:
-        """Verify an expression in which `names` are bound, if COMITIA_VERIFY_IR is set (see `model.verifier`).
+        """Check that the IR of an expression is well formed, if COMITIA_VERIFY_IR is set (see `model.verifier`).
 
-        If the expression is the action of an ENABLED, `own` are the variables of that ENABLED.
+        `names` are the local names in scope. If the expression is the action of an ENABLED, `own` lists the variables
+        of instantiated modules that this ENABLED assigns.
         """
         if self._verifier is not None:
             verifier, analysis = self._verifier
@@ -65,7 +73,10 @@ class AnalysedProblem(ABC):
                 verifier.verify_next_values(node, own)
 
     def is_infinite(self, value: Value) -> bool:
-        """Test whether a value is an infinite set. A malformed set is not: its error is reported when it is used."""
+        """Test whether a value is an infinite set.
+
+        Return False for a malformed set, whose error is reported when the set is used.
+        """
         try:
             return isinstance(value, sets.LazySet) and not sets.is_finite(value)
         except EvaluationError:

@@ -10,7 +10,9 @@ from .problem import AnalysedProblem
 
 
 def nodes_of(program: AnalysedProblem, *roots: ir.Node) -> Iterator[ir.Node | ir.Definition]:
-    """Yield the nodes of `roots` and, transitively, the definitions that they use and the nodes of those."""
+    """Yield every IR node in `roots`, and every definition that they use, directly or not, with the nodes of
+    its body.
+    """
     seen: set[ir.Definition] = set()
     stack: list[ir.Node] = [*roots]
     while stack:

@@ -1,8 +1,9 @@
 """Finds the expressions that may create strings, so that they can be evaluated in TLC's order.
 
-A string is ranked when it is first created (`values.order`). Whether `\\o`, Tail and SubSeq create one depends on their
-operands, so the answers here are estimates. They decide how much care code generation takes with the order of
-evaluation; `order.frozen_strings` is the exact guard against evaluating too early.
+Strings compare by the order in which they were first created (`values.order`). Whether `\\o`, Tail and SubSeq create a
+string depends on their operands, so this analysis can only estimate. Code generation uses the estimate to decide where
+it must keep the order of evaluation. An exact check at run time, `order.frozen_strings`, prevents a string from being
+created too early.
 """
 
 from __future__ import annotations
@@ -17,15 +18,15 @@ from ..operators import ROWS, Key, Trait, key_of
 
 
 class Traits(IntFlag):
-    """Properties of the nodes in an expression."""
+    """Flags that say what an expression contains that could create a new string."""
 
     NONE = 0
     CREATION = auto()
-    """An operator that creates a string."""
+    """The expression contains an operator that creates a string, such as ToString."""
     SEQUENCE_OPERATOR = auto()
-    """An operator that creates a string if it is given one."""
+    """The expression contains an operator, such as Tail, that creates a string if its operand is a string."""
     STRING = auto()
-    """A string that is not a field name."""
+    """The expression contains a string that is not just the name of a record field."""
 
     @property
     def suggests_creation(self) -> bool:
@@ -34,13 +35,16 @@ class Traits(IntFlag):
 
 
 MAY_CREATE = Traits.CREATION | Traits.SEQUENCE_OPERATOR
-"""Traits of which one suffices in an expression that reads variables or parameters."""
+"""An expression that reads variables or parameters may create a string if it has either of these traits."""
 Summary = tuple[Traits, list[ir.Definition]]
-"""The traits of an expression alone, and the definitions that it refers to."""
+"""The string-related traits of an expression without the definitions it calls, and the list of those definitions."""
 
 
 class StringAnalysis:
-    """Computes traits. `resolve` follows the replacements of the configuration."""
+    """Finds out whether expressions may create strings (see `Traits`).
+
+    `resolve` maps a definition or constant to its replacement in the configuration, if it has one.
+    """
 
     def __init__(self, resolve: Callable[[object], object]) -> None:
         self._resolve = resolve
@@ -48,9 +52,9 @@ class StringAnalysis:
         self._totals: dict[tuple[ir.Definition, bool], Traits] = {}
 
     def traits(self, node: ir.Node, *, in_constants: bool = False) -> Traits:
-        """Return the traits of an expression and of the definitions that it uses.
+        """Return the flags that say whether an expression, or a definition that it uses, may create a string.
 
-        Constant definitions are evaluated at start-up (`startup`), so they count only with `in_constants`.
+        Constant definitions are evaluated once at start-up (module `startup`), so they count only with `in_constants`.
         """
         found, definitions = self._summary(node)
         for definition in definitions:
@@ -58,7 +62,7 @@ class StringAnalysis:
         return found
 
     def of_definition(self, definition: ir.Definition, *, in_constants: bool = False) -> Traits:
-        """Return the traits of a call of the definition, without its arguments."""
+        """Return the flags that say whether calling a definition may create a string. Arguments are not considered."""
         key = (definition, in_constants)
         if key not in self._totals:
             found, seen, pending = Traits.NONE, {definition}, [definition]
@@ -100,7 +104,7 @@ class StringAnalysis:
 
 
 def operator_traits(key: Key) -> Traits:
-    """Return the traits of a built-in or native operator."""
+    """Return the flags that say whether a built-in or natively implemented operator may create a string."""
     traits = ROWS[key].traits if key in ROWS else Trait.NONE
     if Trait.KEEPS_STRING in traits:
         return Traits.SEQUENCE_OPERATOR

@@ -1,4 +1,7 @@
-"""Walks that only decide if an action allows some step: ENABLED, and `\\cdot` on a given step."""
+"""Generates the code for ENABLED and for action composition (`\\cdot`) used as a test on a given step.
+
+This code only decides whether a suitable step exists. It produces no successor states.
+"""
 
 from __future__ import annotations
 
@@ -18,7 +21,10 @@ Env = dict[object, Binding]
 
 
 def composition_test(walks: type[Walk], emitter: Any, node: ir.TemporalOperator, context: Context) -> Expr:
-    """Return `A \\cdot B` on a given step: true if A leads to some state from which B reaches the next state."""
+    """Return the code that tests `A \\cdot B` on a given step.
+
+    It is true if A leads from the current state to some state from which B leads to the next state.
+    """
     name = emitter.name("f", emitter.FUNCTION_TYPE, Role.FUNCTION)
     current, following = emitter.current_state, emitter.next_state
 
@@ -38,7 +44,7 @@ def composition_test(walks: type[Walk], emitter: Any, node: ir.TemporalOperator,
 
 
 def enabled_test(walks: type[Walk], emitter: Any, node: ir.Enabled, context: Context) -> Expr:
-    """Return `ENABLED A`: true if the walk of A finds any next state."""
+    """Return the code for `ENABLED A`, which enumerates the next states of A and is true at the first one."""
     name, program = emitter.name("enabled", emitter.FUNCTION_TYPE, Role.FUNCTION), emitter.program
     outside = emitter.current_state, emitter.next_state, emitter.is_init, emitter.own_variables
     is_in_next_state = context.primed or emitter.is_init
@@ -60,10 +66,11 @@ def enabled_test(walks: type[Walk], emitter: Any, node: ir.Enabled, context: Con
 
 
 def _closed(action: ir.Expr, context: Context) -> tuple[ir.Expr, Context]:
-    """Wrap an action in a LET that defines the parameters and LET definitions that it uses.
+    """Make the action of an ENABLED self-contained, by wrapping it in a LET.
 
-    The returned context binds only values. A rewriting of the result therefore sees the whole action, and a prime
-    outside the ENABLED does not reach into it.
+    The LET defines the parameters and outer LET definitions that the action uses, so the returned context binds names
+    only to evaluated values. A later rewriting of the action therefore sees all of it, and a prime outside the ENABLED
+    has no effect inside.
     """
     definitions: dict[Binding, ir.Definition] = {}
     values: dict[object, Binding] = {}

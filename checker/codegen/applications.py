@@ -1,6 +1,7 @@
-r"""Walks `f[x]` in action position. TLC leaves the function unexpanded, and walks its body like that of a definition.
+r"""Generates the code for a function application `f[x]` that is used as part of an action.
 
-A disjunction in the body then yields one state for each arm that is TRUE, even if the arm assigns nothing.
+TLC does not build the function, but treats its body as an action, like the body of a definition. A disjunction in the
+body then yields one state for each disjunct that is TRUE, even if the disjunct assigns nothing.
 """
 
 from __future__ import annotations
@@ -15,7 +16,10 @@ from .reentry import call_function, walk_body
 
 
 def walk_application(walk: PathWriter, node: ir.FunctionApplication, context: Context, then: Continuation) -> None:
-    """Walk a function application. It is a plain guard unless the function is a function constructor."""
+    """Write the code for `f[x]` as part of an action.
+
+    If `f` stands for a function constructor, its body is treated as an action. Otherwise `f[x]` is a plain guard.
+    """
     function, where = _resolve_parameters(node.function, context)
     constructor, inner = _enclosing_function(walk, function, where) or _constructor_of(walk.emitter, function, where)
     if constructor is None:
@@ -29,7 +33,7 @@ def walk_application(walk: PathWriter, node: ir.FunctionApplication, context: Co
 
 
 def _resolve_parameters(function: ir.Expr, context: Context) -> tuple[ir.Expr, Context]:
-    """Follow unevaluated parameters to the argument that was passed for them."""
+    """If `function` is a parameter whose argument is not yet evaluated, return that argument and its context."""
     while isinstance(function, ir.LocalRef):
         binding = context.env.get(function.local)
         if not isinstance(binding, Deferred):
@@ -41,7 +45,7 @@ def _resolve_parameters(function: ir.Expr, context: Context) -> tuple[ir.Expr, C
 def _enclosing_function(
     walk: PathWriter, function: ir.Expr, context: Context
 ) -> tuple[ir.FunctionConstructor, Context] | None:
-    """Return the recursive function that `function` names, if the walk is inside its body."""
+    """If `function` is the name of a recursive function whose body is being translated, return that function."""
     binding = context.env.get(function.local) if isinstance(function, ir.LocalRef) else None
     return walk.functions.get(binding.value.boxed) if isinstance(binding, Evaluated) else None
 
@@ -57,7 +61,7 @@ def _constructor_of(
             function, context = binding.expr, binding.context
         elif (entered := emitter.entered(function, context)) is not None:
             if emitter.is_evaluated_at_startup(function, context) and getattr(entered[0], "this", None) is None:
-                return None, context  # TLC has expanded it
+                return None, context  # TLC has already built this function at start-up
             function, context = entered
         else:
             return _recursive_function(emitter, function, context), context.entering(function, {})

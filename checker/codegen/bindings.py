@@ -1,8 +1,8 @@
-"""Binds TLA+ names during code generation, and decides when their values are evaluated. Both emitters build on it.
+"""Binds TLA+ names during code generation, and decides when their values are evaluated. Both generators use it.
 
-Parameters and LET definitions are `Deferred`. Like TLC's lazy values, they are evaluated where they are first needed,
-and once on each path. If a loop needs one, it gets a slot before the loop, which the first iteration to need it fills.
-If a closure needs one, it gets a thunk.
+Arguments and LET definitions are lazy (`Deferred`), as in TLC: the generated code evaluates each where it is first
+needed, and at most once on any path through the code. If a loop needs such a value, a "slot" is declared before the
+loop: an empty variable, which the first iteration to need the value fills. If a closure needs it, a thunk is declared.
 """
 
 from __future__ import annotations
@@ -32,16 +32,19 @@ CURRENT = Name("s")
 """The parameter that holds the current state."""
 
 State = Name | dict[int, Expr] | None
-"""A state in generated code: the name of a whole state, the components known so far by variable, or no state."""
+"""How generated code refers to a state.
+
+It is the name of a whole state, a map from variable index to the code for each value known so far, or None.
+"""
 
 
 def is_current_word(value: Expr) -> bool:
-    """Test whether an expression reads a component of the current state."""
+    """Test whether a generated expression just reads one variable of the current state."""
     return isinstance(value, StateWord) and value.state == CURRENT
 
 
 def is_lazy(found: Expr | None) -> bool:
-    """Test whether a remembered expression is a slot or thunk, whose value may not be evaluated yet."""
+    """Test whether `found` names a lazy value (a slot or a thunk) that may not have been evaluated yet."""
     return has_role(found, Role.SLOT, Role.THUNK)
 
 
@@ -50,12 +53,12 @@ class Operand(Protocol):
 
     @property
     def boxed(self) -> Expr:
-        """The expression converted to the general representation of values."""
+        """The code for the value in the general, dynamically typed representation that can hold any TLA+ value."""
         ...
 
 
 class Evaluated(Struct, frozen=False):
-    """The binding of a name to an operand: a loop variable, an evaluated parameter or a constant."""
+    """The binding of a name whose value is available: a loop variable, an evaluated parameter or a constant."""
 
     value: Any
 
@@ -82,7 +85,7 @@ class InlineOperator(Struct, frozen=False):
 
 
 class OperatorParameter(Struct, frozen=False):
-    """A parameter of a generated function that holds an operator, as a function of values."""
+    """A parameter of a generated function that receives a TLA+ operator, in the form of a callable."""
 
     name: Name
 
@@ -104,7 +107,11 @@ Binding = Evaluated | Deferred | ThunkParameter | InlineOperator | OperatorParam
 
 
 class Context(NamedTuple):
-    """The bindings of the names in scope, whether a prime applies, and the enclosing inlined calls, outermost first."""
+    """The context in which an expression is translated.
+
+    It holds the bindings of the names in scope, whether the expression is under a prime, and the inlined calls that
+    enclose it, outermost first.
+    """
 
     env: dict[object, Binding]
     primed: bool = False
@@ -117,14 +124,14 @@ class Context(NamedTuple):
         return self.with_env({**self.env, **new})
 
     def primed_if(self, primed: bool) -> Context:
-        """Return the context as seen from a reference to it, which may be under a prime."""
+        """Return this context, changed to be under a prime if `primed` is True."""
         return Context(self.env, self.primed or primed, self.calls)
 
     def under_prime(self) -> Context:
         return self.primed_if(True)
 
     def at_step(self) -> Context:
-        """Return the context without its prime, for a new step that starts here."""
+        """Return this context with no prime applied, to translate the action of an ENABLED or of a composition."""
         return Context(self.env, False, self.calls)
 
     def entering(self, call: ir.Call, env: dict[object, Binding]) -> Context:
@@ -133,7 +140,10 @@ class Context(NamedTuple):
 
 
 class Needed(NamedTuple):
-    """An expression that is evaluated once and remembered under `key`. If it is `deferred`, `name` is bound to it."""
+    """An expression whose value the generated code computes once and reuses. `key` identifies that value.
+
+    If it is an argument or a LET definition, `deferred` is its binding and `name` is the name bound to it.
+    """
 
     key: object
     expr: ir.Expr
@@ -148,9 +158,12 @@ Result = TypeVar("Result")
 
 
 class Binder(ABC, Generic[T]):
-    """The part of an emitter that resolves names. `T` is the emitter's operand class."""
+    """The base class of both code generators, which resolves TLA+ names.
 
-    # Types in the target language. Python leaves them empty.
+    `T` is the class with which the generator represents the code for a value.
+    """
+
+    # The names of types in the generated language. They are empty for Python.
     VALUE_TYPE = ""
     INDEX_TYPE = ""
     FUNCTION_TYPE = ""
@@ -161,12 +174,19 @@ class Binder(ABC, Generic[T]):
     optimisations: Optimisations
     writer: Any
     current_state: State
-    """None in constant expressions and in Init. In the second part of `A \\cdot B`, the components that A assigned."""
+    """The state from which unprimed variables are read. None in constant expressions and in Init.
+
+    While B of `A \\cdot B` is translated, it holds the values that A assigned.
+    """
     next_state: State
-    """The name of the next state in a test of a step. In an action or Init, the components assigned so far."""
+    """The state from which primed variables are read.
+
+    If a given step is tested, it is the name of that step's next state. If an action or Init is generating states, it
+    holds the values assigned so far.
+    """
     is_init: bool
     own_variables = 0
-    """The number of extra variables in the next state, inside an ENABLED of an instanced module."""
+    """The number of extra variables in the next state, inside an ENABLED that comes from an instantiated module."""
 
     @abstractmethod
     def serial(self) -> int:
@@ -178,37 +198,48 @@ class Binder(ABC, Generic[T]):
 
     @abstractmethod
     def operand(self, boxed: Expr) -> T:
-        """Return the operand for a boxed value of unknown kind that is cheap to repeat."""
+        """Wrap the code for a dynamically typed value as a `T`. The code must be cheap to evaluate repeatedly."""
 
     @abstractmethod
     def value(self, node: Any, context: Context) -> T: ...
 
     @abstractmethod
     def constant(self, node: ir.Expr) -> T | None:
-        """Return the operand of a closed expression, or None if it is not closed or cannot be evaluated."""
+        """Return the code for the value of a constant expression, or None if it is not constant or cannot be
+        evaluated.
+        """
 
     def constant_value(self, node: ir.Expr) -> Value | None:
-        """Return the value of a closed expression, if it is known at translation time."""
+        """Return the value of a constant expression, or None if it is not known at translation time."""
         return self.program.constant_value(node)
 
     @abstractmethod
     def shared(self, key: object, emit: Callable[[], T]) -> T:
-        """Return the value remembered under `key`. Evaluate it with `emit` if this path has not done so yet."""
+        """Return the code for the lazy value that `key` identifies.
+
+        If the code written so far has not evaluated the value, call `emit` to write its evaluation.
+        """
 
     @abstractmethod
     def callable(self, binding: Binding, arity: int, *, primed: bool = False) -> Name:
-        """Write an operator as a function of values and return its name. `primed`: it is applied under a prime."""
+        """Write a function that applies the operator `binding` to values, and return the function's name.
+
+        `primed` is True if the operator is applied under a prime.
+        """
 
     @abstractmethod
     def declare_slot(self, name: Name, key: object) -> None:
-        """Declare an empty slot for the value remembered under `key`."""
+        """Declare an empty variable (a slot), in which the lazy value identified by `key` is cached on first use."""
 
     @abstractmethod
     def declare_thunk(self, deferred: Deferred, primed: bool, slot: Name | None) -> Name:
-        """Declare a thunk that this code and its closures share. `slot` may hold the value already."""
+        """Declare a thunk for a lazy value, which the enclosing code and its closures share, and return its name.
+
+        `slot`, if given, is a variable that may already hold the value.
+        """
 
     def is_held_as_word(self, key: object) -> bool:
-        """Test whether a thunk can hold the value remembered under `key`."""
+        """Test whether the lazy value identified by `key` has a representation that a thunk can hold."""
         return True
 
     @abstractmethod
@@ -216,7 +247,10 @@ class Binder(ABC, Generic[T]):
         """Return the value of a parameter that may be a thunk."""
 
     def captured(self, emit: Callable[[], Result]) -> tuple[Result, list[Any], dict[object, Expr]]:
-        """Run `emit` for conditional code. Return its result, its statements and the values it remembered."""
+        """Call `emit` to generate code that will run only conditionally, without adding that code to the output.
+
+        Return the result of `emit`, the statements that it wrote, and the lazy values that those statements evaluate.
+        """
         writer = self.writer
         writer.scopes.append({})
         outside, writer.statements = writer.statements, []
@@ -226,10 +260,11 @@ class Binder(ABC, Generic[T]):
 
     @contextmanager
     def another_step(self, *, from_same_state: bool = False) -> Iterator[None]:
-        """Hide the remembered values while writing code about another step, in which they would differ.
+        """Within a `with` block, do not reuse any lazy value that has been evaluated so far.
 
-        If that step starts in the same state, the functions of recursive operators that read only that state stay
-        visible. Such an operator can therefore call itself under ENABLED.
+        Use it to write code about another step, as for ENABLED, where those values would differ. If that step starts in
+        the same state (`from_same_state`), the functions for recursive operators that read only that state are still
+        reused. Such an operator can therefore call itself under ENABLED.
         """
         visible: dict[object, Expr] = {}
         for scope in self.writer.scopes if from_same_state else ():
@@ -252,7 +287,10 @@ class Binder(ABC, Generic[T]):
         return self.shared(binding, lambda: self.forced(binding.name))
 
     def deferred(self, binding: Deferred, *, primed: bool) -> T:
-        """Return the value of an argument or LET definition. Evaluate it here if this path has not done so yet."""
+        """Return the code for the value of an argument or LET definition.
+
+        Write its evaluation if this is its first use.
+        """
         context = binding.context.primed_if(primed)
         if isinstance(binding.expr, (ir.Literal, ir.VariableRef, ir.LocalRef)):
             return self.value(binding.expr, context)
@@ -262,9 +300,10 @@ class Binder(ABC, Generic[T]):
         return self.shared((binding, primed), lambda: self.value(binding.expr, context))
 
     def prepare_loop(self, nodes: Sequence[ir.Node], context: Context) -> None:
-        """Declare a slot before a loop for each deferred value that it may need, so that each is evaluated only once.
+        """Before a loop, declare a cache variable (a slot) for each lazy value that the loop body `nodes` may need.
 
-        A value gets no slot if it reads a variable that the loop may still assign: it differs between iterations.
+        Each value is then evaluated only once. A value gets no slot if it reads a state variable that the loop may
+        still assign, because it then differs between iterations.
         """
         for needed in self._needed(nodes, context):
             if self.writer.find(needed.key) is None and not self.reads_unassigned([needed.expr], needed.context):
@@ -273,9 +312,10 @@ class Binder(ABC, Generic[T]):
                 self.writer.remember(needed.key, name)
 
     def prepare_closure(self, nodes: Sequence[ir.Node], context: Context, *, is_thunk: bool = False) -> None:
-        """Declare a thunk before a closure for each deferred value that it may need, so that each is evaluated once.
+        """Before a closure, declare a thunk for each lazy value that its body `nodes` may need.
 
-        `is_thunk`: the closure runs at most once, so it can evaluate the values that nothing else uses.
+        Each value is then evaluated only once. With `is_thunk` the closure itself runs at most once, so a value that
+        nothing else uses needs no thunk.
         """
         for needed in self._needed(nodes, context):
             if not is_thunk or self.analysis.uses(needed.name) >= 2:
@@ -303,7 +343,10 @@ class Binder(ABC, Generic[T]):
         return isinstance(self.current_state, dict) and not facts.reads <= self.current_state.keys()
 
     def _needed(self, nodes: Sequence[ir.Node], context: Context) -> Iterator[Needed]:
-        """Yield the deferred values and parameterless definitions that `nodes` may need and that are evaluated once."""
+        """Yield the values that `nodes` may use and that should be evaluated at most once.
+
+        These are unevaluated arguments, LET definitions, and definitions without parameters that read the state.
+        """
         seen: set[tuple[object, bool]] = set()
         for node, within in self._parts(nodes, context):
             for name, primed in self._names(node, within):
@@ -325,7 +368,7 @@ class Binder(ABC, Generic[T]):
                     yield Needed((definition, within.primed), definition.body, Context({}, within.primed))
 
     def _names(self, node: ir.Node, within: Context) -> Iterator[tuple[object, bool]]:
-        """Yield the free names of an expression, each with whether it is primed. A name may occur in both ways."""
+        """Yield each free name of an expression, with whether it is used under a prime. A name may be yielded twice."""
         facts = self.analysis.facts(node)
         for name in _in_stable_order(facts.free):
             yield name, within.primed
@@ -370,7 +413,10 @@ class Binder(ABC, Generic[T]):
         return None
 
     def recursive_operator(self, node: ir.Call, context: Context) -> tuple[ir.Definition, Context] | None:
-        """Return the recursive definition that is called, if any, and the context of its body without parameters."""
+        """If `node` calls a recursive operator, return its definition and the context of its body; or else None.
+
+        The parameters are not yet bound in that context.
+        """
         binding = context.env.get(node.target)
         if isinstance(binding, LocalFunction):
             return binding.definition, binding.context.primed_if(context.primed)
@@ -380,7 +426,7 @@ class Binder(ABC, Generic[T]):
         return applied, Context({}, context.primed)
 
     def has_several_ways(self, node: ir.Expr, context: Context) -> bool:
-        """Test whether a formula, with the arguments bound to its parameters, can hold in several ways."""
+        """Test whether a formula can be satisfied in several ways, as a disjunction can, given its actual arguments."""
         pending: list[tuple[ir.Expr, Context]] = [(node, context)]
         seen: set[object] = set()
         while pending:
@@ -400,7 +446,7 @@ class Binder(ABC, Generic[T]):
         return False
 
     def passed_operator(self, param: ir.Local, arg: ir.Argument, context: Context) -> Name:
-        """Return an operator argument of a generated function, as a function of values."""
+        """Return the name of a callable for the operator `arg`, so that it can be passed to a generated function."""
         binding = self.argument(arg, context)
         operator = self.operator(binding)
         if operator is not None and any(self.analysis.facts(operator[1]).primes(given) for given in operator[0]):
@@ -414,7 +460,8 @@ class Binder(ABC, Generic[T]):
     def local_function(self, binding: LocalFunction, context: Context) -> Name:
         """Return the name of the function for a recursive LET operator. Write the function at its first call.
 
-        If it reads variables that are still unassigned, it is not reused: a later call may see them assigned.
+        The function is not reused if it reads state variables that are still unassigned, because they may be assigned
+        by the time of a later call.
         """
         body, within = binding.definition.body, binding.context.primed_if(context.primed)
         key = (binding, within.primed)
@@ -430,7 +477,7 @@ class Binder(ABC, Generic[T]):
 
     @abstractmethod
     def write_local_function(self, name: Name, definition: ir.Definition, context: Context, key: object) -> None:
-        """Write the function for a recursive LET operator. Recursive calls find it under `key`."""
+        """Write the function for a recursive LET operator. `key` is the key under which recursive calls look it up."""
 
     def bind_let(self, node: ir.Let, context: Context) -> Context:
         self.analysis.facts(node)  # registers the definitions as LET-bound, so that they count as free names
@@ -467,12 +514,13 @@ class Binder(ABC, Generic[T]):
 
     @abstractmethod
     def is_safe(self, arg: ir.Expr, context: Context) -> bool:
-        """Test whether evaluating `arg` is free and cannot fail."""
+        """Test whether `arg` can be evaluated eagerly, because that costs nothing and cannot fail."""
 
     def inlined(self, node: ir.Call, context: Context) -> tuple[ir.Expr, Context] | None:
-        """Return the body and context of a call if inlining it is faster than a function call, or is the only option.
+        """Return the body and context of a call that should be inlined, or None if a function should be called.
 
-        The meaning of a call must not depend on this choice. Code that needs the body for its meaning uses `entered`.
+        A call is inlined if that is faster, or if it is the only option. The meaning of a call must not depend on this
+        choice, so code that needs the body for correctness must use `entered` instead.
         """
         definition = self._applied(node, context)
         if isinstance(definition, ir.Definition) and not self._is_inlined(definition, node.args, context):
@@ -482,13 +530,13 @@ class Binder(ABC, Generic[T]):
         return self.entered(node, context)
 
     def is_enabled_action(self, definition: ir.Definition, param: ir.Local, arg: ir.Argument, context: Context) -> bool:
-        """Test whether an argument is an action that the definition puts under ENABLED, and so has no value."""
+        """Test whether `arg` is an action that `definition` uses under ENABLED. It then cannot be passed as a value."""
         if param not in self.analysis.body(definition).enabled:
             return False
         return any(self.analysis.facts(part).primed for part, _ in self._parts([arg], context))
 
     def require_value(self, definition: ir.Definition, index: int, arg: ir.Argument, context: Context) -> None:
-        """Refuse an argument of a recursive operator that cannot be passed as a value."""
+        """Raise UnsupportedError if an argument of a recursive operator cannot be passed as a value."""
         param = definition.params[index]
         if self.is_enabled_action(definition, param, arg, context):
             raise UnsupportedError(
@@ -521,14 +569,17 @@ class Binder(ABC, Generic[T]):
         return resolved if isinstance(resolved, ir.Definition) else None
 
     def is_evaluated_at_startup(self, node: ir.Call, context: Context) -> bool:
-        """Test whether a call is of a constant that TLC evaluates before the search. Actions see only its value."""
+        """Test whether `node` names a constant definition that TLC evaluates before the search.
+
+        An action that uses it sees only its value, and does not expand its body.
+        """
         definition, module = self._applied(node, context), self.program.problem.module
         if not isinstance(definition, ir.Definition) or definition.name not in module.startup_values:
             return False
         return module.definitions.get(definition.name) is definition and self.analysis.is_closed(node)
 
     def is_small(self, body: Facts) -> bool:
-        """Test whether the body of a definition is inlined because of its size."""
+        """Test whether the body of a definition is small enough to be inlined."""
         return body.size <= INLINE_SIZE and self.optimisations.inlining
 
     def _is_inlined(self, definition: ir.Definition, args: Sequence[ir.Node], context: Context) -> bool:
@@ -536,7 +587,8 @@ class Binder(ABC, Generic[T]):
         is_by_name = facts.primed or any(param.arity or facts.primes(param) for param in definition.params)
         if is_by_name or self.is_small(facts):
             return True
-        # A function's arguments are evaluated in advance, but TLC creates their strings only at their first use.
+        # Inline the call if an argument may create a string. A function would evaluate the argument in advance, but TLC
+        # does so at its first use, and the time of creation decides how strings compare.
         return any(Traits.CREATION in self.program.strings.traits(part) for part, _ in self._parts(args, context))
 
     def is_lazy_set(self, node: ir.Expr, context: Context) -> bool:
@@ -562,7 +614,10 @@ class Binder(ABC, Generic[T]):
                 return isinstance(node, (ir.RecordSet, ir.Times))
 
     def may_be_infinite(self, node: ir.Expr, context: Context) -> bool:
-        """Test whether a set may be infinite, judging by its expression. An evaluated parameter always may be."""
+        """Test whether a set may be infinite, judging by its expression alone.
+
+        The answer is True for a parameter that is already evaluated, because its expression is no longer known.
+        """
         constant = self.constant_value(node)
         if constant is not None:
             return self.program.is_infinite(constant)
@@ -589,7 +644,10 @@ class Binder(ABC, Generic[T]):
                 return not isinstance(node, (ir.VariableRef, ir.SetEnumeration, ir.SetMap))
 
     def is_certain_set(self, node: ir.Expr, context: Context) -> bool:
-        """Test whether evaluating a set is cheap and cannot fail: a constant, or a lazy set of names and constants."""
+        """Test whether `node` is certainly a set, and evaluating it is cheap and cannot fail.
+
+        That holds for a constant set, and for a lazy set, such as `SUBSET S`, whose operands are names or constants.
+        """
         constant = self.constant_value(node)
         if constant is not None:
             return sets.is_set(constant)
@@ -608,7 +666,10 @@ class Binder(ABC, Generic[T]):
 
 
 def _in_stable_order(names: frozenset[Result]) -> Iterable[Result]:
-    """Sort by `stable_key`. Its span is slow to format, so it is used only if two names are spelled the same."""
+    """Sort names deterministically, in the order of `stable_key`.
+
+    Source locations are slow to format, so they are compared only if two names are spelled the same.
+    """
     if len(names) < 2:
         return names
     by_spelling = {getattr(name, "name", ""): name for name in names}

@@ -1,4 +1,7 @@
-"""Writes the rest of an action only once where several arms of a disjunction, IF or CASE lead to it."""
+"""Avoids duplicating the code that follows a disjunction, IF or CASE in an action.
+
+That code, the continuation, can become one function that every branch calls.
+"""
 
 from __future__ import annotations
 
@@ -10,16 +13,22 @@ from .paths import Continuation, PathWriter
 from .tree import Expr, Name, NextValue, call
 
 SHARED_WEIGHT = 60
-"""A continuation becomes a function if its extra copies would have more IR nodes than this."""
+"""The code after a disjunction becomes a function if copying it to each branch would add more IR nodes than this."""
 TINY_WEIGHT = 12
-"""A continuation up to this size, such as `pc' = …`, is always copied. Arms that share nothing compile in parallel."""
+"""The code after a disjunction is always copied into each branch if it has at most this many IR nodes.
+
+An example is `pc' = …`. Branches that share no function can be compiled in parallel.
+"""
 
 Assigned = Mapping[int, Expr]
-"""The next values that a path has assigned, by variable."""
+"""The code for each next value that one branch of an action has assigned, by the index of the variable."""
 
 
 def share(walk: PathWriter, then: Continuation, arms: int, emit: Callable[[Continuation], None]) -> None:
-    """Write several arms that continue with `then`. Make `then` a function if copies of it would be too long."""
+    """Write the branches of a disjunction, IF or CASE, each followed by the rest of the action, `then`.
+
+    `emit` writes the `arms` branches. If copies of `then` would be too long, it becomes a function that they call.
+    """
     is_short = then.weight <= TINY_WEIGHT or then.weight * (arms - 1) <= SHARED_WEIGHT
     if is_short or not walk.emitter.optimisations.shared_continuations:
         emit(then)
@@ -42,10 +51,10 @@ def share(walk: PathWriter, then: Continuation, arms: int, emit: Callable[[Conti
 
 
 def _write_functions(walk: PathWriter, functions: Mapping[Name, Assigned], then: Continuation) -> None:
-    """Write the continuation functions of arms that have assigned the same variables.
+    """Write the rest of an action, `then`, as a function for branches that have assigned the same variables.
 
-    One arm may change a variable that another leaves unchanged. They still share one copy of `then`: otherwise n such
-    conditions in a row would make 2^n copies.
+    One branch may change a variable that another leaves UNCHANGED. They still share one copy of `then`, because
+    otherwise n such choices in a row would make 2^n copies.
     """
     (name, first), *others = functions.items()
     differing = [index for index in first if any(other[index] != first[index] for _, other in others)]
@@ -72,10 +81,16 @@ def _call(walk: PathWriter, name: Name, assigned: Assigned) -> None:
 
 
 def _parameters(assigned: Assigned) -> dict[int, NextValue]:
-    """Return the next values that have their own names, in the order of the variables."""
+    """Return the next values that must be passed as arguments, in the order of the variables.
+
+    These are the values held in local variables. An unchanged value is read from the current state instead.
+    """
     return {index: value for index, value in sorted(assigned.items()) if isinstance(value, NextValue)}
 
 
 def _is_passable(value: Expr) -> bool:
-    """Test whether a next value can be an argument. In a composition, reading an unassigned variable is an error."""
+    """Test whether the code for a next value can safely be evaluated as a function argument.
+
+    Other code cannot: inside an action composition, it may read an unassigned variable, which is an error.
+    """
     return isinstance(value, NextValue) or is_current_word(value)

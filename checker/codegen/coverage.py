@@ -1,10 +1,11 @@
-"""Coverage points, which generated code updates to record which expressions were evaluated, and with which result.
+"""Coverage counters, in which generated code records which expressions were evaluated, and with which result.
 
-A point belongs to an IR node and has two counters in `hits`, one for TRUE and one for FALSE. A counted point increments
-them. The other points serve the vacuity report and only set a flag, which costs almost nothing. They mark that a
-conjunct of an action held or failed, that an antecedent held, or that an EXCEPT was outside the function's domain.
+A coverage point is an IR node with two counters in `hits`, one for TRUE and one for FALSE. For `--coverage`, the code
+increments them; such a point is "counted". The other points serve the vacuity warnings, and the code only sets a
+counter to 1, which costs almost nothing. They record that a conjunct of an action was TRUE or FALSE, that the left side
+of an implication was TRUE, or that the key of an EXCEPT was outside the function's domain.
 
-A node that is reached on several paths, such as an action called twice with different arguments, has one point for each
+A node that is reached in several ways, such as an action called twice with different arguments, has one point for each
 action.
 """
 
@@ -19,13 +20,16 @@ from ...model.structs import Struct
 from ..result import Count
 
 Place = tuple[str, int, int, int, int]
-"""The position of a node, as a sort key that puts an enclosing node before its parts."""
+"""The source location of a node, in a form that sorts an enclosing node before the nodes inside it."""
 Recorded = tuple[Place, str | None, int, int]
-"""The place of a point, its action, and its counters for TRUE and FALSE."""
+"""The saved coverage of one expression: its source location, its action, and its TRUE and FALSE counts."""
 
 
 class Point(Struct, frozen=False):
-    """A node whose outcomes are recorded. If it is a conjunct of an action of Next, `action` names that action."""
+    """An expression whose TRUE and FALSE outcomes are recorded for coverage.
+
+    If it is a conjunct of an action of Next, `action` names that action.
+    """
 
     node: ir.Node
     action: str | None
@@ -38,9 +42,10 @@ class Point(Struct, frozen=False):
 
 
 class Coverage:
-    """The coverage points of a program. With `everything`, every conjunct and branch is counted.
+    """The coverage counters of a program. Each tracked expression (`Point`) has one for TRUE and one for FALSE.
 
-    `antecedents` are the left sides of implications that are marked when they hold.
+    With `everything`, every evaluation of every conjunct and condition is counted. `antecedents` are left sides of
+    implications, for which it is recorded whether they were ever TRUE.
     """
 
     def __init__(self, *, everything: bool = False, antecedents: Iterable[ir.Node] = ()) -> None:
@@ -48,44 +53,53 @@ class Coverage:
         self.hits: list[int] = []
         self.points: dict[tuple[object, ...], Point] = {}
         self.assigning: set[tuple[int, str | None]] = set()
-        """The nodes that assign a variable on some path through an action. On another path they may be tests."""
+        """The (node id, action) pairs of conjuncts that assign a variable in some branch of the action.
+
+        In another branch the same conjunct may be a test.
+        """
         self.unchanged: set[int] = set()
-        """The variables whose point records if they are UNCHANGED, and not if they are TRUE."""
+        """The ids of the variable references whose counters track `UNCHANGED x`, and not the truth of `x` itself."""
         self._antecedents = {id(node) for node in antecedents}
 
     def conjunct(self, node: ir.Node, action: str | None) -> Point | None:
-        """Return the point of a guard: a conjunct of `action`, or of any other formula if `action` is None."""
+        """Return the coverage counters for a guard, or None if it is not tracked.
+
+        The guard is a conjunct of `action`, or of some other formula if `action` is None.
+        """
         if action is None and not self.everything:
             return None
         return self._point(node, action)
 
     def call(self, node: ir.Call, action: str | None) -> Point | None:
-        """Return the point of a conjunct that is a call. Its FALSE counter only means that it was reached."""
+        """Return the coverage counters for a call that is a conjunct of `action`; None outside an action.
+
+        The FALSE counter records only that the call was reached, and not that it was FALSE.
+        """
         return None if action is None else self._point(node, action, "call", is_counted=False)
 
     def step(self, node: ir.Node, action: str | None) -> Point | None:
-        """Return the point of a part of an action that is not a test: an assignment, or the body of an `\\E`."""
+        """Return the coverage counters for an assignment or the body of an `\\E`; None without `--coverage`."""
         self.assigning.add((id(node), action))
         return self._point(node, action) if self.everything else None
 
     def branch(self, node: ir.Node) -> Point | None:
-        """Return the point of a condition inside an expression."""
+        """Return the coverage counters for a condition inside an expression; None without `--coverage`."""
         return self._point(node, None) if self.everything else None
 
     def antecedent(self, node: ir.Node) -> Point | None:
-        """Return the point of the left side of an implication, which is marked when it holds."""
+        """Return the counters that record whether the left side of an implication was ever TRUE, if it is tracked."""
         return self._point(node, None) if not self.everything and id(node) in self._antecedents else None
 
     def missing(self, update: ir.Update) -> Point:
-        """Return the point of an EXCEPT, which is marked when its key is outside the domain and nothing changes."""
+        """Return the counters that record whether an EXCEPT had no effect because its key was outside the domain."""
         return self._point(update, None, is_counted=False)
 
     def change(self, action: ir.Definition) -> Point:
-        """Return the point that is marked when an action changes the value of a variable."""
+        """Return the counters that record whether an action ever changed the value of a variable."""
         return self._point(action.body, action.name, "change", is_counted=False)
 
     def changes(self) -> Iterator[Point]:
-        """Yield the points that `change` created."""
+        """Yield the counters that record, for each action, whether it ever changed a variable."""
         return (point for key, point in self.points.items() if key[2:] == ("change",))
 
     def _point(self, node: ir.Node, action: str | None, *kind: str, is_counted: bool | None = None) -> Point:
@@ -101,13 +115,16 @@ class Coverage:
         return [(place_of(point), point.action, self.true(point), self.false(point)) for point in self.points.values()]
 
     def knows(self, recorded: Iterable[Recorded]) -> bool:
-        """Test whether this program has every point that another run reached."""
+        """Test whether this program has counters for every expression that the saved run `recorded` evaluated."""
         known = Counter((_portable(place_of(point)), point.action) for point in self.points.values())
         met = Counter((_portable(place), action) for place, action, true, false in recorded if true or false)
         return met <= known
 
     def restore(self, recorded: Iterable[Recorded]) -> None:
-        """Copy the counters of another run. That run may have had more points, if it translated more expressions."""
+        """Copy the saved counts of another run of the same specification.
+
+        That run may list more expressions than this one, if it generated code for more of them.
+        """
         waiting: dict[tuple[Place, str | None], list[Point]] = {}
         for point in self.points.values():
             waiting.setdefault((_portable(place_of(point)), point.action), []).append(point)
@@ -120,7 +137,9 @@ class Coverage:
                 assert not (true or false), "the same specification has different coverage points"
         unknown = {id(point) for points in waiting.values() for point in points}
         for point in self.changes():
-            if id(point) in unknown:  # an older version made the other run, and did not record this point
+            # The saved run comes from an older version, which did not record this. Assume that the action changed a
+            # variable, to avoid a false warning.
+            if id(point) in unknown:
                 self.hits[2 * point.index] = 1
 
     def true(self, point: Point) -> int:
@@ -130,12 +149,12 @@ class Coverage:
         return self.hits[2 * point.index + 1]
 
     def held(self, node: ir.Node) -> bool:
-        """Test whether a node outside the actions has a point and was ever TRUE."""
+        """Test whether a tracked expression that is not part of an action was ever TRUE."""
         point = self.points.get((id(node), None))
         return point is not None and self.true(point) > 0
 
     def counts(self) -> tuple[Count, ...]:
-        """Return the totals of the counted points, one for each place, in source order."""
+        """Return the TRUE and FALSE totals for the `--coverage` report: one entry per source location, in order."""
         totals: dict[Place, Count] = {}
         for point in self.points.values():
             if not point.is_counted:
@@ -147,7 +166,7 @@ class Coverage:
 
 
 def _portable(place: Place) -> Place:
-    """Drop the folder from a place, because the file may have been moved or named by another relative path."""
+    """Drop the folder from a source location, because the file may have moved or be named by another relative path."""
     return PurePath(place[0]).name, *place[1:]
 
 

@@ -38,7 +38,7 @@ Arguments = Sequence[ir.Argument]
 class BaseEmitter(Binder[T]):
     """Emits the expressions of one generated function into `writer`."""
 
-    # The Boolean type and operators of the target language
+    # The Boolean type, constants and operators of the generated language
     TRUTH_TYPE = ""
     TRUE: ClassVar[Expr]
     FALSE: ClassVar[Expr]
@@ -48,15 +48,15 @@ class BaseEmitter(Binder[T]):
 
     @abstractmethod
     def at(self, node: ir.Node, context: Context) -> AbstractContextManager[None]:
-        """Attribute the code that is emitted meanwhile, and any error, to `node`."""
+        """Return a context manager that attributes the code generated inside it, and any error, to `node`."""
 
     @abstractmethod
     def keep(self, value: T, hint: str = "w", /) -> T:
-        """Assign a value to a new name, unless it is cheap to repeat already."""
+        """Store a value in a new variable of the generated code, unless its expression is already cheap to repeat."""
 
     @abstractmethod
     def embed(self, value: Value) -> T:
-        """Return the operand of a value that is known at translation time."""
+        """Return the code for a value that is known at translation time."""
 
     def state(self, *, primed: bool) -> State:
         """Return the state that a variable is read from. In Init, that is always the state being built."""
@@ -72,7 +72,10 @@ class BaseEmitter(Binder[T]):
     # --- conditions ---------------------------------------------------------------------------------------------------
 
     def chain(self, emitters: Sequence[Callable[[], Expr]], *, is_and: bool) -> Expr:
-        """Connect conditions with a short-circuit operator. A condition that needs statements is nested in an `if`."""
+        """Return the conditions that `emitters` generate, joined by a short-circuit AND or OR.
+
+        If a condition needs statements, they are nested in an `if`, so that they run only when it is reached.
+        """
         operator, writer = self.AND if is_and else self.OR, self.writer
         parts = [emitters[0]()]
         result: Name | None = None
@@ -117,12 +120,12 @@ class BaseEmitter(Binder[T]):
 
     @abstractmethod
     def guard_conjunct(self, node: ir.Expr, context: Context, fail: Any, action: str | None) -> None:
-        """Write the check of a single conjunct for `guard`, with its coverage point."""
+        """Write the check of one conjunct for `guard`, and the update of its coverage counters."""
 
     # --- calls --------------------------------------------------------------------------------------------------------
 
     def call(self, node: ir.Call, context: Context) -> T:
-        """Return the value of a call of any kind of operator."""
+        """Return the code for the value of an operator call, whatever the kind of operator."""
         if not isinstance(node.target, ir.Local):
             resolved = node.target if node.target in context.env else self.program.resolve(node.target)
             if not isinstance(resolved, ir.Definition):
@@ -144,7 +147,8 @@ class BaseEmitter(Binder[T]):
             return self.call_builtin(target, node.args, context)
         resolved = self.program.resolve(target)
         if not isinstance(resolved, ir.Definition):
-            return self.embed(resolved)  # the configuration gives it one value for all arguments
+            # the configuration replaces the operator by one value, whatever its arguments are
+            return self.embed(resolved)
         return self.call_function(resolved, node.args, context)
 
     @abstractmethod
@@ -153,7 +157,7 @@ class BaseEmitter(Binder[T]):
 
     @abstractmethod
     def call_parameter(self, name: Name, args: Arguments, context: Context) -> T:
-        """Call the operator that a parameter of the generated function holds."""
+        """Return the code that calls an operator which the generated function received as its parameter `name`."""
 
     @abstractmethod
     def call_local_function(self, binding: LocalFunction, args: Arguments, context: Context) -> T:
@@ -165,10 +169,10 @@ class BaseEmitter(Binder[T]):
 
     @abstractmethod
     def call_function(self, definition: ir.Definition, args: Arguments, context: Context) -> T:
-        """Call the generated or native function of a top-level definition."""
+        """Return the code that calls a top-level definition: its generated function, or a native override."""
 
     def parameters(self, definition: ir.Definition) -> tuple[list[Name], dict[object, Binding]]:
-        """Return new names for the parameters of a definition's function, and the bindings for its body."""
+        """Return new parameter names for the function generated from a definition, and the bindings for its body."""
         names: list[Name] = []
         env: dict[object, Binding] = {}
         for index, param in enumerate(definition.params):
@@ -177,11 +181,11 @@ class BaseEmitter(Binder[T]):
         return names, env
 
     def parameter_type(self, definition: ir.Definition, index: int) -> str:
-        """Return the type of a parameter of a definition's function in the target language."""
+        """Return the type, in the generated language, of one parameter of the function generated from a definition."""
         return self.VALUE_TYPE
 
     def parameter(self, definition: ir.Definition, index: int, name: Name) -> Binding:
-        """Return the binding of a parameter in the body of a definition's function."""
+        """Return the binding through which the function generated from a definition reads one of its parameters."""
         if definition.params[index].arity:
             return OperatorParameter(name)
         if self.analysis.is_strict_in_parameter(definition, index):
@@ -192,7 +196,10 @@ class BaseEmitter(Binder[T]):
         return [self.passed_argument(definition, index, arg, context) for index, arg in enumerate(args)]
 
     def passed_argument(self, definition: ir.Definition, index: int, arg: ir.Argument, context: Context) -> Expr:
-        """Return an argument of a definition's function: a value if the body always needs it, and otherwise lazy."""
+        """Return the code for one argument of the function generated from a definition.
+
+        The argument is evaluated in advance if the body always needs it. Otherwise it is passed lazily.
+        """
         self.require_value(definition, index, arg, context)
         if definition.params[index].arity:
             return self.passed_operator(definition.params[index], arg, context)
@@ -203,12 +210,15 @@ class BaseEmitter(Binder[T]):
 
     @abstractmethod
     def lazy_argument(self, arg: ir.Expr, context: Context) -> Expr:
-        """Return the argument for a `ThunkParameter`."""
+        """Return the code that passes `arg` lazily, to a parameter that accepts a value or a thunk."""
 
     def application(
         self, binding: Binding, arguments: Sequence[Expr], span: Span, *, primed: bool
     ) -> tuple[ir.Call, Context]:
-        """Build the body of a `callable`: an IR call of an operator on boxed arguments."""
+        """Return an IR call of the operator `binding` on already computed `arguments`, and the context for that call.
+
+        The method `callable` translates this call as the body of its function.
+        """
         params = [ir.Local(f"a{index}") for index in range(len(arguments))]
         operator = ir.Local("operator", len(params))
         env: dict[object, Binding] = {operator: binding}

@@ -1,4 +1,7 @@
-"""A switch for each optimisation. No switch changes a verdict or a count, so a difference locates a bug."""
+"""A switch for each optimisation.
+
+No switch should change a verdict or a state count. If one does, the bug is in that optimisation.
+"""
 
 from __future__ import annotations
 
@@ -43,7 +46,10 @@ class Optimisations(NamedTuple):
         return self._replace(**dict.fromkeys(names, False))
 
     def keeping_all_evaluations(self) -> Optimisations:
-        """Switch off what skips, repeats or reorders evaluations. Full coverage and side effects would show it."""
+        """Return a copy without the optimisations that skip, repeat or reorder evaluations.
+
+        Their effect would be visible in the counts of `--coverage`, and in models with side effects.
+        """
         return self.without(
             "field_prefilter",
             "invariant_cache",

@@ -1,6 +1,8 @@
-"""The state of a walk through an action, and the statements that each target language must be able to write for it.
+"""The base class for translating an action to code, and the statements that each generated language must provide.
 
-`walk.Walk` adds the traversal of formulas. Its helpers (`continuations`, `reentry`, `applications`) need only this.
+The translation is called a "walk". A "path" is one way through the action's disjunctions and conditions. `walk.Walk`
+adds the traversal of formulas. Its helper modules (`continuations`, `reentry`, `applications`) depend only on this base
+class.
 """
 
 from __future__ import annotations
@@ -17,28 +19,32 @@ from .coverage import Coverage
 from .tree import Expr, Name, NextValue, Role
 
 Outcome = frozenset[int]
-"""The indices of the variables that have a next value."""
+"""The indices of the variables that have been assigned a next value at the end of one branch of an action."""
 
 
 class Continuation(NamedTuple):
-    """Writes the code that runs once a formula holds. `weight` is its size in IR nodes."""
+    """The rest of an action after some formula. `emit` writes its code, and `weight` is its size in IR nodes."""
 
     emit: Callable[[], None]
     weight: int
 
 
 class Instances(NamedTuple):
-    """The instances of an `\\A`: their number, and a function that binds the variables of the instance at an index."""
+    """The instances of an `\\A`, one for each value of its bound variables.
+
+    `size` is the code for their number. `bind` binds the variables to the values of the instance at a given index.
+    """
 
     size: Expr
     bind: Callable[[Name], dict[object, Binding]]
 
 
 class Entry(Struct, frozen=False):
-    """The generated function for the body of a recursive formula (see `reentry`).
+    """The function generated for a recursive operator or function that is part of an action (see `reentry`).
 
-    `assigned` holds the next values that are known on entry, by variable. `then` is the parameter that holds the
-    continuations, one for each of the `outcomes`.
+    `assigned` holds the next values that are known on entry, by variable. `outcomes` are the sets of variables that may
+    be assigned when the body ends. `then` is the parameter that holds the rest of the action, as one callback for each
+    outcome.
     """
 
     name: Name
@@ -53,7 +59,7 @@ class Entry(Struct, frozen=False):
         return [value for value in self.assigned.values() if isinstance(value, NextValue)]
 
     def added(self, outcome: Outcome) -> list[int]:
-        """Return the variables that the body assigned."""
+        """Return the variables of `outcome` that the recursive body assigned, and that had no next value on entry."""
         return sorted(outcome - self.assigned.keys())
 
     def ordered(self) -> list[Outcome]:
@@ -61,10 +67,10 @@ class Entry(Struct, frozen=False):
 
 
 class PathWriter(ABC):
-    """Writes the paths through an action into an emitter, and tracks which variables each path has assigned.
+    """Writes the code for each path (choice of disjuncts) through an action, and tracks the variables it assigns.
 
-    `is_test`: the code only decides if there is a next state, and its functions return the answer.
-    `is_step`: the formula is Next, so coverage records its conjuncts.
+    With `is_test`, the code only decides whether a next state exists, and its functions return the answer. With
+    `is_step`, the formula is Next, so its conjuncts are tracked for coverage.
     """
 
     def __init__(self, emitter: Any, *, is_test: bool, is_step: bool) -> None:
@@ -72,33 +78,38 @@ class PathWriter(ABC):
         self.is_test = is_test
         self.is_step = is_step
         self.entries: dict[object, Entry] = {}
-        """The recursive bodies that enclose this point."""
+        """The generated functions of the recursive operators and functions whose bodies are being translated."""
         self.functions: dict[Expr, tuple[ir.FunctionConstructor, Context]] = {}
-        """The recursive functions among `entries`, with their contexts, by the expression of their value."""
+        """The recursive TLA+ functions whose bodies are being translated, keyed by the code for their value."""
         self.operators: frozenset[object] = frozenset()
-        """The recursive operators among `entries`."""
+        """The recursive operators whose bodies are being translated."""
         self.suffix: int | None = None
-        """Numbers the next values in the first part of `A \\cdot B`, to tell them from those of the whole step."""
+        """A number appended to the names of the next values that A assigns in `A \\cdot B`.
+
+        It keeps them apart from the next values of the whole step.
+        """
         self.action: ir.Definition | None = None
         self.action_call: tuple[ir.Call, Context] | None = None
-        """The call through which the walk entered the action, and its context."""
+        """The call of the action that is being translated, and the context of that call."""
         self.disjunct: ir.Expr | None = None
-        """The innermost enclosing disjunct in the definition of the action."""
+        """The innermost disjunct, within the action's definition, around the formula that is being translated."""
         self.is_once = emitter.is_init and not is_test
         """True while the code being written runs only once per search."""
         self.splitting = True
-        """True while the walk is in the top-level disjunction, which TLC splits into named actions."""
+        """True while the translation is in the top-level disjunction of Next, which TLC splits into named actions."""
 
     @property
     def assigned(self) -> dict[int, Expr]:
-        """The next values that the current path has assigned, by variable."""
+        """The code for each next value assigned so far in the current branch of the action, by variable index."""
         assigned = self.emitter.next_state
         assert isinstance(assigned, dict)
         return assigned
 
     @contextmanager
     def path(self) -> Iterator[None]:
-        """Open a path. Its assignments and evaluated values are forgotten when it ends."""
+        """Start one branch of an action. Its assignments and evaluated lazy values are forgotten when the
+        block ends.
+        """
         emitter = self.emitter
         saved = (dict(self.assigned), self.action, self.action_call, self.disjunct, self.splitting)
         emitter.writer.scopes.append({})
@@ -107,7 +118,7 @@ class PathWriter(ABC):
         emitter.next_state, self.action, self.action_call, self.disjunct, self.splitting = saved
 
     def function_name(self, hint: str) -> Name:
-        """Return a new name for a function of the walk."""
+        """Return an unused name for a helper function in the code of an action."""
         return self.emitter.name(hint, self.emitter.FUNCTION_TYPE, Role.FUNCTION)
 
     def fresh_next_value(self, index: int) -> NextValue:
@@ -119,11 +130,11 @@ class PathWriter(ABC):
         return self.emitter.VALUE_TYPE
 
     def continuations_type(self) -> str:
-        """Return the type of `Entry.then` in the target language."""
+        """Return the type, in the generated language, of the list of callbacks that a recursive action receives."""
         return ""
 
     def argument(self, index: int) -> Expr:
-        """Return the argument that passes the next value of a variable to a function of the walk."""
+        """Return the code that passes the next value of a variable to a generated helper function."""
         return self.assigned[index]
 
     # --- the traversal, which `Walk` implements -----------------------------------------------------------------------
@@ -156,35 +167,39 @@ class PathWriter(ABC):
 
     @abstractmethod
     def call(self, invocation: Expr) -> None:
-        """Write a call of a function of the walk. With `is_test`, return at once if it finds a state."""
+        """Write a call of a helper function of the action. With `is_test`, return at once if that call finds
+        a state.
+        """
 
     @abstractmethod
     def succeed(self) -> None:
-        """With `is_test`, write the return that reports a state."""
+        """Write the `return` that reports that a next state exists. It is used only with `is_test`."""
 
     @abstractmethod
     def leave(self) -> None:
-        """Write the return that reports no state."""
+        """Write the `return` that leaves the generated function without reporting a next state."""
 
     @abstractmethod
     def fail(self) -> Any:
-        """Return the code that abandons the current path, in the form that `emitter.guard` takes."""
+        """Return the code that abandons the current branch of the action, in the form that `emitter.guard` takes."""
 
     @abstractmethod
     def failing(self, node: ir.Expr, context: Context) -> None:
-        """Write the code that abandons the current path because `node` is FALSE."""
+        """Write the code that abandons the current branch of the action because `node` is FALSE."""
 
     @abstractmethod
     def branch(self, emit: Callable[[], None]) -> None:
-        """Write a path that more code follows. Abandoning the path must not skip that code."""
+        """Write one disjunct, with `emit`, that other disjuncts follow. If it fails, the following ones must
+        still run.
+        """
 
     @abstractmethod
     def last(self, emit: Callable[[], None]) -> None:
-        """Write a path that no code follows."""
+        """Write the last disjunct, with `emit`. No code follows it."""
 
     @abstractmethod
     def function(self, name: Name, values: Sequence[NextValue] = ()) -> AbstractContextManager[None]:
-        """Open a nested function with these parameters. Its body is a new path."""
+        """Start a nested function with the parameters `values`. Assignments in its body are forgotten when it ends."""
 
     @abstractmethod
     def is_deep(self, more: int) -> bool:
@@ -198,33 +213,36 @@ class PathWriter(ABC):
 
     @abstractmethod
     def declare(self, name: NextValue, value: Expr) -> None:
-        """Write the declaration of a next value."""
+        """Write the declaration of the local variable that holds a state variable's next value."""
 
     @abstractmethod
     def differ(self, left: Any, right: Any) -> Expr:
-        """Return the condition that two operands differ."""
+        """Return the generated condition that two values differ."""
 
     @abstractmethod
     def elements(
         self, index: int, node: ir.Expr, context: Context, *, of_powerset: bool
     ) -> AbstractContextManager[Any]:
-        """Open a loop over the elements, or the subsets, of a set. Yield the operand of the current one."""
+        """Start a loop over the elements of a set, or with `of_powerset` its subsets. Yield the loop variable."""
 
     @abstractmethod
     def begin_iteration(self) -> None:
-        """Write the code that starts each iteration of a loop over elements or witnesses."""
+        r"""Write the code that starts each iteration of the loop for an `x' \\in S` or an `\\E`."""
 
     @abstractmethod
     def instances(self, node: ir.Quantifier, context: Context) -> Instances:
-        """Write a list with one row for each instance of an `\\A`, which holds the values of its bound variables."""
+        """Write code that lists all combinations of values for the bound variables of an `\\A`."""
 
     @abstractmethod
     def instance_function(self, name: Name, index: Name) -> AbstractContextManager[Expr]:
-        """Open a function of the index of an instance. Yield its recursive call for the next index."""
+        r"""Start the recursive function that handles instance number `index` of an `\\A`.
+
+        Yield the code that calls the same function for the next instance.
+        """
 
     @abstractmethod
     def call_instance(self, name: Name, index: Expr) -> None:
-        """Write the first call of an `instance_function`."""
+        r"""Write the call that starts the recursive function for an `\\A` (see `instance_function`) at `index`."""
 
     @abstractmethod
     def require_member(self, argument: Expr, domain: Any) -> None:
@@ -232,20 +250,22 @@ class PathWriter(ABC):
 
     @abstractmethod
     def reentrant(self, entry: Entry) -> AbstractContextManager[None]:
-        """Open the function of a recursive body."""
+        """Start the generated function for the body of a recursive operator or function that is part of an action."""
 
     @abstractmethod
     def reenter(self, entry: Entry, arguments: Sequence[Expr], continuations: Sequence[Name]) -> None:
-        """Write a call of the function of a recursive body."""
+        """Write a call of the function generated for a recursive part of an action, passing the rest as callbacks."""
 
     @abstractmethod
     def continuation(self, name: Name, values: Sequence[NextValue]) -> AbstractContextManager[None]:
-        """Open a function with these parameters that is passed to `reenter` as a continuation."""
+        """Start a function that holds the rest of the action after a recursive call. `reenter` passes it as a
+        callback.
+        """
 
     @abstractmethod
     def resume(self, then: Name, index: int, values: Sequence[Expr]) -> None:
-        """Write a call of the continuation at `index` in the parameter `then`."""
+        """Write a call of callback number `index` in the parameter `then`, to continue after a recursive body."""
 
     @abstractmethod
     def count_composed(self) -> None:
-        """Write code that counts the intermediate state of a composition as generated."""
+        r"""Write code that adds the intermediate state of `A \\cdot B` to the number of generated states."""

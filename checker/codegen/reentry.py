@@ -1,9 +1,10 @@
-r"""Walks recursive operators and recursive functions in action position.
+r"""Generates the code for recursive operators and recursive functions that are used as part of an action.
 
 The body of such a formula becomes a function. Its parameters are the arguments, the next values known on entry, and
-the continuations that run once the body holds. Different paths through the body may assign different sets of variables,
-called its *outcomes*, and each outcome has its own continuation. The outcomes are a fixed point: the body is written
-again until no new one appears, and a recursive call continues with the outcomes known so far.
+continuations: callbacks that run the rest of the action once the body holds. Different branches of the body may assign
+different sets of variables, called its *outcomes*, and each outcome has its own continuation. The outcomes are found by
+iteration. The body is generated again and again, each recursive call assuming the outcomes known so far, until no new
+outcome appears.
 """
 
 from __future__ import annotations
@@ -27,9 +28,10 @@ def reenter(
     write: WriteBody,
     then: Continuation,
 ) -> None:
-    """Write a call of the function for `target`. Write the function first, unless this call is inside it.
+    """Write a call of the function generated for the recursive operator or function `target`, followed by `then`.
 
-    `parameters` are pairs of a type and a hint for a name. `write` writes the body, given the names of the parameters.
+    The function is written first, unless this is a recursive call from inside it. `parameters` are pairs of a type and
+    a suggested name. `write` writes the body, given the names of the parameters.
     """
     assigned = sorted(walk.assigned.items())
     current = walk.emitter.current_state
@@ -69,14 +71,20 @@ def _write_entry(walk: PathWriter, key: object, parameters: Sequence[tuple[str, 
 
 
 def _resume(walk: PathWriter, entry: Entry) -> None:
-    """At the end of a path through the body, write the call of the continuation for the variables now assigned."""
+    """At the end of one branch of a recursive body, write the call that continues with the rest of the action.
+
+    There is one such callback for each set of assigned variables.
+    """
     outcome = frozenset(walk.assigned)
     entry.outcomes.add(outcome)
     walk.resume(entry.then, entry.ordered().index(outcome), [walk.assigned[index] for index in entry.added(outcome)])
 
 
 def _continuation(walk: PathWriter, entry: Entry, outcome: Outcome, then: Continuation) -> Name:
-    """Write `then` as a function of the next values that the body assigns, and return its name."""
+    """Write the rest of the action, `then`, as a function, and return its name.
+
+    Its parameters are the next values that the recursive body has assigned.
+    """
     name = walk.function_name("k")
     added = {index: walk.fresh_next_value(index) for index in entry.added(outcome)}
     with walk.path():
@@ -92,13 +100,15 @@ def _continuation(walk: PathWriter, entry: Entry, outcome: Outcome, then: Contin
 def call_operator(
     walk: PathWriter, node: ir.Call, definition: ir.Definition, outer: Context, context: Context, then: Continuation
 ) -> None:
-    """Walk a call of a recursive operator.
+    """Write the code for a call of a recursive operator that is part of an action.
 
-    Arguments that are operators, or formulas that branch, are inlined. A recursive call may pass them on, but must not
-    create new formulas that assign variables. All other arguments are passed as values or thunks.
+    Arguments that are operators, or formulas that assign variables or can hold in several ways, are inlined. A
+    recursive call may pass them on, but must not create new formulas that assign variables. All other arguments are
+    passed as values or thunks.
     """
     emitter = walk.emitter
-    # Each evaluation of a LET has its own operator, and one may be walked within another.
+    # An operator defined in a LET is a different one each time the LET is expanded, and one expansion may be nested in
+    # another. The identity therefore includes the LET's environment.
     identity = (definition, id(outer.env) if outer.env else None)
     is_inside = identity in walk.operators
     places: dict[ir.Local, Binding] = {}
@@ -160,7 +170,7 @@ def _inlined_argument(
 def call_function(
     walk: PathWriter, function: ir.FunctionConstructor, context: Context, argument: Expr, then: Continuation
 ) -> None:
-    """Walk an application of a recursive function to a boxed argument."""
+    """Write the code for a recursive function that is applied to `argument` as part of an action."""
     emitter = walk.emitter
     this = function.this
     assert this is not None
@@ -182,7 +192,7 @@ def call_function(
 def walk_body(
     walk: PathWriter, function: ir.FunctionConstructor, context: Context, argument: Operand, then: Continuation
 ) -> None:
-    """Check that an argument is in the domain of a function, then walk the function's body for it."""
+    """Write a check that `argument` is in a function's domain, then translate the function's body as an action."""
     span, key = function.span, ir.Local("argument")
     given = Context({key: Evaluated(argument)})
     factors = [(bound, local) for bound in function.bounds for local in ([None] if bound.is_tuple else bound.locals)]

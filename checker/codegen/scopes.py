@@ -1,4 +1,4 @@
-"""Finds the free names of a code tree, and verifies that every name is used within its scope."""
+"""Finds the free variables of generated code, and verifies that every variable is used within its scope."""
 
 from __future__ import annotations
 

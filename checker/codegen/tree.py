@@ -1,7 +1,8 @@
 """The code tree: the typed expressions and statements that both generators build.
 
 A generator never inspects generated text. It asks the nodes instead: their class, their type and the names they use.
-Each target language has its own primitives, and a printer for statements that does nothing but print.
+Each generated language (Python or C++) has its own code templates, called primitives (`Prim`). It also has a printer
+for statements, which makes no decisions.
 
     total = Name("total_1", "i64")
     Let(total, prim("add({}, {})", StateWord("s", 0), Const(1)))     # C++: i64 total_1 = add(s[0], 1);
@@ -16,13 +17,13 @@ from typing import Any, TypeGuard
 
 
 class Role(Enum):
-    """The kind of thing that a name holds."""
+    """What an identifier of the generated code holds."""
 
     VALUE = "value"
     NEXT = "next"
-    """The next value of a variable."""
+    """The next value of a state variable."""
     SLOT = "slot"
-    """A lazy value that may not have been evaluated yet. The code that needs it first fills it."""
+    """A variable that caches a lazy value. It starts empty, and the first code that needs the value fills it."""
     THUNK = "thunk"
     """A closure that evaluates a lazy value."""
     FUNCTION = "function"
@@ -85,7 +86,7 @@ def has_role(expression: Expr | None, *roles: Role) -> TypeGuard[Name]:
 
 
 def with_role(name: Name, role: Role) -> Name:
-    """Return the same identifier in another role, such as a slot that has been filled."""
+    """Return the same identifier with another `Role`, for example VALUE once a lazy value has been evaluated."""
     return Name(name._printed, name.type, role, is_mutable=name.is_mutable)
 
 
@@ -100,7 +101,7 @@ class Const(Expr):
 
 
 class StateWord(Expr):
-    """The component at `index` of a state."""
+    """The expression `state[index]`, which reads the stored value of one variable from a state."""
 
     __slots__ = ("index", "state")
 
@@ -115,10 +116,10 @@ class StateWord(Expr):
 
 
 class Prim(Expr):
-    """A primitive of the target language, applied to operands.
+    """An operation of the generated language: a code template filled with operands.
 
-    `form` is its spelling, with `{}` or `{0}` for operands as in `str.format`. It never contains a local name.
-    `op` names the primitive, for the passes that look for it.
+    `form` is the template, with `{}` or `{0}` for operands as in `str.format`. Local variables must be passed as
+    operands, and never be written in the template. `op` names the operation, so that later passes can recognise it.
     """
 
     __slots__ = ("_operands", "form", "op")
@@ -154,7 +155,7 @@ def _expressions(operands: Iterable[Expr | int]) -> list[Expr]:
 
 
 def prim(form: str, *operands: Expr | int, op: str = "") -> Prim:
-    """Apply the primitive that is spelled `form`. An integer operand stands for its literal."""
+    """Return the expression made by filling the code template `form` with operands. An int becomes a literal."""
     for operand in operands:
         if not isinstance(operand, Expr):
             return Prim(form, _expressions(operands), op)
@@ -168,7 +169,10 @@ def join(separator: str, operands: Iterable[Expr | int]) -> Prim:
 
 
 def call(function: Expr | str, *arguments: Expr | int) -> Prim:
-    """Call a function. A string names a function of the runtime, and becomes the `op` of the result."""
+    """Return the expression for a function call.
+
+    If `function` is a string, it names a function of the runtime library, and becomes the `op` of the result.
+    """
     places = ", ".join(["{}"] * len(arguments))
     if isinstance(function, str):
         return Prim(f"{function}({places})", _expressions(arguments), function)
@@ -184,7 +188,10 @@ def subexpressions(expression: Expr) -> Iterator[Expr]:
 
 
 class Statement:
-    """A statement. The passes know a statement only by these four properties, so a generator may add its own kinds."""
+    """A statement of generated code.
+
+    Analyses use only `reads`, `declares`, `binds` and `body`, so a generator may add its own kinds of statement.
+    """
 
     __slots__ = ("place",)
     place: Any
@@ -197,12 +204,12 @@ class Statement:
 
     @property
     def declares(self) -> Sequence[Name]:
-        """The names that are in scope after the statement."""
+        """The names that the statement declares for the statements after it."""
         return ()
 
     @property
     def binds(self) -> Sequence[Name]:
-        """The names that are in scope only in the body."""
+        """The names that the statement declares for its own body only, such as a loop variable."""
         return ()
 
     @property
@@ -229,7 +236,7 @@ class Let(Statement):
 
 
 class Set(Statement):
-    """Assigns to a declared name, or to a part of one."""
+    """Assigns to a declared variable, or to an element or field of one."""
 
     __slots__ = ("target", "value")
 
@@ -243,7 +250,7 @@ class Set(Statement):
 
 
 class Do(Statement):
-    """Executes a primitive for its effect: a call, a jump or a conditional exit."""
+    """Executes an expression for its effect: a call, a jump or a conditional exit."""
 
     __slots__ = ("effect",)
 
@@ -269,7 +276,7 @@ class Return(Statement):
 
 
 class Block(Statement):
-    """Nested statements under a header, such as `else` or `try`. The header may bind names for them."""
+    """Nested statements under a header, such as `else` or `try`. The header may declare variables for them."""
 
     __slots__ = ("header", "names", "statements")
 
@@ -298,7 +305,7 @@ class If(Block):
 
 
 class Loop(Block):
-    """Repeats its body. The header is a primitive that iterates `names` over a domain."""
+    """Repeats its body. The header is the code that makes the variables `names` range over a domain."""
 
     __slots__ = ()
 

@@ -1,13 +1,15 @@
 """Translates Init and Next for both engines: TLC's left-to-right evaluation becomes nested loops.
 
-A formula is walked with a continuation, which writes the code that runs once the formula holds. The first `x' = e` or
-`x' \\in S` on a path assigns x its next value; later ones are tests. A disjunction runs the continuation once for each
-arm, an `\\E` once for each witness. Once every variable has a value, the rest is a plain Boolean (getNextStates in
-tlc2/tool/impl/Tool.java), so a trailing disjunction adds one state and not one for each arm.
+To "walk" a formula is to translate it as part of an action. A "path" is one choice among the disjuncts and conditions.
+Each formula is walked together with a continuation, which writes the code that runs once the formula holds. The first
+`x' = e` or `x' \\in S` on a path assigns x its next value; later ones are tests. A disjunction runs the continuation
+once for each arm, an `\\E` once for each witness. Once every variable has a value, the rest of the action is evaluated
+as a plain Boolean (getNextStates in tlc2/tool/impl/Tool.java), so a trailing disjunction adds one state and not one for
+each arm.
 
-Every path is written out, so the set of assigned variables is known at each point of the code. Where several arms lead
-to a long continuation, it becomes a function that they call. The subclass in each generator's `actions.py` supplies the
-statements of its language.
+Each path gets its own code, so the set of assigned variables is known at each point of the code. Where several arms
+lead to a long continuation, it becomes a function that they call. The subclass in each generator's `actions.py`
+supplies the statements of its language.
 """
 
 from __future__ import annotations
@@ -34,7 +36,7 @@ class Walk(PathWriter):
     """Writes code that enumerates the states that a formula allows.
 
     `finish` writes the code that handles a state, whose values are in `assigned`. `own_variables` is the number of
-    variables that the formula has in addition to those of the problem.
+    extra variables that the formula has besides the model's, as in an ENABLED from an instantiated module.
     """
 
     def __init__(
@@ -50,14 +52,17 @@ class Walk(PathWriter):
         self.finish = finish
         self.variable_count = emitter.program.variable_count + own_variables
         self.composing = False
-        """True inside `A \\cdot B`."""
+        """True while an action composition `A \\cdot B` is being translated."""
 
     def record(self, point: Point | None, *, holds: bool) -> None:
-        """Write code that records the outcome of a coverage point, if there is one."""
+        """Write code that updates the TRUE or the FALSE counter of a coverage point. Do nothing if `point` is None."""
         self.emitter.record(point, holds=holds)
 
     def change_point(self) -> Point | None:
-        """Return the point to mark if this step changes the state. A step that computes nothing is meant to stutter."""
+        """Return the coverage counters that record whether the current action changes the state, or None.
+
+        A branch that leaves every variable UNCHANGED is not tracked, because it is meant to stutter.
+        """
         computes = any(isinstance(value, NextValue) for value in self.assigned.values())
         if self.coverage is None or not self.is_step or self.action is None or not computes:
             return None
@@ -125,12 +130,14 @@ class Walk(PathWriter):
         then.emit()
 
     def tested(self, node: ir.Node, *, holds: bool) -> None:
-        """Record the outcome of a guard, if coverage tracks it."""
+        """Write code that records whether a guard was TRUE or FALSE, if coverage tracks that guard."""
         if self.coverage is not None:
             self.record(self.coverage.conjunct(node, self.action_name), holds=holds)
 
     def passed(self, node: ir.Node) -> None:
-        """Record that the walk reached a conjunct that is not a guard, if coverage counts it."""
+        """Write code that counts an execution of a conjunct that is not a guard, such as an assignment, for
+        coverage.
+        """
         if self.coverage is not None:
             self.record(self.coverage.step(node, self.action_name), holds=True)
 
@@ -167,11 +174,14 @@ class Walk(PathWriter):
             self.witnessed(node, body, inner, then)
 
     def witnessed(self, node: ir.Quantifier, body: ir.Expr, context: Context, then: Continuation) -> None:
-        """Walk the body of an `\\E` inside its loops. `body` lacks the conjuncts that a prefilter has tested."""
+        """Translate the body of an `\\E`, inside its loops. `body` omits the conjuncts that the loops already test."""
         self.walk(body, context, then)
 
     def every(self, node: ir.Quantifier, context: Context, then: Continuation) -> None:
-        """Walk an `\\A` as the conjunction of its instances. If the body branches, it does so in each instance."""
+        """Translate an `\\A` in an action as the conjunction of its instances.
+
+        If its body contains a disjunction, each instance chooses a disjunct independently.
+        """
         if not self.branches(node, context):
             self.check(node, context, then)
         else:
@@ -181,10 +191,10 @@ class Walk(PathWriter):
     def _every_from(
         self, node: ir.Quantifier, context: Context, instances: Instances, first: Expr, then: Continuation
     ) -> None:
-        """Walk the instances from index `first` on, in a function that calls itself for the next one.
+        r"""Translate the instances of an `\\A` from index `first` on, as a function that calls itself for the next one.
 
-        Code is specific to a set of assigned variables, so an instance that assigns more of them continues in a new
-        function.
+        Generated code is valid only for one set of assigned variables. If an instance assigns further variables, the
+        remaining instances therefore get a new function.
         """
         name, index = self.function_name("f"), self.emitter.name("i", self.emitter.INDEX_TYPE)
         known = len(self.assigned)
@@ -214,7 +224,7 @@ class Walk(PathWriter):
         context: Context,
         then: Continuation,
     ) -> None:
-        """Walk IF or CASE: only the first arm whose condition is true."""
+        """Translate an IF or CASE in an action. Only the first arm whose condition is true is taken."""
 
         def emit(shared: Continuation, index: int = 0) -> None:
             if index == len(arms):
@@ -250,7 +260,8 @@ class Walk(PathWriter):
             self.walk(entered[0], entered[1], then)
             return
         recursive = emitter.recursive_operator(node, context)
-        # Where only the existence of a step matters, the number of ways in which a predicate holds does not.
+        # A test such as ENABLED asks only whether a step exists. There, a predicate that assigns nothing is a plain
+        # guard, even if it can hold in several ways.
         if recursive is not None and (self.assigns if self.is_test else self.branches)(node, context):
             definition, outer = recursive
             call_operator(self, node, definition, outer, context, then)
@@ -258,12 +269,15 @@ class Walk(PathWriter):
         self.check(node, context, then)
 
     def _with_call_coverage(self, call: ir.Call, context: Context, then: Continuation) -> Continuation:
-        """Give a guard that is a call its own coverage point, because other calls of the definition may be TRUE."""
+        """Track separately whether a guard that is a call was ever TRUE. Return `then`, extended to record that.
+
+        The counters in the definition's body are not enough, because another call of it may have made them TRUE.
+        """
         is_guard = call.args and not (context.primed or self.emitter.analysis.facts(call).primed)
         point = self.coverage.call(call, self.action_name) if is_guard and self.coverage is not None else None
         if point is None:
             return then
-        self.record(point, holds=False)  # for a call, FALSE means that it was reached
+        self.record(point, holds=False)  # for a call, the FALSE counter records only that the call was reached
 
         def held() -> None:
             self.record(point, holds=True)
@@ -272,9 +286,11 @@ class Walk(PathWriter):
         return Continuation(held, then.weight + 1)
 
     def deferred(self, node: ir.Expr, binding: Deferred, context: Context, then: Continuation) -> None:
-        """Walk the expression of a parameter or LET definition. A parameter that is already evaluated is only tested.
+        """Translate a parameter or LET definition that is used as part of an action.
 
-        One that has a slot or a thunk may not be evaluated yet. It is walked if it branches, and tested otherwise.
+        Its expression is expanded in place, with two exceptions in which its value is just tested as a guard. One is a
+        parameter that is already evaluated. The other is a name with a cached or lazy value whose expression neither
+        assigns a variable nor can hold in several ways.
         """
         inner = binding.context.primed_if(context.primed)
         found = self.emitter.writer.find((binding, context.primed))
@@ -305,7 +321,7 @@ class Walk(PathWriter):
         return None if named is None else self.variable(*named)
 
     def _named(self, node: ir.Argument, context: Context) -> tuple[ir.Expr, Context] | None:
-        """Return what a parameter, a definition without parameters, or a LET stands for."""
+        """Return the expression that a parameter, a definition without parameters or a LET stands for, or None."""
         if isinstance(node, ir.Let):
             return node.body, self.emitter.bind_let(node, context)
         if not isinstance(node, (ir.LocalRef, ir.Call)) or getattr(node, "args", ()):
@@ -324,7 +340,11 @@ class Walk(PathWriter):
         then.emit()
 
     def relation(self, node: ir.Builtin, context: Context, then: Continuation) -> None:
-        """Walk `x' = e`, `x' \\in S` and `x' \\subseteq S` as assignments. Other operators but `=>` are guards."""
+        """Translate a built-in operator in an action.
+
+        `x' = e`, `x' \\in S` and `x' \\subseteq S` assign x if it has no next value yet, and `=>` is handled by
+        `implication`. Everything else is a guard.
+        """
         self.splitting = False
         name = node.operator.name if node.operator.module is None else None
         if name == "=>":
@@ -354,7 +374,10 @@ class Walk(PathWriter):
             self.assign(index, self.stored(index, element), then)
 
     def chosen(self, node: ir.Builtin, index: int, right: ir.SetFilter, context: Context, then: Continuation) -> None:
-        """Walk `x \\in {y \\in S : p}`, testing each element as it comes, like TLC (SetPredValue.elements)."""
+        """Translate `x \\in {y \\in S : p}` as a loop over S that tests p on each element, without building the set.
+
+        TLC does the same (SetPredValue.elements).
+        """
         self.is_once = False
         with self.path(), self.tested_elements(index, right.bound, right.predicate, context) as (inner, predicate):
             self.begin_iteration()
@@ -366,25 +389,30 @@ class Walk(PathWriter):
     def tested_elements(
         self, index: int, bound: ir.Bound, predicate: ir.Expr, context: Context
     ) -> AbstractContextManager[LoopBody]:
-        """Open a loop over candidate values of a variable, which `predicate` will test."""
+        """Start a loop over the candidate values for variable number `index`. The caller then tests `predicate`."""
         return self.search_loops([bound], predicate, context)
 
     @abstractmethod
     def search_loops(
         self, bounds: Sequence[ir.Bound], body: ir.Expr, context: Context
     ) -> AbstractContextManager[LoopBody]:
-        """Open loops that look for elements with a TRUE body. They may skip elements that fail its first conjuncts."""
+        """Start the loops that look for values of the bound variables for which `body` is TRUE.
+
+        The loops may skip values that fail the first conjuncts of `body`.
+        """
 
     def next_value(self, index: int, node: ir.Expr, context: Context) -> Expr:
-        """Evaluate the next value of a variable, in the form in which states store it."""
+        """Return the code that evaluates `node` as the next value of a variable, in the form in which states
+        store it.
+        """
         return self.stored(index, self.emitter.value(node, context))
 
     def stored(self, index: int, value: Any) -> Expr:
-        """Convert an operand to the form in which states store the variable."""
+        """Convert the code for a value to the form in which states store variable number `index`."""
         return value.boxed
 
     def implication(self, node: ir.Builtin, context: Context, then: Continuation) -> None:
-        """Test the antecedent as a Boolean, and walk the consequent if it is TRUE."""
+        """Translate `P => A` in an action: test P as a Boolean, and if it is TRUE, treat A as an action."""
         antecedent, consequent = node.args
         assert isinstance(consequent, ir.Node) and not isinstance(antecedent, (ir.Lambda, ir.OperatorRef))
         if not self.branches(consequent, context):  # type: ignore[arg-type]
@@ -394,7 +422,10 @@ class Walk(PathWriter):
         self.arms([(antecedent, consequent)], true, context, then)  # type: ignore[list-item]
 
     def unchanged(self, node: ir.Unchanged, expr: ir.Expr, context: Context, then: Continuation) -> None:
-        """Walk UNCHANGED of variables, also in tuples and through definitions. For anything else it is a guard."""
+        """Translate `UNCHANGED e` in an action.
+
+        It assigns the variables in e, also inside tuples and definitions. For any other expression it is a guard.
+        """
         self.splitting = False
         if isinstance(expr, ir.Tuple):
             parts = expr.elements
@@ -459,7 +490,7 @@ class Walk(PathWriter):
     # --- composition --------------------------------------------------------------------------------------------------
 
     def composed(self, node: ir.TemporalOperator, context: Context, then: Continuation) -> None:
-        """Walk `A \\cdot B`: B continues from each state to which A leads.
+        """Translate `A \\cdot B` in an action: B continues from each state to which A leads.
 
         As in TLC (OPCODE_cdot in Tool.java), A leaves unchanged the variables that already have a next value. The
         intermediate states count as generated, except in a nested composition.
@@ -475,7 +506,8 @@ class Walk(PathWriter):
             within, self.suffix = self.suffix, suffix
             with self.path():
                 emitter.current_state, emitter.next_state = dict(self.assigned), dict(held)
-                around, writer.scopes = writer.scopes, [{}]  # the values evaluated so far belong to another state
+                # do not reuse the lazy values evaluated so far: they belong to another state
+                around, writer.scopes = writer.scopes, [{}]
                 self.walk(node.args[1], context, Continuation(after, then.weight))
                 writer.scopes = around
             emitter.current_state, self.suffix = current, within

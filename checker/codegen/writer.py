@@ -1,4 +1,4 @@
-"""Builds a tree of statements, and tracks which lazy values each open block has evaluated."""
+"""Builds the tree of generated statements, and tracks which lazy values each open block has evaluated."""
 
 from __future__ import annotations
 
@@ -8,12 +8,15 @@ from contextlib import AbstractContextManager, contextmanager
 from .tree import Block, Do, Expr, If, Let, Name, Return, Role, Set, Statement, has_role, prim
 
 CLOSURE = "closure"
-"""The key that marks the scope of a function that cannot assign to the variables around it."""
+"""A key in a writer's scope that marks it as a nested function, which cannot assign to the enclosing variables."""
 ELSE = prim("else")
 
 
 class _OpenBlock:
-    """Returns a writer to the enclosing block on exit. Blocks are frequent, and `contextmanager` is slower."""
+    """A context manager that makes a writer return to the enclosing block on exit.
+
+    It is a class because blocks are frequent, and `contextlib.contextmanager` is slower.
+    """
 
     __slots__ = ("loops", "statements", "writer")
 
@@ -24,7 +27,8 @@ class _OpenBlock:
         return None
 
     def __exit__(self, error: type[BaseException] | None, *_details: object) -> None:
-        if error is None:  # after an error the writer is discarded, and its scopes may be those of another step
+        # After an exception, restore nothing: the writer is discarded, and its scopes may have been swapped for others.
+        if error is None:
             self.writer.scopes.pop()
             self.writer.statements, self.writer.loops = self.statements, self.loops
 
@@ -35,9 +39,9 @@ class BaseWriter:
     def __init__(self) -> None:
         self.statements: list[Statement] = []
         self.loops = 0
-        """The number of open loops in the innermost function, including the one-pass loops of paths."""
+        """The number of open loops in the innermost function, including the one-iteration loops around disjuncts."""
         self.scopes: list[dict[object, Expr]] = [{}]
-        """For each open block, the lazy values that it has evaluated, and the expressions that hold them."""
+        """For each open block, a map from the lazy values that it has evaluated to the expressions that hold them."""
 
     def add(self, statement: Statement) -> None:
         self.statements.append(statement)
@@ -63,7 +67,7 @@ class BaseWriter:
         return self._open(Block(ELSE), self.loops)
 
     def _open(self, block: Block, loops: int, closure: Name | None = None) -> AbstractContextManager[None]:
-        """Append a block and write into it. Values that are evaluated in it are forgotten when it ends."""
+        """Append a block, and write into it until the `with` ends. Lazy values evaluated in it are then forgotten."""
         self.add(block)
         opened = _OpenBlock(self)
         self.statements, self.loops = block.statements, loops
@@ -72,19 +76,20 @@ class BaseWriter:
 
     @contextmanager
     def capture(self) -> Iterator[list[Statement]]:
-        """Collect the statements that are written meanwhile, so that the caller can replay or discard them."""
+        """Divert the statements written in a `with` block to a list, which the caller can `replay` or discard."""
         outside, self.statements = self.statements, []
         yield self.statements
         self.statements = outside
 
     def replay(self, statements: Iterable[Statement]) -> None:
-        """Append captured statements."""
+        """Append statements that `capture` collected earlier."""
         self.statements.extend(statements)
 
     def find(self, key: object) -> Expr | None:
-        """Return the expression that holds a lazy value, if the path to this point has evaluated or prepared it.
+        """Return the expression that holds the lazy value `key`, if the enclosing blocks have evaluated or declared it.
 
-        A slot outside the innermost closure is not returned, because the closure cannot fill it.
+        A cache variable (a slot) that is declared outside the innermost closure is not returned, because the closure
+        cannot assign to it.
         """
         is_outside = False
         for scope in reversed(self.scopes):

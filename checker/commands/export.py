@@ -1,12 +1,12 @@
-"""`comitia export`: rewrites a model whose configuration uses our extensions into a form that TLC reads.
+"""`comitia export`: rewrites a model for TLC, which cannot read Comitia's extensions of the .cfg format.
 
-Each value that TLC cannot parse becomes a definition in an MC module, which extends the root module: `N = 2 * M`
-becomes `N <- const_N`. A name with `!` becomes a definition too. The rest of the configuration keeps its text, its
-comments and its order, which determines the order of model values.
+Each value that TLC cannot parse becomes a definition in a new wrapper module (the MC module), which extends the root
+module: `N = 2 * M` becomes `N <- const_N`. A name with `!` becomes a definition too. The rest of the configuration
+keeps its text, its comments and its order, which determines the order of model values.
 
-Modules that TLC does not bundle are copied. If they use the libraries of the proof system, which TLC lacks, stubs of
-those are written and the proofs are removed. If the MC module needs a name that is LOCAL to the root module, LOCAL is
-removed from the copy of the root module.
+Modules that TLC does not bundle are copied. If they use the libraries of the TLAPS proof system, which TLC lacks, stubs
+of those libraries are written and the proofs are removed. If the MC module needs a name that is LOCAL to the root
+module, LOCAL is removed from the copy of the root module.
 """
 
 from __future__ import annotations
@@ -49,7 +49,7 @@ INTEGER_SYMBOLS = {"-": "-.", "..": ".."}
 
 @dataclass(frozen=True, slots=True)
 class Export:
-    """The contents of the exported files, by name. The first two are the MC module and its configuration."""
+    """The text of each exported file, by name. The first two are the wrapper module and its configuration."""
 
     texts: dict[str, str]
     warnings: tuple[str, ...] = ()
@@ -81,7 +81,7 @@ def exported(target: Target) -> Export:
 
 
 class _Writer:
-    """Rewrites one configuration, and collects the definitions that its MC module needs."""
+    """Rewrites one configuration for TLC, and collects the definitions for the wrapper module (the MC module)."""
 
     def __init__(self, problem: Problem, config: ModelConfig) -> None:
         self.problem = problem
@@ -98,12 +98,12 @@ class _Writer:
         self.assigned = {name: problem.constants[constant] for name, constant in module.constants.items()}
         self.definitions: list[str] = []
         self.constants: dict[str, str] = {}
-        """For each model value, the constant that stands for it in the MC module."""
+        """For each model value, the name of the constant that stands for it in the generated wrapper module."""
         self.extends = [module.name]
         self._edits: list[tuple[Span, str]] = []
 
     def define(self, wanted: str, expression: str) -> str:
-        """Define an expression in the MC module, and return the name of the definition."""
+        """Define an expression in the generated wrapper module, and return the name of the definition."""
         name = self._fresh(wanted)
         self.definitions.append(f"{name} == {expression}")
         return name
@@ -132,7 +132,7 @@ class _Writer:
         return BLANK_LINES.sub("", self.source.edited(self._edits))
 
     def module_text(self) -> str:
-        """Return the text of the MC module. Call `configuration` first."""
+        """Return the text of the wrapper module. Call `configuration` first, which collects its definitions."""
         lines = [
             f"---- MODULE {self.name} ----",
             f"\\* {Path(self.source.name).name} as TLC reads it: what it cannot hold is defined here.",
@@ -145,7 +145,7 @@ class _Writer:
         return "\n".join([*lines, "====", ""])
 
     def needs_local_names(self) -> bool:
-        """Return whether the configuration or the MC module uses a name that is LOCAL to the root module."""
+        """Return whether the configuration or the wrapper module uses a name that is LOCAL to the root module."""
         used = {name.partition("!")[0] for name in _names(self.config)}
         for value in [*self.problem.constants.values(), *self.problem.overrides.values()]:
             if isinstance(value, ir.Definition) and value.span is not None and value.span.source is self.source:
@@ -155,7 +155,10 @@ class _Writer:
     # --- parts -------------------------------------------------------------------------------------------------------
 
     def _unused_symmetry(self) -> Span | None:
-        """Return the span of the SYMMETRY statement if its set has only one permutation, on which TLC 2.15 fails."""
+        """Return the span of the SYMMETRY statement if it must be removed, or else None.
+
+        It must be removed if its set has only one permutation, because TLC 2.15 fails on such a set.
+        """
         name, symmetry = self.config.symmetry, self.problem.symmetry
         if name is None or symmetry is None or name.span.source is not self.source:
             return None
@@ -167,7 +170,7 @@ class _Writer:
         return self.source.place(self.source.text.rindex("SYMMETRY", 0, before)).to(name.span)
 
     def _fresh(self, wanted: str) -> str:
-        """Reserve and return an unused name for the MC module."""
+        """Reserve and return a name, similar to `wanted`, that is not yet used in the generated wrapper module."""
         name = wanted = re.sub(r"\W", "_", wanted)
         number = 1
         while name in self.taken:
@@ -177,9 +180,13 @@ class _Writer:
         return name
 
     def _assignment(self, assignment: Assignment) -> None:
-        """Turn a value that TLC cannot parse into a definition, and the model values in it into constants."""
+        """Move an assigned value that TLC cannot parse into a definition of the wrapper module.
+
+        Each model value in it becomes a constant of that module.
+        """
         if assignment.module is None and assignment.name not in self._assignable:
-            self._edits.append((assignment.span, ""))  # TLC ignores `=` for an unknown name, but rejects `<-`
+            # Drop an assignment to a name that the module lacks: TLC would ignore it with `=`, but reject it with `<-`.
+            self._edits.append((assignment.span, ""))
             return
         span = assignment.value_span
         assert span is not None
@@ -192,13 +199,20 @@ class _Writer:
         self._replace_by(assignment, name, known)
 
     def _replace_by(self, assignment: Assignment, name: str, known: set[str]) -> None:
-        """Rewrite an assignment as `<- name`, and assign the model values that are not in `known` yet."""
+        """Rewrite an assignment of the configuration as `<- name`, where `name` is a generated definition.
+
+        Also append an assignment for each new model value's constant. `known` holds the model values that have one
+        already.
+        """
         home = f"[{assignment.module}] " if assignment.module else ""
         added = "".join(f"  {self.constants[v]} = {v}" for v in self.constants if v not in known)
         self._edits.append((assignment.span, f"{assignment.name} <- {home}{name}{added}"))
 
     def _table(self, lines: list[Assignment]) -> None:
-        """Turn an operator that is given line by line into one CASE definition, because TLC cannot parse some line."""
+        """Turn the configuration lines `Op(arguments) = value` of one operator into a single CASE definition.
+
+        This is needed if TLC cannot parse one of the lines.
+        """
         known = set(self.constants)
         params = [f"a{i + 1}" for i in range(len(lines[0].arguments))]
         arms: list[str] = []
@@ -216,18 +230,22 @@ class _Writer:
         self._edits.extend((line.span, "") for line in lines[1:])
 
     def _expression(self, assignment: Assignment) -> str:
-        """Return the value of an assignment as TLA+ text for the MC module."""
+        """Return the value of an assignment as TLA+ text for the generated wrapper module."""
         span = assignment.value_span
         assert span is not None
         if isinstance(assignment.value, Expression):
             return self._with_model_values(span.text, is_expression=True)
         self._need_integers(assignment, span)
-        # In a configuration a backslash is an ordinary character.
+        # A backslash in a string is an ordinary character in a configuration, but must be doubled in a module.
         text = WORD.sub(lambda match: match[0].replace("\\", "\\\\"), span.text)
         return self._with_model_values(text, is_expression=False)
 
     def _with_model_values(self, text: str, *, is_expression: bool) -> str:
-        """Replace the model values in `text` by constants. In an expression, a name of the module takes precedence."""
+        """Replace each model value in `text` by the constant that stands for it.
+
+        With `is_expression`, a name that the root module declares or defines is left alone: it means the module's
+        symbol.
+        """
         words = set(WORD.findall(text))
         for value in self.config.model_values:
             if value in words and not (is_expression and value in self.scope):
@@ -259,7 +277,10 @@ class _Writer:
         return WORD.sub(lambda match: name if match[0] == value else match[0], text)
 
     def _need_integers(self, assignment: Assignment, span: Span) -> None:
-        """Make the MC module extend Integers if the value uses `-` or `..`. Raise if the root module redefines them."""
+        """Make the wrapper module extend Integers if the assigned value uses `-` or `..`.
+
+        Raise UnsupportedError if the root module gives that symbol a meaning of its own.
+        """
         bare = WORD.sub("", span.text)
         for symbol, operator in INTEGER_SYMBOLS.items():
             if symbol not in bare:
@@ -341,7 +362,10 @@ def write(export: Export, folder: Path, module: Path) -> None:
 
 
 def files_for_tlc(target: Target, folder: Path) -> tuple[Path, Path]:
-    """Return the module and configuration files to give TLC. A target with settings is exported to `folder` first."""
+    """Return the module and configuration files to give TLC.
+
+    If the target changes its configuration, as `--constant` does, the model is exported to `folder` first.
+    """
     if target.settings == NO_SETTINGS:
         return target.module, target.config
     export = exported(target)

@@ -1,8 +1,8 @@
 """Handles requests to stop: Ctrl-C, SIGTERM, SIGHUP, and the time limit of `--stop-after`.
 
-All have the same effect. A search that polls its `Interruption` stops between two states and writes its checkpoint.
-Anything else is ended by an exception. A signal that was ignored when the command started, as under `nohup`, stays
-ignored.
+All four have the same effect. A search that regularly checks for a stop request (`Interruption`) stops between two
+states and writes its checkpoint. Any other work is ended by an exception. A signal that was ignored when the command
+started, as under `nohup`, stays ignored.
 """
 
 from __future__ import annotations
@@ -21,7 +21,10 @@ SIGNALS = (signal.SIGINT, signal.SIGTERM, signal.SIGHUP)
 TIME_IS_UP = 3
 """The exit code when the time limit ends a search, the same as for any other limit."""
 REPEAT_SECONDS = 1.0
-"""A SIGTERM or SIGHUP repeated within this time is one request: `timeout` signals its command, then its group."""
+"""Two SIGTERM or SIGHUP signals within this time count as one request to stop.
+
+The command `timeout` sends its signal twice: to the process, and then to its process group.
+"""
 NOTICE = b"stopping after the current state; press Ctrl-C to stop at once\n"
 
 
@@ -39,11 +42,11 @@ def exit_code_of(interrupt: KeyboardInterrupt) -> int:
 
 
 class StopRequests:
-    """The signal handler of this process, with the requests that it has received."""
+    """Handles the signals that ask this process to stop, and remembers the first such request."""
 
     def __init__(self) -> None:
         self.exit_code: int | None = None
-        """The exit code for the first request; None before there is one."""
+        """The exit code that belongs to the first request to stop; None until there is such a request."""
         self._interruption: Interruption | None = None
         self._is_reporting = False
         self._last = float("-inf")
@@ -56,9 +59,9 @@ class StopRequests:
 
     @contextmanager
     def stopping(self, interruption: Interruption, seconds: float | None = None) -> Iterator[None]:
-        """Direct requests to the search that polls `interruption`, within a `with` block.
+        """Within a `with` block, pass requests to stop on to the search that checks `interruption`.
 
-        Request a stop after `seconds`.
+        If `seconds` is given, also request a stop after that time.
         """
         before = {number: signal.getsignal(number) for number in (*SIGNALS, signal.SIGALRM)}
         self.exit_code, self._interruption, self._is_reporting = None, interruption, False
@@ -75,7 +78,10 @@ class StopRequests:
                 signal.signal(number, handler)
 
     def report(self) -> None:
-        """Note that the search is over. A first request from now on is ignored, so that the result is still printed."""
+        """Record that the search is over and its result is being printed.
+
+        From now on the first request to stop is ignored, so that the result is still printed.
+        """
         signal.setitimer(signal.ITIMER_REAL, 0)
         self._is_reporting = True
 
@@ -95,7 +101,8 @@ class StopRequests:
             if is_first and self._interruption.is_polled:
                 if number == signal.SIGINT:
                     with suppress(OSError):
-                        os.write(2, NOTICE)  # sys.stderr may be in the middle of a write
+                        # bypass sys.stderr, which the signal may have interrupted in the middle of a write
+                        os.write(2, NOTICE)
                 return
         raise Stopped(self.exit_code)
 

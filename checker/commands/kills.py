@@ -1,10 +1,11 @@
-"""`comitia kills`: checks seeded bugs, and prints a table of the property that finds ("kills") each.
+"""`comitia kills`: checks models with deliberate (seeded) bugs, and tabulates which property finds ("kills") each bug.
 
-In the catalog, a seeded bug is a model that leaves out one rule: `PROTOCOL/…without-RULE`. For any other module, the
-bugs are values of a constant: `--constant 'Dropped={"Lock"},{"Quorum"}'`. `--write FILE` replaces the table between the
-lines `<!-- kills: specification -->` and `<!-- end of kills -->`.
+Among the models bundled with Comitia, a seeded bug is a model that leaves out one rule: `PROTOCOL/…without-RULE`. For
+any other module, the bugs are values of a constant: `--constant 'Dropped={"Lock"},{"Quorum"}'`. `--write FILE` replaces
+the table between the lines `<!-- kills: specification -->` and `<!-- end of kills -->`.
 
-The exit code is 0 if each model gave the catalog's result or, with `--constant`, violated something. Otherwise it is 1.
+The exit code is 0 if each bundled model gave its recorded result or, with `--constant`, if each value led to a
+violation. Otherwise it is 1.
 """
 
 from __future__ import annotations
@@ -36,7 +37,7 @@ RESULT_COLUMNS = ("verdict", "killed by", "depth", "seconds")
 
 @dataclass(frozen=True, slots=True)
 class Row:
-    """The table row of one seeded bug, and whether its result was the expected one."""
+    """The table row of one model with a deliberate bug, and whether checking it gave the expected result."""
 
     cells: tuple[str, ...]
     as_expected: bool
@@ -51,19 +52,22 @@ class Table:
 
 
 def specification_rows(protocol: str, request: Request) -> Iterator[Row]:
-    """Check each seeded bug in the specifications of a protocol, and yield its row."""
+    """Check each bundled model of a protocol that has a deliberate bug, and yield its table row."""
     for model in catalog():
         if model.protocol == protocol and SEEDED.search(model.name):
             yield specification_row(model, check(model, request))
 
 
 def check(model: CatalogModel, request: Request = DEFAULT_REQUEST) -> CheckResult:
-    """Check a model of the catalog, and return its result."""
+    """Check a model bundled with Comitia, and return its result."""
     return check_variant(find_target(model.name), request)
 
 
 def specification_row(model: CatalogModel, result: CheckResult) -> Row:
-    """Return the row for a model. A bug that violates nothing is shown as surviving, even if that is expected."""
+    """Return the table row for a model with a deliberate bug.
+
+    If no property is violated, the row says that the bug survives, even if that is the expected result.
+    """
     cells = (f"`{model.name.partition('/')[2]}`", model.bug or "", *result_cells(result))
     return Row(cells, (result.verdict, result.violated) == (model.verdict, model.violated))
 
@@ -79,7 +83,10 @@ def result_cells(result: CheckResult) -> tuple[str, ...]:
 
 
 def variant_rows(targets: Iterable[tuple[dict[str, str], Target]], request: Request) -> Iterator[Row]:
-    """Check each combination of constants, and yield its row. Each is expected to violate something."""
+    """Check the model with each combination of constant values, and yield a table row for each.
+
+    Every combination stands for a bug, so it is expected to violate a property.
+    """
     for values, target in targets:
         result = check_variant(target, request)
         cells = (*(f"`{value}`" for value in values.values()), *result_cells(result))
@@ -89,7 +96,7 @@ def variant_rows(targets: Iterable[tuple[dict[str, str], Target]], request: Requ
 TABLES = {
     "specification": Table(("model", "the bug", *RESULT_COLUMNS), specification_rows),
 }
-"""The kinds of table, by the name in their opening marker."""
+"""The tables that the command can print, by the KIND of the line `<!-- kills: KIND -->` that marks them in a file."""
 
 
 def table_lines(columns: tuple[str, ...], rows: list[Row]) -> list[str]:
@@ -140,8 +147,8 @@ def kills(
     TARGET is a protocol of `comitia list`. With --constant it is any model, and each value is a bug:
     `--constant 'Dropped={"Lock"},{"Quorum"}'`.
 
-    The exit code is 0 if every model gives the result that the catalog records, or with --constant violates something.
-    Otherwise it is 1.
+    The exit code is 0 if every model gives the result that `comitia list` shows or, with --constant, if every value
+    leads to a violation. Otherwise it is 1.
     """
     request = parse_request(given)
     if constants:
@@ -156,7 +163,8 @@ def kills(
     require_output(file)
     text = _text_of(file)
     if file is not None:
-        with_table(text, kind, [], file)  # fail on missing markers before the long checks
+        # if the file lacks the table's marker lines, fail now and not after the long checks
+        with_table(text, kind, [], file)
     rows = list(found)
     lines = table_lines(columns, rows)
     if file is not None:
@@ -166,7 +174,7 @@ def kills(
 
 
 def _require_protocol(name: str) -> None:
-    """Raise InputError if the catalog has no such protocol."""
+    """Raise InputError if Comitia bundles no protocol with this name."""
     protocols = sorted({model.protocol for model in catalog()})
     if name not in protocols:
         hint = (
@@ -177,7 +185,7 @@ def _require_protocol(name: str) -> None:
 
 
 def _text_of(file: Path | None) -> str:
-    """Read the file that the table goes into, or return "" if there is none. Raise InputError."""
+    """Read the file that the table goes into, or return "" if `file` is None. Raise InputError if reading fails."""
     if file is None:
         return ""
     try:

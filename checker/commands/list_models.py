@@ -1,4 +1,4 @@
-"""`comitia list`: lists the models of the catalog."""
+"""`comitia list`: lists the models bundled with Comitia."""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""Copies the modules of a specification that TLC does not bundle, rewritten so that TLC can read them."""
+"""Copies those modules of a specification that are not built into TLC, rewritten so that TLC can read them."""
 
 from __future__ import annotations
 
@@ -50,16 +50,19 @@ def _without_local(source: Source) -> str:
 
 
 def _signs(sources: Iterable[Source]) -> dict[str, str]:
-    """Map the Unicode symbols that TLC does not know to ASCII, except number sets that a module defines itself."""
+    """Map each Unicode symbol that TLC does not know to its ASCII form.
+
+    A symbol for a number set, such as ℕ, is left out if one of the modules defines it.
+    """
     defined = {match[1] for source in sources for match in DEFINED_SIGN.finditer(source.text)}
     return {PRIME: "'", **{sign: name for sign, name in NUMBER_SETS.items() if sign not in defined}}
 
 
 def _with_known_signs(source: Source, signs: Mapping[str, str]) -> str:
-    """Replace the Unicode symbols that TLC does not know, such as ℕ by Nat.
+    r"""Replace the Unicode symbols that TLC does not know, such as ℕ by Nat.
 
-    A longer replacement would shift a bulleted list that starts later on the same line. The rest of such a line moves
-    to a new line, where it keeps its column.
+    A replacement that is longer than its symbol would shift a `/\` or `\/` list that starts later on the same line, and
+    break the list's alignment. The rest of such a line therefore moves to a new line, where it keeps its column.
     """
     if not any(sign in source.text for sign in signs):
         return source.text

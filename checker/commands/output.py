@@ -1,4 +1,4 @@
-"""Output files of commands. They are checked before the work starts, and written after it.
+"""Writes the output files of commands, and checks before the work starts that they can be written.
 
 Each function raises InputError if a file cannot be written.
 """

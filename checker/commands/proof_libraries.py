@@ -1,6 +1,6 @@
 """Stubs for the libraries of the TLA+ proof system, which TLC lacks, and the removal of proofs from a module.
 
-TLC evaluates neither provers nor theorems, but it parses them, and stops at an unknown name.
+TLC does not evaluate proofs or theorems, but it parses them, and fails on a name that is not defined.
 """
 
 from __future__ import annotations
@@ -21,7 +21,10 @@ STATEMENTS = ("USE", "HIDE")
 
 
 def stand_in(library: str) -> str:
-    """Return the text of a stub for a proof library. It has no theorems, and defines each prover as TRUE."""
+    """Return the text of a stub module that replaces a TLAPS library.
+
+    The stub has no theorems, and defines the name of each back-end prover as TRUE.
+    """
     extended = [name for name in EXPORTS[library] if name != library]
     lines = [f"---- MODULE {library} ----", "\\* A stand-in: what proofs are made of has no meaning for TLC."]
     if extended:
@@ -61,7 +64,7 @@ def without_proofs(source: Source) -> str:
 
 
 def _units(module: tree.Module) -> Iterator[tree.Unit]:
-    """Yield the units of a module and of its nested modules."""
+    """Yield the top-level statements (definitions, theorems and so on) of a module and of its nested modules."""
     for unit in module.units:
         yield unit
         if isinstance(unit, tree.Module):

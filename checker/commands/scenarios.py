@@ -51,7 +51,7 @@ def scenarios(
 ) -> None:
     """Write scenarios for TARGET as JSON lines: events with arguments, to be played on an implementation.
 
-    Together they contain every event that is possible in the model of the configuration.
+    Together the scenarios contain every event that can occur in the configured model.
     """
     require_output(file)
     found = find_target(target, config, library)

@@ -42,7 +42,7 @@ def prepare_streams() -> None:
         try:
             os.fstat(number)
         except OSError:
-            os.open(os.devnull, os.O_RDWR)  # gets the lowest free descriptor
+            os.open(os.devnull, os.O_RDWR)  # opening takes the lowest unused descriptor, which is the closed one
     sys.stdout = _stream(STANDARD_OUTPUT, sys.stdout)
     sys.stderr = _stream(STANDARD_ERROR, sys.stderr)
 

@@ -43,8 +43,8 @@ def sweep(
 ) -> None:
     """Check TARGET once for each combination of values, and print a table of the results.
 
-    `--constant MaxTerm=1..3` stands for three values, `--constant 'Dropped={"Lock"},{"Quorum"}'` for two. A model that
-    cannot be evaluated has the verdict `error`; the others are checked all the same.
+    `--constant MaxTerm=1..3` stands for three values, `--constant 'Dropped={"Lock"},{"Quorum"}'` for two. A combination
+    that cannot be evaluated gets the verdict `error`, and the others are still checked.
     """
     require_output(json_file)
     request, variants = parse_request(given), list(combinations(constants))

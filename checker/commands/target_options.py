@@ -1,4 +1,4 @@
-"""The options of commands that take a TARGET: its configuration, its module path, and changes to it."""
+"""The options of commands that take a model as TARGET: `--config`, `--library`, `--constant` and the like."""
 
 from __future__ import annotations
 
@@ -46,7 +46,7 @@ def config_option(command: click.decorators.FC) -> click.decorators.FC:
 
 
 def target_options(command: click.decorators.FC) -> click.decorators.FC:
-    """Add TARGET, `--config` and `--library` to a command, which passes their values to `find_target`."""
+    """Add TARGET, `--config` and `--library` to a command. The command should pass their values to `find_target`."""
     return click.argument("target")(config_option(library_option(command)))
 
 

@@ -35,7 +35,7 @@ OTHERS = (
 
 
 def refuse_tlc_flags(arguments: Sequence[str]) -> None:
-    """Raise click.UsageError at the first option of TLC."""
+    """Raise click.UsageError if one of the arguments is a TLC option, such as `-workers`."""
     for argument in arguments:
         name = argument.lower()
         if argument == "--":

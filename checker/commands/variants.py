@@ -41,7 +41,7 @@ def values_of(text: str) -> list[str]:
 def combinations(constants: Sequence[str]) -> Iterator[dict[str, str]]:
     """Yield every combination of the constants' values, the last constant changing fastest.
 
-    `C <- Low, High` stands for the two values `<- Low` and `<- High`. Raise click.BadParameter for an empty value.
+    `C <- Low, High` stands for the two values `<- Low` and `<- High`. Raise click.BadParameter if a value is empty.
     """
     choices: dict[str, list[str]] = {}
     for text in constants:
@@ -62,7 +62,10 @@ def settings_of(values: Mapping[str, str], invariants: tuple[str, ...], properti
 
 
 def check_variant(target: Target, request: Request) -> CheckResult:
-    """Check one model of a table. An error is printed and returned in the result, so that the table can continue."""
+    """Check a model with one combination of constants.
+
+    An error is printed and returned in the result, not raised, so that the remaining combinations are still checked.
+    """
     try:
         result = run_check(target, request)
     except SpecError as error:

@@ -22,7 +22,10 @@ class _Found(Exception):
 
 
 def with_arguments(program: Program, result: CheckResult) -> CheckResult:
-    """Add action arguments to the counterexamples, unless Next is impure and so cannot be evaluated again."""
+    """Return the result with the arguments of each action added to its counterexamples.
+
+    This evaluates Next again, so it is skipped if Next has side effects or depends on more than the state.
+    """
     next_action = program.problem.next
     found = [one for one in (result.counterexample, *(other.counterexample for other in result.violations)) if one]
     actions = {label.name for label in program.labels if label.parameters}
@@ -72,7 +75,7 @@ class _Lookup:
                 found.update(zip(label.parameters, step[2], strict=True))
                 raise _Found
 
-        # Ignore evaluation errors here: the search reports them.
+        # Ignore evaluation errors in this look-up: reporting them is the job of the search.
         with suppress(_Found, SpecError, *EVALUATION_FAILURES):
             self.successors(before, look)
         return found

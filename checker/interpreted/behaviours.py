@@ -30,10 +30,10 @@ from .runtime import EVALUATION_FAILURES
 from .search import Search, behaviour
 
 UNLABELLED = -1
-"""The label of a stuttering step."""
+"""The action number given to a stuttering step, which belongs to no action."""
 MAX_CODE = 1 << 62
 POLL_INTERVAL = 256
-"""The number of evaluations between two polls of the hand-over."""
+"""The number of evaluations between two checks of whether the compiled engine is ready to take over."""
 
 
 def recorded_behaviours(
@@ -51,10 +51,11 @@ def recorded_behaviours(
 def behaviour_graph(
     parents: Numbers, origins: Numbers, targets: Numbers, labels: Numbers, *, has_images: bool
 ) -> tuple[BehaviourGraph, Numbers, Numbers]:
-    """Build the graph of the steps, with a stuttering step for each state. Return it with each edge's label and end.
+    """Build the graph of the recorded steps, and add a stuttering step for each state.
 
-    An end is normally the number of the target state. With `has_images` (SYMMETRY or VIEW) the actual successor may
-    differ from that state, and the end of a step is the number of states plus the step's own number.
+    Return the graph, the action number of each edge, and for each edge the index of its successor state. That index is
+    normally the number of the target state. With `has_images` (SYMMETRY or VIEW), the actual successor may differ from
+    the stored target. Step number n then has the index `number of states + n`.
     """
     count = len(parents)
     everywhere = np.arange(count)
@@ -78,13 +79,15 @@ class Behaviours:
 
     program: Program
     reached: Sequence[State]
-    """The states by number. Under SYMMETRY or VIEW they are followed by the actual successor of each step."""
+    """The stored states, by number. Under SYMMETRY or VIEW the list continues with the actual successor of
+    each step.
+    """
     graph: BehaviourGraph
     labels: Numbers
     ends: Numbers
     """For each edge, the index in `reached` of the state that it leads to."""
     failed_at: int | None = None
-    """The state, or the first state of the step, on which an evaluation failed."""
+    """If an evaluation failed: the number of the state, or of the step's source state, on which it failed."""
     poll: Callable[[], None] = lambda: None
     """Called between batches of evaluations. It raises an exception if another engine takes over."""
     _columns: dict[int, Numbers] = field(default_factory=dict)
@@ -94,7 +97,7 @@ class Behaviours:
         self._valuation = Valuation(self.graph, self)
 
     def lasso(self, branch: Branch) -> Lasso | None:
-        """Return a behaviour that satisfies the branch, if there is one."""
+        """Return a behaviour (a path into a cycle) that satisfies one disjunct of a negated property, or None."""
         return find_lasso(product(branch, self.graph, self._valuation), self.graph, is_anywhere=branch.is_anywhere)
 
     def placed(self, search: Search, number: int) -> int:
@@ -102,7 +105,7 @@ class Behaviours:
         return number
 
     def counterexample(self, search: Search, found: LivenessViolation) -> Counterexample:
-        """Convert the lasso of a violation into a counterexample."""
+        """Convert a liveness violation, which is a path followed by a cycle in the graph, into a counterexample."""
         lasso = found.lasso
         edges = [*lasso.stem, *lasso.cycle[:-1]]
         before = search.path(self.placed(search, lasso.start), None, None).steps
@@ -184,7 +187,7 @@ class Behaviours:
         return truths[which]
 
     def _each(self, expr: ir.Expr, values: Values, items: Numbers, on_steps: bool) -> BoolArray:
-        """Evaluate a predicate on every item separately, without sharing results."""
+        """Evaluate a predicate on each state or edge of `items`, even where several have the same variable values."""
         try:
             test = self._test(self.program, expr, values, on_steps)
             return np.fromiter(self._tested(test, items.tolist()), np.bool_, len(items))

@@ -1,7 +1,7 @@
-r"""Counts how often each guard of an action is FALSE, and in how many states it is the only one that blocks it.
+r"""Implements `--why`: counts how often each guard of an action is FALSE, and how often it is the only FALSE one.
 
 A search evaluates conjuncts from the left and stops at the first FALSE one, so it cannot tell if the others would have
-passed. Here each guard is evaluated independently, in every state and for every choice of the enclosing bound
+passed. This module evaluates each guard independently, in every state and for every choice of the enclosing bound
 variables. Guards are the conjuncts that read only the current state, and the sets from which an `\E` chooses.
 
 Each arm of a disjunction that assigns next values is a separate path. The condition of an IF selects a path and is not
@@ -25,12 +25,15 @@ from .runtime import EVALUATION_FAILURES
 
 Outcome = bool | None
 Passed = tuple[tuple[str, Expr], ...]
-"""The guards on a path so far: the key of each, and the expression of its outcome."""
+"""The guards met so far in one branch of an action: for each, its key and the code that holds its truth value."""
 Items = list[tuple[ir.Expr, Context]]
 
 
 def guards(program: Program, action: str, states: Iterable[State]) -> tuple[Guard, ...]:
-    """Return the counts for the guards of an action of Next, in source order. "" names the unnamed disjuncts."""
+    """Return the TRUE and FALSE counts for each guard of an action of Next, in source order.
+
+    If `action` is "", the disjuncts of Next that are not inside a named definition are examined.
+    """
     tally = _Tally()
     examine = _Paths(program, action, tally).function()
     for state in states:
@@ -40,7 +43,10 @@ def guards(program: Program, action: str, states: Iterable[State]) -> tuple[Guar
 
 
 class _Tally:
-    """Adds up the outcomes of guards, which the generated code reports once for each path and choice of variables."""
+    """Counts how often each guard was TRUE and FALSE.
+
+    The generated code reports the guards once for each branch of the action and each value of its bound variables.
+    """
 
     def __init__(self) -> None:
         self.nodes: dict[str, ir.Expr] = {}
@@ -98,10 +104,13 @@ class _Paths:
             self.splitting(node, Context({}), "", ())
         return self.program.install(self.emitter, name)
 
-    # --- above the action ---------------------------------------------------------------------------------------------
+    # --- finding the action in Next -----------------------------------------------------------------------------------
 
     def splitting(self, node: ir.Expr, context: Context, name: str, passed: Passed) -> bool:
-        """Write the paths through `node`, a part of the action `name`. Return True if it has the wanted action."""
+        """Look for the requested action in `node`, a part of Next, and write the code that evaluates its guards.
+
+        `name` is the action that `node` belongs to so far. Return True if `node` contains the requested action.
+        """
         match node:
             case ir.Junction() if not node.is_and:
                 paths = [
@@ -124,7 +133,10 @@ class _Paths:
         return True
 
     def path(self, emit: Callable[[], bool]) -> bool:
-        """Write a path as a function, so that an error ends only that path. Drop it if `emit` returns False."""
+        """Write one branch of an action as its own function, so that an evaluation error ends only that branch.
+
+        `emit` writes the branch. If it returns False, the code is discarded.
+        """
         name = self.emitter.name("w")
         with self.writer.capture() as statements, self.writer.function(name):
             found = emit()
@@ -140,7 +152,9 @@ class _Paths:
         passed: Passed,
         then: Callable[[Context], bool],
     ) -> bool:
-        r"""Write an `\E`: its body for each choice, and a FALSE outcome if its sets are empty."""
+        r"""Write a loop for an `\E` that examines its body for each element. Count the `\E` as FALSE if there
+        is none.
+        """
 
         def emit() -> bool:
             key, chosen = self.tally.add(node), self.writer.let(self.emitter.name("n"), FALSE)
@@ -161,7 +175,10 @@ class _Paths:
         return found
 
     def entered(self, node: ir.Call | ir.LocalRef, context: Context) -> tuple[ir.Expr, Context, str] | None:
-        """Return the body that a name stands for, its context and its action name, or None if it is not walked."""
+        """Return the expression that a call or parameter stands for, with its context and the name of its action.
+
+        Return None if the name is not expanded, as for a recursive or natively implemented definition.
+        """
         binding = context.env.get(node.local if isinstance(node, ir.LocalRef) else node.target)
         if isinstance(binding, Deferred):
             return binding.expr, binding.context, ""
@@ -179,7 +196,7 @@ class _Paths:
     # --- within the action --------------------------------------------------------------------------------------------
 
     def conjuncts(self, items: Items, passed: Passed) -> None:
-        """Write the paths through a conjunction."""
+        """Write the code that evaluates the guards in a list of conjuncts, for each branch of its disjunctions."""
         if not items:
             self.report(passed)
             return
@@ -201,12 +218,13 @@ class _Paths:
         passed: Passed,
     ) -> None:
         if self.emitter.analysis.facts(node).impure:
-            self.conjuncts(rest, passed)  # its value here may differ from that in the search
+            # skip a guard with side effects: it might evaluate differently now than in the search
+            self.conjuncts(rest, passed)
             return
         self.conjuncts(rest, (*passed, (self.tally.add(node), self.truth(node, context))))
 
     def truth(self, node: ir.Expr, context: Context) -> Name:
-        """Write the evaluation of a test, and return the name of its `Outcome`."""
+        """Write the evaluation of a condition. Return the variable that holds True, False, or None after an error."""
         test, name = self.emitter.name("g"), self.emitter.name("q")
         with self.writer.function(test):
             self.writer.return_(call("bool", self.emitter.test(node, context)))
@@ -219,7 +237,9 @@ class _Paths:
         rest: Items,
         passed: Passed,
     ) -> None:
-        """Write the guards inside a conjunct that assigns next values, and those after it."""
+        """Write the code that evaluates the guards inside a conjunct that assigns variables, and the guards
+        in `rest`.
+        """
 
         def on(expr: ir.Expr, within: Context) -> bool:
             self.conjuncts([(expr, within), *rest], passed)

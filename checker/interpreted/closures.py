@@ -13,15 +13,15 @@ from typing import Any
 from .runtime import Thunk
 
 DETACHED = "<detached>"
-"""The qualified name of a function that has its own variables already."""
+"""The `__qualname__` that marks a function as a copy whose captured variables are no longer shared."""
 EMPTY_CELL = CellType()
 
 
 def detached(function: Callable[..., Any], copies: dict[object, Any] | None = None) -> Callable[..., Any]:
-    """Copy a function with the current values of its free variables.
+    """Return a copy of a closure that keeps the current values of the variables that it captures.
 
-    The functions and thunks among these values are detached too. `copies` holds the functions copied so far, because
-    they may be recursive.
+    Functions and thunks among these values are copied in the same way. `copies` holds the functions copied so far,
+    because they may be recursive.
     """
     if type(function) is not FunctionType or not function.__closure__ or function.__qualname__ is DETACHED:
         return function
@@ -39,6 +39,7 @@ def detached(function: Callable[..., Any], copies: dict[object, Any] | None = No
         if type(value) is FunctionType:
             value = detached(value, copies)
         elif type(value) is Thunk:
-            value.compute = detached(value.compute, copies)  # in place, so that it is still evaluated only once
+            # change the thunk itself and not a copy, so that it is still evaluated only once
+            value.compute = detached(value.compute, copies)
         own.cell_contents = value
     return copy

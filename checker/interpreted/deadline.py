@@ -14,7 +14,9 @@ RETRY_SECONDS = 0.001
 
 
 class DeadlineExceeded(BaseException):
-    """The evaluation was abandoned. Its Program may be half compiled, and must not be used again."""
+    """Raised when an evaluation runs out of time. The `Program` may be left half compiled, and must not be
+    used again.
+    """
 
 
 @contextmanager
@@ -38,6 +40,9 @@ def deadline(seconds: float) -> Iterator[None]:
 
 
 def _expire(_number: int, frame: FrameType | None) -> None:
-    """Handle the timer. Raise only in generated code, whose callers expect errors and keep shared tables consistent."""
+    """Handle the timer's signal by raising DeadlineExceeded, but only while generated code is running.
+
+    The callers of generated code expect exceptions and keep the shared tables consistent. Other code might not.
+    """
     if frame is not None and frame.f_code.co_filename.startswith(GENERATED_FILE):
         raise DeadlineExceeded

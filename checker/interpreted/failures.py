@@ -1,4 +1,8 @@
-"""Turns a failure in fast code into an error with a source location, by repeating the evaluation in checked code."""
+"""Turns an exception from generated Python into an error with a location in the specification.
+
+The search runs fast code, which omits run-time checks. To explain a failure, the evaluation is repeated in checked
+code, which tests every operation.
+"""
 
 from __future__ import annotations
 
@@ -21,7 +25,10 @@ MAX_CALLS = 8
 
 @contextmanager
 def prepared_interpreter() -> Iterator[None]:
-    """Raise the recursion limit, as specs recurse deeply, and pause the garbage collector, as states are acyclic."""
+    """Within a `with` block, raise Python's recursion limit and pause the garbage collector.
+
+    Specifications can recurse deeply, and states contain no reference cycles for the collector to find.
+    """
     limit = sys.getrecursionlimit()
     sys.setrecursionlimit(max(limit, RECURSION_LIMIT))
     try:
@@ -32,12 +39,15 @@ def prepared_interpreter() -> Iterator[None]:
 
 
 def checked_program(program: Program) -> Program:
-    """Return a program for the same problem that generates checked code."""
+    """Return a `Program` for the same model whose generated code checks every operation, to locate an error."""
     return Program(program.problem, checked=True, registers=program.registers)
 
 
 def reproduced(failure: Exception, program: Program, checked: Program, again: Callable[[], object]) -> SpecError:
-    """Return the located error that explains `failure` in `program`. `again` repeats the evaluation in `checked`."""
+    """Return an error, with a location in the specification, that explains an exception raised by `program`.
+
+    `checked` is the same model with run-time checks on every operation, and `again` repeats the evaluation in it.
+    """
     try:
         again()
     except SpecError as error:

@@ -30,9 +30,10 @@ MAX_ALL_STATES = 50_000
 
 
 class Implied(Struct, eq=True):
-    """The conjuncts of an invariant that follow from the types given by the invariants named in `sources`.
+    """The conjuncts of an invariant that follow from the variables' types alone.
 
-    `is_whole` is true if all of its conjuncts do.
+    `sources` names the invariants that state those types. `is_whole` is true if every conjunct of the invariant follows
+    from them.
     """
 
     invariant: NamedExpr
@@ -57,7 +58,7 @@ class _Types(Struct, frozen=False):
             with enumerating_at_most(MAX_STATES):
                 known = self.program.constant_value(elements)
         except LargeEnumeration:
-            return  # too large to enumerate here, although the compiled search may have built it
+            return  # too large to enumerate for this warning, even if the compiled search could build it
         if known is None:
             return
         try:
@@ -69,7 +70,10 @@ class _Types(Struct, frozen=False):
             return  # not a set, or a set with incomparable elements
 
     def imply(self, part: ir.Expr) -> tuple[str, ...] | None:
-        """Return the names of the invariants whose types imply a conjunct, or None if no implication was shown."""
+        """If a conjunct is TRUE in every type-correct state, return the names of the invariants that state the types.
+
+        Return None if it is not, or if that could not be checked.
+        """
         facts = self.program.analysis.facts(part)
         reads = sorted(facts.reads)
         if not reads or facts.impure or facts.primed or any(index not in self.found for index in reads):

@@ -25,7 +25,10 @@ class InternTable(dict[Value, Value]):
         return canonical
 
     def normalised(self, value: Value) -> Value:
-        """Return `value` in the fully expanded form that states store, or fail if no state may hold it."""
+        """Return `value` with all lazy sets and functions expanded, as states store it.
+
+        Raise EvaluationError if it is not allowed in a state, for example if it is an infinite set.
+        """
         kind = type(value)
         if kind in ATOMS:
             return value
@@ -50,7 +53,7 @@ class InternTable(dict[Value, Value]):
         return value if all(map(operator.is_, items, value[1:])) else (domain, *items)
 
     def _domain(self, domain: Domain) -> None:
-        """Intern a function's domain, which fails if no state may hold it."""
+        """Intern a function's domain. This raises an error if the domain is not allowed in a state."""
         self[domain.as_set]
 
     def _set(self, value: frozenset[Value]) -> frozenset[Value]:

@@ -1,4 +1,4 @@
-"""Pickles TLA+ values and the TLCSet registers for checkpoints, and reads them without running foreign code."""
+"""Pickles TLA+ values and the TLCSet registers for checkpoints. Unpickling cannot run arbitrary code."""
 
 from __future__ import annotations
 
@@ -13,7 +13,7 @@ from .runtime import EVALUATION_FAILURES
 PACKAGE = __name__.partition(".checker.")[0]
 READABLE = {
     f"{PACKAGE}.model.values.base": {"TRUE", "FALSE", "model_value"},
-    # Older checkpoints name the atoms by this module too.
+    # Older checkpoints refer to TRUE, FALSE and model_value in this module as well.
     f"{PACKAGE}.model.values.core": {"TRUE", "FALSE", "domain_of", "model_value"},
     f"{PACKAGE}.model.values.sets": {
         *("NAT", "INT", "STRING", "ANY"),
@@ -55,7 +55,10 @@ class _Reader(pickle.Unpickler):
 
 
 def stored_registers(registers: Registers) -> dict[str, Any]:
-    """Return the evaluator's state for a checkpoint: TLCSet registers, properties and the random generator."""
+    """Return what a checkpoint must save of TLC's stateful operators.
+
+    That is the TLCSet registers, the emulated Java system properties, and the state of the random generator.
+    """
     return {
         "registers": registers.values,
         "properties": registers.properties,
@@ -64,7 +67,7 @@ def stored_registers(registers: Registers) -> dict[str, Any]:
 
 
 def restore_registers(registers: Registers, contents: dict[str, Any]) -> None:
-    """Restore the evaluator's state that `stored_registers` returned."""
+    """Restore the TLCSet registers, properties and random generator from the output of `stored_registers`."""
     registers.values = dict(contents["registers"])
     registers.properties = dict(contents["properties"])
     registers.random.setstate(contents["random"])

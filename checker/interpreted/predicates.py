@@ -1,8 +1,8 @@
 """Compiles invariants, constraints and action properties so that they are evaluated as rarely as possible.
 
-Each predicate is split into its conjuncts. The components of states are interned (see `interning`), so the value of a
-conjunct depends only on the identities of the variables that it reads, and is cached under them. A conjunct whose
-variables a step leaves unchanged then costs one look-up.
+Each predicate is split into its conjuncts. The values of state variables are interned (see `interning`). The result of
+a conjunct therefore depends only on the `id` of each variable that it reads, and is cached with those ids as the key.
+If a step leaves these variables unchanged, the conjunct costs one look-up.
 """
 
 from __future__ import annotations
@@ -25,7 +25,7 @@ KEY, RESULT = Name("k"), Name("r")
 IN_STEP = prim("registers.in_step")
 
 StateTest = Callable[[State], int]
-"""Returns the index of the first predicate that is FALSE, or -1."""
+"""A function that tests a list of predicates on a state, and returns the index of the first FALSE one, or -1."""
 StepTest = Callable[[State, State], int]
 
 
@@ -40,7 +40,7 @@ class Predicates(Struct, frozen=False):
 
 
 def compile_predicates(program: Program, dropped: Collection[NamedExpr] = ()) -> Predicates:
-    """Compile all predicates of the problem except `dropped`."""
+    """Compile the model's invariants, constraints, and initial and action properties, except those in `dropped`."""
 
     def compiled(predicates: Sequence[NamedExpr], *, action: bool = False) -> Callable[..., int]:
         kept = [(index, item) for index, item in enumerate(predicates) if not any(item is other for other in dropped)]
@@ -57,7 +57,7 @@ def compile_predicates(program: Program, dropped: Collection[NamedExpr] = ()) ->
 
 
 class Memo(dict[object, bool]):
-    """The cached values of a conjunct, keyed by the identities of the components that it reads."""
+    """The cached results of a conjunct, keyed by the `id` of the value of each variable that it reads."""
 
     def remember(self, key: object, value: bool) -> bool:
         if len(self) >= MEMO_LIMIT:
@@ -67,7 +67,10 @@ class Memo(dict[object, bool]):
 
 
 def _compile(program: Program, predicates: Sequence[tuple[int, NamedExpr]], *, action: bool) -> Callable[..., int]:
-    """Compile a function that tests indexed predicates in order, and returns the index of the first that fails."""
+    """Compile a function that tests predicates in order, and returns the index of the first FALSE one, or -1.
+
+    `predicates` holds (index, predicate) pairs.
+    """
     emitter = program.emitter(CURRENT, NEXT if action else None)
     name = program.function_name("Q")
     writer = emitter.writer
@@ -83,14 +86,14 @@ def _failure(program: Program, writer: Writer, conjunct: ir.Expr, *, action: boo
     """Write the evaluation or look-up of a conjunct, and return the condition that it is FALSE."""
     states = state_parameters(action=action)
     test = call(program.name_of(program.compile_test(conjunct, action=action)), *states)
-    # [A]_v holds if A does. Only A is cached, because it reads few variables while v often has all of them.
+    # [A]_v holds if A does. Only the result of A is cached: A reads few variables, while v often contains all of them.
     square = conjunct if isinstance(conjunct, ir.ActionSubscript) and not conjunct.is_angle else None
     cached = conjunct if square is None else square.action
     key = _key(program, cached, states)
     if key is None:
         if not (action and program.analysis.facts(conjunct).impure):
             return prim("not {}", test)
-        writer.set(IN_STEP, TRUE)  # operators such as TLCGet then describe the first state of the step
+        writer.set(IN_STEP, TRUE)  # TLCGet and similar operators then describe the state in which the step starts
         writer.let(RESULT, test)
         writer.set(IN_STEP, FALSE)
         return prim("not {}", RESULT)
@@ -107,7 +110,7 @@ def _key(program: Program, conjunct: ir.Expr, states: Sequence[Name]) -> Expr | 
     if not program.optimisations.invariant_cache:
         return None
     if program.coverage is not None and program.coverage.everything:
-        return None  # coverage counts every evaluation
+        return None  # `--coverage` counts every evaluation, so none may be skipped
     facts = program.analysis.facts(conjunct)
     reads = sorted(facts.reads)
     if facts.impure or not reads or len(reads) > MAX_KEY or facts.size < MIN_SIZE:

@@ -1,7 +1,8 @@
-"""Compiles a problem to Python functions: initial states, successors and predicates.
+"""Compiles a model to Python functions: initial states, successors and predicates.
 
-A definition becomes a function when it is first called. A closed expression is evaluated once, at translation time, and
-its value is embedded. A `Program` generates either fast or checked code (see `generate.expressions`).
+A definition becomes a function when it is first called. A constant expression is evaluated once, at translation time,
+and its value is embedded. A `Program` generates either fast code, or code that checks every operation in order to
+locate an error (see `generate.expressions`).
 """
 
 from __future__ import annotations
@@ -55,12 +56,12 @@ FUNCTION = "F"
 GENERATED_FILE = "<comitia"
 """The prefix of the file names of generated code."""
 TOO_MANY: Value = object()
-"""Replaces the value of a constant that has too many elements to be built."""
+"""A marker that is cached in place of the value of a constant set that has too many elements to be built."""
 LEAVES = frozenset({ir.Literal, ir.LocalRef, ir.VariableRef})
 Found = Callable[[tuple[State, int]], None]
-"""Receives each state that is produced, with the index of the label of its action."""
+"""A callback that receives each generated state, together with the number of the action that produced it."""
 FoundStep = Callable[[tuple[State, int, tuple[Value, ...]]], None]
-"""Like `Found`, but also receives the arguments of the action."""
+"""A callback that receives each generated state, the number of its action, and the arguments of that action."""
 
 
 class _Frame(NamedTuple):
@@ -90,12 +91,18 @@ class Program(Namespace):
         self._files: dict[str, list[Place]] = {}
         self._functions: dict[ir.Definition, Function] = {}
         self._constants: dict[int, tuple[object, Value]] = {}
-        """Keyed by the id of the node, or of the definition that it names: TLC evaluates such a definition once."""
+        """The cached values of constant expressions, keyed by the `id` of the IR node.
+
+        For the name of a definition the key is the definition's `id`, because TLC evaluates a constant definition once.
+        """
         self._in_progress: set[int] = set()
         self._postponed: dict[int, int] = {}
-        """The constants that would have created a string, each with the number of strings at that time."""
+        """The constant expressions that were not evaluated in advance because they would create a new string.
+
+        Each maps to the number of strings that existed then. It is tried again only once that number has changed.
+        """
         self._oversized = 0
-        """The number of times that a constant with too many elements has been met."""
+        """How many times constant folding has met a set that is too large to build."""
 
     # --- constants ----------------------------------------------------------------------------------------------------
 
@@ -109,10 +116,12 @@ class Program(Namespace):
         return py if py.kind is not None else py._replace(kind=_kind(node))
 
     def constant_value(self, node: ir.Node, *, may_create_strings: bool = False) -> Value | None:
-        """Evaluate a closed expression, once. Return None if it is not closed or its evaluation fails.
+        """Evaluate a constant expression, and cache the value. Return None if it is not constant or its evaluation
+        fails.
 
-        A failure is not reported here. The expression is then translated like any other, and fails if it is reached.
-        An expression that would create a string is also left to run time, because creation order is string order.
+        A failure is not reported now: the expression is translated like any other, and fails if the search reaches it.
+        An expression that would create a new string is also left to run time, because strings compare by the order of
+        their creation.
         """
         key: object = node
         if isinstance(node, ir.Call) and not node.args and not isinstance(node.target, ir.Local):
@@ -124,7 +133,8 @@ class Program(Namespace):
             if id(key) in self._in_progress or not self.analysis.is_closed(node):
                 return None
             if isinstance(key, ir.Definition) and self.analysis.body(key).impure:
-                may_create_strings = True  # it reads a file or draws at random, which must happen only once
+                # Evaluate it now in any case: it reads a file or draws a random value, which must happen only once.
+                may_create_strings = True
             if not may_create_strings and self._postponed.get(id(key)) == string_count():
                 return None
             self._in_progress.add(id(key))
@@ -134,7 +144,8 @@ class Program(Namespace):
                 self._postponed[id(key)] = string_count()
                 return None
             except (SpecError, RecursionError, NameError, *FAILURES):
-                value = None  # NameError: it calls a recursive definition that is still being compiled
+                # a NameError means that the expression calls a recursive definition that is still being compiled
+                value = None
             finally:
                 self._in_progress.discard(id(key))
             found = self._constants[id(key)] = (key, value)
@@ -144,11 +155,14 @@ class Program(Namespace):
         return found[1]
 
     def adopt_constants(self, other: Program) -> None:
-        """Copy the values of the definitions that another program with the same registers has evaluated."""
+        """Copy the cached values of constant definitions from another `Program` of the same check."""
         self._constants |= {key: one for key, one in other._constants.items() if isinstance(one[0], ir.Definition)}
 
     def _constant(self, node: ir.Expr, may_create_strings: bool) -> Value | None:
-        """Evaluate a closed expression. Return TOO_MANY at once if a part of it was too large: retrying is slow."""
+        """Evaluate a constant expression, or return TOO_MANY if it builds a set that is too large.
+
+        If a subexpression has already proved too large, return TOO_MANY without trying again, which would be slow.
+        """
         before = self._oversized
         evaluate = self.compile_value(node, state=False)
         if self._oversized > before:
@@ -162,7 +176,7 @@ class Program(Namespace):
             return TOO_MANY
 
     def _iterations(self, bound: ir.Bound) -> int:
-        """Return the number of iterations of the loops over a bound, or 0 if it is not known."""
+        r"""Return the number of combinations of values for a clause such as `x, y \\in S`, or 0 if it is not known."""
         values = self.constant_value(bound.set)
         size = len(values) if type(values) is frozenset else 0
         if isinstance(values, sets.LazySet) and not self.is_infinite(values):
@@ -176,7 +190,10 @@ class Program(Namespace):
     def tabulated(
         self, node: ir.Expr, parameter: ir.Local, arguments: Sequence[Value], values: Values = NO_VALUES
     ) -> list[Value | None]:
-        """Evaluate an expression that reads no state for each value of `parameter`. A failure gives None."""
+        """Evaluate `node`, which reads no state variable, with `parameter` bound to each of `arguments` in turn.
+
+        Return the list of results, with None where the evaluation fails.
+        """
         emitter, name = self.emitter(None, None), self.function_name("V")
         names, context = _with_parameters(emitter, [parameter], self.context(values))
         try:
@@ -205,7 +222,10 @@ class Program(Namespace):
 
     @contextmanager
     def _function(self, emitter: Emitter, name: Name, parameters: Sequence[Name], body: ir.Expr) -> Iterator[None]:
-        """Open the function for `body`. An error without a span gets that of the expression being translated."""
+        """Start the generated Python function that evaluates `body`.
+
+        A translation error without a source location is given the location of the expression being translated.
+        """
         emitter.writer.span = body.span
         try:
             with emitter.writer.function(name, *parameters):
@@ -222,12 +242,14 @@ class Program(Namespace):
             scopes.verify(emitter.writer.statements)
         file = f"{GENERATED_FILE} {printed(name)} {id(self):x}>"
         lines = lines_of(emitter.writer.statements)
-        emitter.writer.statements.clear()  # frees the tree now, although the emitter may be part of a reference cycle
+        # Free the statements now: the emitter may be part of a reference cycle, and so may live on.
+        emitter.writer.statements.clear()
         text = source_of(lines)
         self._files[file] = [place for _, _, place in lines]
         linecache.cache[file] = (len(text), None, text.splitlines(keepends=True), file)
         with warnings.catch_warnings():
-            # Python warns about some errors in a spec, such as applying a string. They are reported when reached.
+            # Some errors in a specification, such as applying a string, make Python warn about the generated code.
+            # Comitia reports those errors itself if the search reaches them.
             warnings.simplefilter("ignore", SyntaxWarning)
             try:
                 code = compiled(lines, text, file)
@@ -248,7 +270,10 @@ class Program(Namespace):
     def compile_value(
         self, node: ir.Expr, *, state: bool = True, action: bool = False, values: Values = NO_VALUES
     ) -> Callable[..., Value]:
-        """Compile an expression to a function of a state, of two states (`action`), or of nothing (not `state`)."""
+        """Compile an expression to a Python function that returns its value.
+
+        The function takes one state by default, two states with `action`, and no argument if `state` is False.
+        """
         self.verify(node, values)
         emitter = self.emitter(CURRENT if state else None, NEXT if action else None)
         name = self.function_name("V")
@@ -264,7 +289,10 @@ class Program(Namespace):
         values: Values = NO_VALUES,
         parameters: Sequence[ir.Local] = (),
     ) -> Callable[..., bool]:
-        """Compile a formula to a predicate on a state, or on two states (`action`), and the values of `parameters`."""
+        """Compile a formula to a Python function that returns a bool.
+
+        The function takes one state, or two with `action`, followed by a value for each of `parameters`.
+        """
         self.verify(node, [*values, *parameters])
         emitter = self.emitter(CURRENT, NEXT if action else None)
         name = self.function_name("P")
@@ -355,7 +383,10 @@ class Program(Namespace):
         return [span for span in reversed(list(dict.fromkeys(found))) if span is not None and span is not evaluated]
 
     def locate_recursion(self, traceback: TracebackType | None) -> Span | None:
-        """Return the span of the outermost call in a traceback whose generated function is entered again."""
+        """Return the place in the specification where a runaway recursion starts.
+
+        That is the current line of the outermost generated function that occurs more than once in the traceback.
+        """
         lines = list(self._located(traceback))
         entered = Counter(line.code for line in lines)
         return next((line.span for line in lines if entered[line.code] > 1), self.locate(traceback))
@@ -389,7 +420,7 @@ def _with_parameters(emitter: Emitter, parameters: Sequence[ir.Local], context: 
 
 
 def _kind(body: ir.Expr) -> str | None:
-    """Return the kind of the value of an expression (see `Py`), if its form determines it."""
+    """Return the type of an expression's value ("bool", "set" and so on; see `Py`), if its syntax determines it."""
     if isinstance(body, ir.Tuple):
         return "seq"
     if isinstance(body, ir.Let):

@@ -1,4 +1,4 @@
-"""The tables of seen states. Two states count as the same if they are equal, or by VIEW or SYMMETRY."""
+"""The tables of seen states. States count as the same if they are equal, have equal VIEWs, or are symmetric."""
 
 from __future__ import annotations
 
@@ -21,10 +21,13 @@ Mapping = dict[Value, Value]
 
 
 class Identity(Protocol):
-    """A table of seen states, which maps each state to the number of its representative."""
+    """A table of seen states. It gives the same number to states that are equal, or equivalent by VIEW or SYMMETRY."""
 
     def number(self, state: State, unused: int) -> int:
-        """Return the number of the representative of `state`. If the state is new, give it the number `unused`."""
+        """Return the number of the seen state that is equivalent to `state`.
+
+        If there is none, add `state` under the number `unused` and return that.
+        """
         ...
 
 
@@ -56,8 +59,8 @@ class View:
 class Symmetric:
     """Treats two states as the same if a permutation of model values maps one to the other.
 
-    No canonical form is computed: a state is new if neither it nor any of its images is known. Every state looked up is
-    cached in the form it came in, because most states recur in that form.
+    No canonical form is computed: a state is new if neither it nor any of its permutations has been seen. The answer is
+    also cached for the unpermuted state, because most states recur in exactly that form.
     """
 
     def __init__(self, group: list[Mapping], interned: InternTable) -> None:
@@ -81,7 +84,8 @@ class Symmetric:
 
 
 class SymmetricView:
-    """Combines SYMMETRY and VIEW: the key of a state is the view of its least image, in TLC's order.
+    """Combines SYMMETRY and VIEW: a state is identified by the VIEW of its smallest permutation, in TLC's order of
+    values.
 
     `order` lists the indices of the variables in the order in which they are compared.
     """
@@ -127,10 +131,11 @@ class Image:
 
 
 def lists_permutations(symmetry: ir.Expr, permutations: Value) -> bool:
-    """Return whether TLC ignores a SYMMETRY, which it does if the definition has an operand for each permutation.
+    """Return whether TLC would ignore this SYMMETRY set, as it does for an explicit list of permutations.
 
-    TLC assumes that the operands are calls of Permutations, and so concludes that each permutes a single element
-    (Tool.java, getSymmetryPerms).
+    TLC ignores the set if its defining expression has at least as many operands as the set has permutations. It assumes
+    that each operand is a call of Permutations, and so concludes that each permutes a single element (Tool.java,
+    getSymmetryPerms).
     """
     definition = symmetry.target if isinstance(symmetry, ir.Call) else None
     match definition.body if isinstance(definition, ir.Definition) else symmetry:
@@ -168,9 +173,12 @@ def symmetry_group(value: Value, span: Span | None) -> list[Mapping]:
 
 
 def _closure(permutations: list[tuple[tuple[Value, Value], ...]], span: Span | None) -> list[Mapping]:
-    """Return the generated group without its identity. Permutations that the earlier ones generate are skipped."""
+    """Return the group that the permutations generate, without its identity.
+
+    To save time, a permutation is skipped if the earlier ones already generate it.
+    """
     points = tuple(dict.fromkeys(item for pairs in permutations for pair in pairs for item in pair))
-    group = {points: None}  # a permutation is the tuple of its images of `points`
+    group = {points: None}  # each permutation is stored as the tuple of the values to which it maps `points`
     generators: list[Mapping] = []
     for pairs in permutations:
         mapping = {point: point for point in points} | dict(pairs)

@@ -46,7 +46,10 @@ T = TypeVar("T")
 
 
 FAILURES = (TypeError, KeyError, AttributeError, IndexError)
-"""The Python errors that fast code raises on ill-typed operands. A rerun in checked code gives the real message."""
+"""The Python exceptions that generated code without run-time checks raises for operands of the wrong type.
+
+The evaluation is then repeated with checks, to get a proper error message.
+"""
 EVALUATION_FAILURES = (EvaluationError, RecursionError, *FAILURES)
 """All exceptions that generated code may raise when an expression is undefined."""
 
@@ -81,7 +84,10 @@ class Thunk:
 def where_needed(
     native: Callable[..., Value], arguments: Callable[[], tuple[Value, ...]], whole: Callable[[], Value]
 ) -> Value:
-    """Call `native` on the arguments. If one of them fails, evaluate the TLA+ definition, which may not need it."""
+    """Call the Python override `native` of a TLA+ definition on the values that `arguments` computes.
+
+    If an argument fails to evaluate, call `whole` instead: it evaluates the definition, which may not need it.
+    """
     try:
         values = arguments()
     except (EvaluationError, *FAILURES):
@@ -185,7 +191,7 @@ def integer_range(low: Value, high: Value) -> range:
 
 
 def as_function(value: Value) -> Value:
-    """Return a function as a flat tuple, or fail if the value is not a function."""
+    """Return a function as the tuple `(domain, value, value, …)`, or fail if the value is not a function."""
     value = expanded(value)
     if type(value) is not tuple:
         raise EvaluationError(f"{brief(value)} is not a function", expected="a function", got=kind_of(value))
@@ -193,7 +199,7 @@ def as_function(value: Value) -> Value:
 
 
 def as_updated(value: Value) -> Value:
-    """Prepare the operand of EXCEPT: expand it to a flat tuple, unless it is lazy with an infinite domain."""
+    """Return the function that an EXCEPT updates as a tuple. A lazy function with an infinite domain stays lazy."""
     return value if isinstance(value, LazyFunction) and not is_finite(value.domain_set) else as_function(value)
 
 
@@ -215,7 +221,10 @@ def apply(function: Value, argument: Value) -> Value:
 
 
 def absent(argument: Value, function: Value) -> None:
-    """Handle an EXCEPT key outside the domain: do nothing, unless TLC could not compare it with the domain."""
+    """Handle an EXCEPT key outside the function's domain.
+
+    Do nothing, but raise an error if TLC could not compare the key with the elements of the domain.
+    """
     not_member(argument, function[0].as_set)
 
 
@@ -267,7 +276,7 @@ def _outside_domain(function: Value, argument: Value) -> NoReturn:
 
 
 def require_member(argument: Value, domain: Value) -> None:
-    """Check the domain for an inlined application, where the function value is never built."""
+    """Fail unless `argument` is in `domain`. This checks an `f[x]` whose function is inlined and never built."""
     if not is_member(argument, domain):
         raise EvaluationError(
             "a function is applied outside of its domain",
@@ -279,14 +288,15 @@ def require_member(argument: Value, domain: Value) -> None:
 def domain_set(function: Value) -> Value:
     """Return `DOMAIN function`."""
     if isinstance(function, LazyFunction):
-        # Return the same domain as the expanded function would, so that an earlier expansion makes no difference.
+        # Return the domain in the form that the expanded function would have, so that the result does not depend on
+        # whether the function has been expanded before.
         domain = function.domain_set
         return domain if type(domain) is Interval or not is_finite(domain) else domain_of(as_frozenset(domain)).as_set
     return as_function(function)[0].as_set
 
 
 def function_of(domain: Value, rule: Callable[[Value, Value], Value]) -> Value:
-    r"""Build `[x \in domain |-> …]` as a lazy function, which evaluates each point on first use."""
+    r"""Build `[x \in domain |-> …]` as a lazy function, which computes its value for each argument on first use."""
     if type(domain) is not frozenset and not isinstance(domain, LazySet):
         raise not_enumerable(domain)
     function = LazyFunction(domain, lambda argument: rule(function, argument))
@@ -309,7 +319,7 @@ def product_domain(sets: tuple[Value, ...]) -> Value:
 
 
 def components(value: Value, count: int) -> Value:
-    """Return the value that a pattern such as `<<x, y>>` unpacks, or fail if it is not a tuple of `count`."""
+    """Return the value for a pattern such as `<<x, y>>` to unpack. Fail unless it is a tuple of `count` elements."""
     value = expanded(value)
     if type(value) is not tuple or value[0] is not sequence_domain(count):
         raise EvaluationError(
@@ -345,7 +355,7 @@ CHUNK_SIZE = 1024
 
 
 def bounded(domain: Iterable[Value], made: list[Value]) -> Iterable[Value]:
-    """Wrap the domain of a loop that fills `made`, so that the loop fails once `made` exceeds BUILT_LIMIT."""
+    """Wrap the iterable of a loop that appends to the list `made`, to fail once the list is longer than BUILT_LIMIT."""
     if type(domain) is range:
         if domain.stop - domain.start < FEW_ELEMENTS:
             return domain
@@ -386,7 +396,9 @@ def tlc_conjunction_order(items: Sequence[T]) -> list[T]:
 
 
 def is_changed(differ: Callable[[], bool]) -> bool:
-    """Return the result of `differ`, counting incomparable values as changed."""
+    """Call `differ`, which compares a variable's old and new values. Return True if they differ or cannot be
+    compared.
+    """
     try:
         return differ()
     except EVALUATION_FAILURES:
@@ -435,7 +447,7 @@ class PartialState(tuple[Any, ...]):
 
 
 def as_sequence(operator: str, value: Value) -> Value:
-    """Return a sequence in a form that can be indexed like a flat tuple, or fail if it is not a sequence."""
+    """Return a sequence in a form whose elements are at the indices 1 to n, or fail if the value is not a sequence."""
     if type(value) is PersistentSequence:
         return value
     value = expanded(value)

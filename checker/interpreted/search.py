@@ -28,13 +28,13 @@ from .reduction import Exact, Identity
 
 REPORT_SECONDS = 0.25
 INITIAL_TOGETHER = 16
-"""The number of initial states that are enumerated before they are checked."""
+"""Initial states are generated in batches of this size, and each batch is checked before the next."""
 UNNAMED_ACTION = "Next"
 """The name that reports give to the disjuncts of Next that are not inside a named definition."""
 
 
 class Finding(Struct, eq=True):
-    """A violation at `state`, which the action `label` reached from the stored state number `parent`."""
+    """A violation found at `state`. The action number `label` led to it from the stored state number `parent`."""
 
     verdict: Verdict
     violated: str | None
@@ -56,7 +56,7 @@ class Cut(Exception):
 
 
 class Graph(Protocol):
-    """Receives the steps inside the model as they are found. States are numbered in order of discovery.
+    """Receives each step that satisfies the constraints, as it is found. States are numbered in order of discovery.
 
     `successor` is the actual successor. Under SYMMETRY or VIEW it may differ from the stored state `target`.
     """
@@ -73,7 +73,7 @@ class Checkpoints(Protocol):
     def is_interrupted(self) -> bool: ...
 
     def polled(self) -> AbstractContextManager[None]:
-        """Return a context in which the search promises to poll `is_interrupted` between states."""
+        """Return a context manager for the time in which the search checks `is_interrupted` after every state."""
         ...
 
     def is_due(self, now: float) -> bool: ...
@@ -94,7 +94,7 @@ class Handover(Protocol):
         ...
 
     def search_starts(self) -> None:
-        """Note that the code is generated, and that the first state comes next."""
+        """Tell the other engine that the Python code has been generated and that the search is about to start."""
         ...
 
     def poll(self) -> None:
@@ -112,11 +112,11 @@ class Search(Struct, frozen=False):
     predicates: Predicates
     graph: Graph | None = None
     keep_going: bool = False
-    """True to continue after a violated invariant or action property."""
+    """True to continue the search after an invariant or action property is violated (`--continue`)."""
     checkpoints: Checkpoints | None = None
     handover: Handover | None = None
     goes_on: Callable[[int], bool] = lambda _: True
-    """Called after each level with the number of states found. The search stops if it returns False."""
+    """Called after each breadth-first level with the number of states found. The search stops if it returns False."""
     findings: list[Finding] = field(default_factory=list)
     """The violations found: at most one for each property, with a shortest behaviour."""
     stats: Stats = field(default_factory=Stats)
@@ -124,29 +124,34 @@ class Search(Struct, frozen=False):
     parents: list[int] = field(default_factory=list)
     labels: list[int] = field(default_factory=list)
     generated_by: list[int] = field(default_factory=list)
-    """The number of states that each label has generated."""
+    """The number of states that each action has generated, indexed by the action's number."""
     position: int = 0
     """The number of the next state to expand."""
     level: int = 0
-    """The level of the state being expanded; 0 if there is none."""
+    """The breadth-first level of the state being expanded (1 for an initial state); 0 if there is none."""
     level_end: int = 0
-    """The number of states when the expansion of the current level started."""
+    """The number of the first state of the next breadth-first level."""
     started: float = field(default_factory=time.monotonic)
     current: int | None = None
     """The number of the state being expanded. It is used to report a failed evaluation."""
     pending: tuple[State, int] | None = None
-    """The successor checked last, and the label of its step. It is used to report a failed evaluation."""
+    """The successor that was checked last, and the number of its action. It is used to report a failed evaluation."""
     examining: bool = False
-    """True while the predicates of `pending` are evaluated, and False during Init or Next."""
+    """True while invariants and other predicates are evaluated on the successor `pending`; False during Init
+    or Next.
+    """
     is_held: bool = False
-    """True while the state stored last does not count as queued. TLC queues a state after its predicates hold."""
+    """True while the newest stored state is still being checked, and so does not count towards the queue length.
+
+    This matches TLC, which queues a state only after its invariants and properties have been checked.
+    """
     has_all_initial: bool = False
     """True once all initial states have been found."""
     is_complete: bool = False
     """True once every state has been expanded."""
     _reported: float = 0.0
     dropped: list[NamedExpr] = field(default_factory=list)
-    """The predicates that were violated and are no longer checked, with `keep_going`."""
+    """With `keep_going`: the invariants and properties that were already violated, and so are no longer checked."""
 
     def run(self) -> Verdict:
         """Search until the end, a violation or a limit. Return the verdict; the violations are in `findings`."""
@@ -158,8 +163,8 @@ class Search(Struct, frozen=False):
         finally:
             self.stats.seconds = time.monotonic() - self.started
             self.stats.generated += self.program.registers.take_composed()
-            # The next level counts once it holds a state. TLC reports depth 1 even if the constraints exclude every
-            # initial state.
+            # The depth includes the next breadth-first level as soon as that has a state. TLC reports depth 1 even if
+            # the constraints exclude every initial state.
             self.stats.depth = max(int(self.stats.generated > 0), self.stats.depth + self.is_filling)
             self.stats.queue = self.waiting
             self.stats.actions = self._actions()
@@ -211,7 +216,10 @@ class Search(Struct, frozen=False):
         return True
 
     def _is_stopped(self) -> bool:
-        """Return whether a limit or the user stops the search before the next state. Also poll the hand-over."""
+        """Return whether a limit or the user stops the search before the next state.
+
+        This is also where the compiled engine gets its chance to take over, by raising an exception.
+        """
         limits = self.limits
         if limits.max_states is not None and len(self.states) >= limits.max_states:
             return True
@@ -236,7 +244,7 @@ class Search(Struct, frozen=False):
 
         def examine_found() -> None:
             nonlocal found
-            batch, found = found, []  # empty it first: an exception leads to a second call below
+            batch, found = found, []  # empty `found` first, because after an exception this function is called again
             self._examine_initial(batch)
 
         def find(one: tuple[State, int]) -> None:
@@ -248,7 +256,7 @@ class Search(Struct, frozen=False):
         try:
             enumerate_init(find)
         except Exception:
-            examine_found()  # TLC would have checked these before it met the failure
+            examine_found()  # TLC would have checked the states found so far before it met the failure
             raise
         examine_found()
 
@@ -260,7 +268,7 @@ class Search(Struct, frozen=False):
             state = self.pending[0]
             self.stats.generated += 1
             self.examining = True
-            predicates = self.predicates  # may change, as violated ones are dropped
+            predicates = self.predicates  # read again for each state: `--continue` removes violated predicates
             if predicates.constraints(state) < 0:
                 if self.identity.number(state, len(self.states)) != len(self.states):
                     self.examining = False
@@ -280,12 +288,18 @@ class Search(Struct, frozen=False):
         parent: int,
         label: int | None,
     ) -> None:
-        """Handle the violated predicate number `broken`, if it is not -1: stop, or record it with `keep_going`."""
+        """Handle the violation of `predicates[broken]`; do nothing if `broken` is -1.
+
+        Stop the search or, with `keep_going`, record the violation and carry on.
+        """
         while broken >= 0:
             broken = self._note(Finding(verdict, predicates[broken].name, state, parent, label), predicates[broken])
 
     def _note(self, finding: Finding, predicate: NamedExpr) -> int:
-        """Record a violation and drop its predicate. Return the next violated predicate of that kind, or -1."""
+        """Record a violation and stop checking its predicate, or raise Stop if `keep_going` is off.
+
+        Return the index of the next predicate of the same kind that the state or step violates, or -1.
+        """
         if not self.keep_going:
             raise Stop(finding)
         if not any(predicate is known for known in self.dropped):
@@ -314,7 +328,7 @@ class Search(Struct, frozen=False):
             self.stats.generated += 1
             generated_by[label] += 1
             self.examining = True
-            predicates = self.predicates  # may change, as violated ones are dropped
+            predicates = self.predicates  # read again for each state: `--continue` removes violated predicates
             inside = predicates.constraints(successor) < 0 and predicates.step_constraints(state, successor) < 0
             known = number(successor, len(states)) if inside else -1
             if inside and self.graph is not None:
@@ -360,7 +374,7 @@ class Search(Struct, frozen=False):
         """Return, for each action, the number of states generated and of distinct states found."""
         if not self.generated_by:
             return {}  # Next has not been compiled
-        # If memory ran out while a state was stored, one list is longer.
+        # `labels` and `parents` can differ in length if memory ran out while a state was being stored.
         found = Counter(label for label, parent in zip(self.labels, self.parents, strict=False) if parent >= 0)
         counts: dict[str, tuple[int, int]] = {}
         for label in self.program.action_labels:
@@ -370,7 +384,7 @@ class Search(Struct, frozen=False):
         return counts
 
     def violations(self) -> tuple[Violation, ...]:
-        """Return the findings, each with its counterexample."""
+        """Return the violations found, each with its counterexample."""
         return tuple(
             Violation(one.verdict, one.violated, self.path(one.parent, one.state, one.label)) for one in self.findings
         )
@@ -393,7 +407,7 @@ class Search(Struct, frozen=False):
 
     @property
     def is_filling(self) -> bool:
-        """True if the level after the one being expanded already holds a state."""
+        """True if the search has already found a state of the next breadth-first level."""
         return len(self.states) > self.level_end
 
     @property
@@ -408,8 +422,9 @@ class Search(Struct, frozen=False):
         return self.path(parent, None, None) if parent >= 0 else None
 
     def path(self, parent: int, state: State | None, label: int | None) -> Counterexample:
-        """Return the behaviour to the stored state `parent`, extended to `state` by the action `label` if that is
-        given.
+        """Return the behaviour that leads to the stored state number `parent`.
+
+        If `state` is given, add it as a last step, taken by the action number `label`.
         """
         visits: list[tuple[State, int | None]] = []
         if state is not None:
@@ -421,7 +436,7 @@ class Search(Struct, frozen=False):
 
 
 def behaviour(program: Program, visits: Iterable[tuple[State, int | None]]) -> Counterexample:
-    """Build a counterexample from states, each paired with the label of its step (None for an initial state)."""
+    """Build a counterexample from states, each paired with the number of its action (None for an initial state)."""
     names = [variable.name for variable in program.problem.module.variables]
     steps: list[Step] = []
     for state, label in visits:
@@ -435,7 +450,10 @@ def behaviour(program: Program, visits: Iterable[tuple[State, int | None]]) -> C
 
 
 def all_found(enumerate_states: Callable[..., None], *arguments: State) -> Iterator[tuple[State, int]]:
-    """Yield the (state, label) pairs of an enumeration. If it fails, first yield those found before, as TLC does."""
+    """Call a compiled Init or Next, and yield each (state, action number) pair that it produces.
+
+    If it fails, yield the pairs found before the failure and then raise, as TLC does.
+    """
     found: list[tuple[State, int]] = []
     try:
         enumerate_states(*arguments, found.append)

@@ -1,12 +1,14 @@
 """Checks random behaviours, like TLC's simulator (tlc2/tool/SimulationWorker.java).
 
-A behaviour starts in a random initial state of the model. In each state, all successors are generated and checked. Then
-an action with a successor inside the model is chosen uniformly, and then one of its successors. A behaviour ends after
-`depth` steps, or when no successor is inside the model. Its choices depend only on the seed and on its number
-(`SplitMix`), so it is the same in every engine and on every worker.
+A state is "inside the model" if it satisfies the constraints. A behaviour starts in a random such initial state. In
+each state, all successors are generated and checked. Then an action with a successor inside the model is chosen
+uniformly, and then one of its successors. A behaviour ends after `depth` steps, or when no successor is inside the
+model. The random choices of a behaviour depend only on the seed and on the behaviour's number (`SplitMix`), so they are
+the same in every engine and on every worker.
 
-There are three differences from TLC. Every successor is checked, not only those of the chosen action. Initial states
-are checked against the properties about them. And, as in a search, a successor outside the model prevents a deadlock.
+There are three differences from TLC. Every successor is checked, not only those of the chosen action. A PROPERTY that
+is a state predicate is checked on the initial states. And, as in a search, a successor outside the model prevents a
+deadlock.
 """
 
 from __future__ import annotations
@@ -25,14 +27,14 @@ from .program import Program, State
 from .search import REPORT_SECONDS, all_found, behaviour
 
 MAX_INTERNED = 2_000_000
-"""Beyond this many interned values, the table is cleared between two behaviours, to bound the memory of a long run."""
+"""The table of interned values is cleared between two behaviours once it is larger than this, to limit memory use."""
 
 T = TypeVar("T")
 WORD = (1 << 64) - 1
 INCREMENT, FIRST_FACTOR, SECOND_FACTOR = 0x9E3779B97F4A7C15, 0xBF58476D1CE4E5B9, 0x94D049BB133111EB
 
 Visit = tuple[State, int | None]
-"""A state and the label of the step that led to it."""
+"""A state and the number of the action that led to it (None for an initial state)."""
 
 
 def nothing_to_simulate(problem: Problem) -> InputError:
@@ -89,9 +91,11 @@ class RandomBehaviours(Struct, frozen=False):
     stats: Stats = field(default_factory=lambda: Stats(behaviours=0))
     behaviour: list[Visit] = field(default_factory=list)
     pending: tuple[State, int] | None = None
-    """The successor checked last, and the label of its step. It is used to report a failed evaluation."""
+    """The successor that was checked last, and the number of its action. It is used to report a failed evaluation."""
     examining: bool = False
-    """True while the predicates of `pending` are evaluated, and False during Init or Next."""
+    """True while invariants and other predicates are evaluated on the successor `pending`; False during Init
+    or Next.
+    """
     started: float = field(default_factory=time.monotonic)
     _reported: float = 0.0
 
@@ -106,7 +110,7 @@ class RandomBehaviours(Struct, frozen=False):
 
     @property
     def level(self) -> int:
-        """The level of the state being expanded; 0 if there is none."""
+        """The length of the current behaviour, up to and including the state being expanded."""
         return len(self.behaviour)
 
     @property
@@ -184,7 +188,10 @@ class RandomBehaviours(Struct, frozen=False):
             self._tick()
 
     def _successors(self, state: State, successors: Callable[..., None]) -> dict[int, list[State]]:
-        """Check all successors of a state. Return those inside the model, grouped by label in order of discovery."""
+        """Check all successors of a state, and return those that satisfy the constraints.
+
+        They are grouped by the number of their action, in order of discovery.
+        """
         problem, predicates = self.problem, self.predicates
         found: dict[int, list[State]] = {}
         stats, generated = self.stats, self.stats.generated
@@ -209,9 +216,9 @@ class RandomBehaviours(Struct, frozen=False):
             raise _Violated(verdict, predicates[broken].name)
 
     def _forget(self, initial: list[State]) -> list[State]:
-        """Clear the interned values, and the predicate caches that are keyed by them.
+        """Free memory by clearing the table of interned values and the predicate caches that depend on it.
 
-        Return `initial`, interned again.
+        Return the states `initial` with their values interned again.
         """
         self.program.interned.clear()
         self.predicates = compile_predicates(self.program)

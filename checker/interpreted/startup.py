@@ -1,8 +1,9 @@
 """Creates the strings that TLC creates before it checks assumptions, in the same order.
 
-TLC evaluates every constant definition without parameters, used or not. Then it splits Next into actions, for which it
-evaluates the sets of `\\E` and the constant arguments of actions (tlc2/tool/impl/Tool.java, getActions). It ignores
-failures in both steps: they are reported if the search reaches the expression.
+The order matters because strings compare by the time of their creation. TLC evaluates every constant definition without
+parameters, used or not. Then it splits Next into actions, for which it evaluates the sets of `\\E` and the constant
+arguments of actions (tlc2/tool/impl/Tool.java, getActions). It ignores failures in both steps: they are reported if the
+search reaches the expression.
 """
 
 from __future__ import annotations
@@ -18,7 +19,10 @@ from .runtime import EVALUATION_FAILURES
 
 
 def create_startup_strings(program: Program) -> None:
-    """Evaluate the definitions and the parts of Next that may create strings, and give `program` the constants."""
+    """Evaluate the constant definitions and the parts of Next that may create strings, in TLC's order.
+
+    The values of the constant definitions are cached in `program`.
+    """
     problem, module = program.problem, program.problem.module
     # A separate program keeps definitions that the model does not use out of the coverage report.
     scratch = Program(problem, registers=program.registers)
@@ -67,7 +71,10 @@ def _is_known(program: Program, node: ir.Argument, values: Values) -> bool:
 
 
 def _first_fastest(bounds: tuple[ir.Bound, ...]) -> list[ir.Bound]:
-    """Reverse the variables: TLC varies the first one fastest, `instances` the last one."""
+    """Reverse the order of the bound variables.
+
+    TLC's loops vary the first variable fastest, whereas the function `instances` varies the last one fastest.
+    """
     return [
         bound if bound.is_tuple else ir.Bound(bound.span, bound.locals[::-1], bound.set) for bound in reversed(bounds)
     ]

@@ -19,7 +19,10 @@ if TYPE_CHECKING:
     from .behaviours import Behaviours
 
 BehavioursFor = Callable[["Branch"], "Behaviours | None"]
-"""Given a branch, returns a graph in which to look for a behaviour that satisfies it, or None if there is none."""
+"""A function that takes one disjunct (`Branch`) of a negated temporal property, and returns the graph to search.
+
+It returns None if it already knows that no behaviour satisfies the disjunct.
+"""
 
 
 def temporal_violations(

@@ -8,8 +8,8 @@ The search only marks whether each action conjunct was TRUE or FALSE (see `cover
 - invariant conjuncts that read no variable, and duplicate invariants;
 - invariants and conjuncts that hold in every type-correct state (see `implied`), if some invariant gives types.
 
-A condition that is never FALSE is not reported. An implication that follows an always-TRUE disjunct counts as never
-evaluated.
+A condition that is never FALSE is not reported. Nor is an implication that comes after an always-TRUE disjunct, because
+it is never evaluated.
 """
 
 from __future__ import annotations
@@ -76,7 +76,8 @@ def missing_arguments(coverage: Coverage) -> list[str]:
 def vacuity_warnings(search: Search, found: Sequence[Implication]) -> list[str]:
     """Return the vacuity warnings of a passing search. Those beyond MAX_WARNINGS are summarised in one line.
 
-    Read the coverage before calling this: it evaluates invariants in extra states, which changes the counts.
+    Read the coverage counts first, because this function evaluates invariants in extra states, which changes the
+    counts.
     """
     program, coverage = search.program, search.program.coverage
     assert coverage is not None
@@ -148,9 +149,9 @@ def _never_true(program: Program, coverage: Coverage) -> list[Point]:
 
 
 def _most_specific(program: Program, points: list[Point]) -> list[Point]:
-    """Choose between reporting a call and reporting the conjuncts inside the called definition.
+    """Choose what to report when both a call and conjuncts inside the called definition were never TRUE.
 
-    A conjunct replaces the calls around it, unless several separate calls reach it. Then the calls are reported.
+    Normally the inner conjunct is reported. If several separate calls reach it, the calls are reported instead.
     """
     reached = {
         point.index: _reached(program.problem, point.node) for point in points if isinstance(point.node, ir.Call)
@@ -174,7 +175,7 @@ def _most_specific(program: Program, points: list[Point]) -> list[Point]:
 
 
 def _reached(problem: Problem, node: ir.Node) -> set[int]:
-    """Return the ids of a node's descendants, including the bodies of definitions that they call or pass on."""
+    """Return the ids of all nodes below `node`, including the bodies of definitions that are called or passed there."""
     pending, seen = ir.children(node), set[int]()
     if isinstance(node, ir.Call) and (definition := called_definition(problem, node)) is not None:
         pending.append(definition.body)
@@ -238,7 +239,10 @@ def _key(point: Point) -> tuple[str | None, str]:
 
 
 def _untried_implications(program: Program, coverage: Coverage, found: Sequence[Implication]) -> Iterator[str]:
-    """Yield a warning for each antecedent that was never TRUE, unless an enclosing one is reported."""
+    """Yield a warning for each implication whose left side was never TRUE.
+
+    An implication is skipped if it is nested in another one that is reported.
+    """
     untried = {
         id(one.antecedent): one
         for one in found
@@ -280,7 +284,10 @@ def _implied_invariants(program: Program) -> Iterator[str]:
 
 
 def _untyped(program: Program) -> Iterator[str]:
-    """Warn that the check for type-implied invariants was skipped, because no invariant gives a type."""
+    """Yield a warning if no invariant states a variable's type.
+
+    Without types, Comitia cannot look for invariants that hold in every type-correct state.
+    """
     reads = any(program.analysis.facts(invariant.expr).reads for invariant in program.problem.invariants)
     if reads and not has_types(program):
         yield NO_TYPES

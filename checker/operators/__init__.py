@@ -1,8 +1,9 @@
 """The operator table: one row for each operator that an engine implements with a function of its own.
 
-`model.semantics.operators` declares the built-in operators; one that has no row here is refused by both engines. A row
-can also replace the definition of an operator in a module. For the modules that ship with Comitia, tests compare the
-function with the definition. In a user's file only the definitions that TLC overrides are replaced.
+`model.semantics.operators` declares the built-in operators. Both engines refuse a built-in operator that has no row in
+the table. A row can also override an operator that a .tla file defines. For the modules that ship with Comitia, tests
+compare the overriding function with the TLA+ definition. In a user's file, only the definitions that TLC overrides are
+overridden.
 """
 
 from __future__ import annotations
@@ -15,18 +16,18 @@ from .table import ROWS
 
 
 def key_of(target: Operator | ir.Definition) -> Key:
-    """Return the module and the name of an operator, without the prefixes of instances."""
+    """Return the module and the name of an operator, without instance prefixes such as the `I!` of `I!Op`."""
     is_prefixed = isinstance(target, ir.Definition) and not target.name.endswith("!")
     return target.module, target.name.rpartition("!")[2] if is_prefixed else target.name
 
 
 def row_of(operator: Operator) -> Row | None:
-    """Return the row of a built-in operator, or None if the engines refuse it."""
+    """Return the operator table's entry for a built-in operator, or None if the engines do not implement it."""
     return ROWS.get((operator.module, operator.name))
 
 
 def native_of(definition: ir.Definition) -> Row | None:
-    """Return the row that replaces a module's definition, if there is one."""
+    """Return the operator table's entry that overrides this TLA+ definition with native code, if there is one."""
     row = ROWS.get(key_of(definition))
     if row is None or not (row.in_tlc or _is_shipped(definition)):
         return None
@@ -39,7 +40,7 @@ def _is_shipped(definition: ir.Definition) -> bool:
 
 
 def effect_of(target: Operator | ir.Definition) -> Effect:
-    """Return the effect of the operator itself. The body of a definition is not examined."""
+    """Return the side effects that the operator table lists for an operator. A definition's body is not examined."""
     row = native_of(target) if isinstance(target, ir.Definition) else row_of(target)
     return Effect.NONE if row is None else row.effect
 

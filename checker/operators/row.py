@@ -6,10 +6,10 @@ from enum import IntEnum, IntFlag, auto
 from typing import Final, NamedTuple
 
 Key = tuple[str | None, str]
-"""The module and the name of an operator. The operators of the language have no module."""
+"""The module and the name of an operator. The module is None for the operators that are built into TLA+ itself."""
 
 INLINE: Final = "inline"
-"""In place of a function name: the generator has its own code for the operator."""
+"""Used in place of a function name if the code generator emits special code for the operator instead of a call."""
 
 
 class Effect(IntEnum):
@@ -17,9 +17,15 @@ class Effect(IntEnum):
 
     NONE = 0
     ONCE = 1
-    """It reads a file or draws a random value. As in TLC, a constant without parameters caches the result."""
+    """The operator reads a file or draws a random value.
+
+    As in TLC, a constant definition without parameters that uses it is evaluated once and keeps that value.
+    """
     FULL = 2
-    """It has a side effect or reads the state of the search, so no evaluation may be skipped, cached or reordered."""
+    """The operator has a side effect or reads the state of the search.
+
+    No evaluation of it may be skipped, cached or reordered.
+    """
 
 
 class Trait(IntFlag):
@@ -27,36 +33,44 @@ class Trait(IntFlag):
 
     NONE = 0
     LAZY = auto()
-    """TLC does not expand the resulting set."""
+    """The operator returns a set that TLC keeps symbolic, without listing its elements."""
     ALLOCATES = auto()
-    """It builds a new collection, which makes an expression worth caching."""
+    """The operator builds a new collection, so an expression that uses it is worth caching."""
     BUILDS_SET = auto()
-    """The resulting set may be too large for constant folding."""
+    """The operator returns a set that may be too large to compute during constant folding."""
     CREATES_STRING = auto()
-    """It may create a string, which changes the order of strings."""
+    """The operator may create a new string. That affects how strings compare: they are ordered by creation."""
     KEEPS_STRING = auto()
-    """It creates a string if its operand is one."""
+    """The operator creates a new string if its operand is a string, as Tail does."""
 
 
 class Row(NamedTuple):
     """The implementations and properties of one operator."""
 
     python: str
-    """INLINE, `runtime.NAME` in interpreted/runtime.py, `registers.NAME` for a method of the run's Registers, or
-    `FILE.NAME` in interpreted/library/. The function takes values, and callables for operator parameters."""
+    """Where the Python implementation is: INLINE, or the name of a function.
+
+    The name is `runtime.NAME` for interpreted/runtime.py, `registers.NAME` for a method of the run's Registers, or
+    `FILE.NAME` for a file of interpreted/library/. The function takes values, and callables for operator parameters.
+    """
     kind: str | None = None
     """The kind of the result, if it is always the same: bool, int, str, seq (a sequence or a string) or set."""
     cpp: str | None = None
-    """INLINE, or a function of the C++ runtime. Without one, the compiled engine translates the operator's
-    definition, or calls back into Python if it has none."""
+    """The name of the C++ runtime function that implements the operator, or INLINE.
+
+    If None, the compiled engine translates the operator's TLA+ definition. Without a definition, it calls Python.
+    """
     effect: Effect = Effect.NONE
     traits: Trait = Trait.NONE
     arity: int | None = None
-    """Set only for an operator that a .tla file defines. The row replaces a definition with this many parameters."""
+    """The number of parameters that a TLA+ definition must have to be overridden. None for a built-in operator."""
     in_tlc: bool = True
-    """TLC also replaces the definition, even in a user's file. If False, only that of our own module is replaced."""
+    """True if TLC overrides this definition too. It is then overridden even in a user's copy of the module.
+
+    If False, it is overridden only in the module that ships with Comitia.
+    """
     cpp_is_boxed: bool = False
-    """The C++ function returns a general value instead of one of `kind`."""
+    """True if the C++ function returns a dynamically typed value, and not the C++ type that corresponds to `kind`."""
 
     @property
     def cpp_kind(self) -> str | None:
@@ -64,5 +78,5 @@ class Row(NamedTuple):
 
     @property
     def home(self) -> str:
-        """Return the first part of `python`: INLINE, `runtime`, `registers` or a file of the library."""
+        """Return where the Python implementation lives: INLINE, `runtime`, `registers` or a file of the library."""
         return self.python.partition(".")[0]

@@ -1,1 +1,4 @@
-"""The three engines and the course of a check that they share, with the hand-over and checkpoints."""
+"""Runs a check in one of the three engines: interpreted, compiled, or auto, which starts as one and becomes the other.
+
+The package also holds the steps that all engines share, and checkpoints.
+"""

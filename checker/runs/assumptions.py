@@ -1,4 +1,7 @@
-"""Checks the assumptions of a model that has nothing else, and moves to C++ if the interpreter is slow at them."""
+"""Checks the ASSUME statements of a model.
+
+If the model has nothing else to check and the interpreter is slow to evaluate them, they are compiled to C++.
+"""
 
 from __future__ import annotations
 
@@ -23,16 +26,17 @@ def check_assumptions(run: Run) -> tuple[ir.Assumption | None, bool]:
         return false_assumption(run.program), False
     from ..compiled.driver.assumptions import are_confirmed
 
-    run.program = Program(run.problem)  # the abandoned one may be half compiled
+    run.program = Program(run.problem)  # the time limit may have interrupted the old Program while it generated code
     if are_confirmed(run.problem):
         return None, True
     return false_assumption(run.program), False
 
 
 def _may_compile(program: Program) -> bool:
-    """Return whether the assumptions are pure, and nothing is evaluated after them.
+    """Return whether the assumptions may be evaluated in C++: they have no side effects, and nothing else is checked.
 
-    Strings that they create would affect the order of the strings that later evaluations create.
+    Later evaluations rule it out, because strings are ordered by the time of their creation. Strings that the
+    assumptions create would therefore affect the order of those created later.
     """
     problem = program.problem
     if problem.next is not None or problem.postconditions or not program.optimisations.compiled_assumptions:

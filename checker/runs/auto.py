@@ -1,8 +1,9 @@
 """The default engine: starts in the interpreter, and switches to compiled code if the search takes long.
 
-`handover` decides when to switch. A model with a large constant set is compiled at once. If the model cannot be
-compiled, or the compiled search meets a value that it cannot hold, the interpreter does the whole search and a warning
-says why. The modules that generate and run C++ are imported only when needed, because most checks end before that.
+The module `handover` decides when to switch. A model with a large constant set is compiled at once. If the model cannot
+be compiled, or the compiled search meets a value that it cannot represent, the interpreter does the whole search and a
+warning says why. The modules that generate and run C++ are imported only when needed, because most checks end before
+the switch.
 """
 
 from __future__ import annotations
@@ -28,7 +29,10 @@ PATIENCE_SECONDS = 0.3
 
 
 class AutoEngine:
-    """The engine that uses whichever of the other two reaches the verdict first. It implements `engine.Engine`."""
+    """The default engine: starts in the interpreter, and switches to compiled code if the search takes long.
+
+    It implements `engine.Engine`.
+    """
 
     name = "auto"
 
@@ -53,7 +57,10 @@ class AutoEngine:
 
 
 class AutoSearch:
-    """Delegates a run to an interpreted search, and then possibly to a compiled one (see `run.EngineSearch`)."""
+    """Searches with the interpreter, and changes to the compiled engine if that becomes ready first.
+
+    It implements `run.EngineSearch`.
+    """
 
     def __init__(self, run: Run, workers: int, patience_seconds: float) -> None:
         self.name = InterpretedSearch.name
@@ -61,7 +68,9 @@ class AutoSearch:
         self._workers = workers
         self._patience_seconds = patience_seconds
         self._resumed: CompiledSearch | None = None
-        """The search that resumes a checkpoint of the compiled engine. The interpreter does not search then."""
+        """Set when a checkpoint of the compiled engine is resumed. This search then runs in place of the
+        interpreter's.
+        """
 
     def prepare(self) -> None:
         checkpointing = self._run.checkpointing
@@ -114,7 +123,10 @@ class AutoSearch:
         return CompiledSearch(self._run, self._workers)
 
     def _or_interpret(self, compiled: Callable[[], CheckResult], restart: Callable[[], CheckResult]) -> CheckResult:
-        """Call `compiled`. If it cannot start or reaches an engine limit, `restart` the run in the interpreter."""
+        """Run the compiled search by calling `compiled`, and fall back to the interpreter by calling `restart`.
+
+        The fallback is used if the executable cannot start, or if the search meets a limit of the compiled engine.
+        """
         from ..compiled.driver.process import NotStarted
         from ..compiled.driver.replay import EngineLimit
 

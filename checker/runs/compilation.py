@@ -1,4 +1,8 @@
-"""Translates the model of a run to C++ and builds it. Holds the optimistic choices that a search may refute."""
+"""Translates a model to C++ and builds it.
+
+The code first assumes that values fit their packed encoding and that the search creates no strings. If the search finds
+either to be false, the model is compiled again without that assumption.
+"""
 
 from __future__ import annotations
 
@@ -30,18 +34,24 @@ class Built(Struct):
 
 
 class Compilation:
-    """Compiles the model of one run, more than once if the search refutes an assumption of the generated code."""
+    """Compiles the model of one check, and again if the search finds that an optimisation does not apply to it."""
 
     def __init__(self, run: Run) -> None:
         self._run = run
         self.packs = True
-        """True if variables of finite type are packed into bits. An encoding overflow switches this off."""
+        """True if variables of finite type are packed into bits. Set to False once a value does not fit its bits."""
         self.creates_strings = False
-        """True if the search has turned out to create strings, so that it must evaluate in the interpreter's order."""
+        """True once the search has been found to create new strings.
+
+        Strings are ordered by the time of their creation, so the C++ must then evaluate in the interpreter's order.
+        """
         self.checkpoints: Checkpoints | None = None
 
     def open_checkpoints(self, *, records_graph: bool) -> None:
-        """Prepare to write checkpoints, and adopt the choices of the one to resume, if any. Raise InputError."""
+        """Prepare to write checkpoints. If one is resumed, adopt its settings for packing states and creating strings.
+
+        Raise InputError if that checkpoint does not fit the model.
+        """
         run = self._run
         if run.checkpointing is None:
             return
@@ -53,12 +63,16 @@ class Compilation:
         self.creates_strings = self.creates_strings or self.checkpoints.creates_strings
 
     def compile(self) -> Built:
-        """Translate and build the model. Raise SpecError."""
+        """Translate and build the model. Raise SpecError if either step fails."""
         unit, translation = self.translate()
         return Built(unit, translation, self.build(translation))
 
     def recompile(self, reason: EncodingOverflow | UnorderedString) -> Built:
-        """Compile the model again, without the assumption that the search has just refuted."""
+        """Compile the model again after the search has stopped for `reason`.
+
+        If a value did not fit its bits, states are no longer packed. If the search had to create a string, the new code
+        is able to.
+        """
         if isinstance(reason, EncodingOverflow):
             assert self.packs, "a value overflowed its encoding although nothing is packed"
             self.packs = False
@@ -101,20 +115,24 @@ class Compilation:
             self._evaluate_constants_in_order()
         group = run.symmetry_group()
         packed = self._layouts(dependence, bool(group))
-        # A simulation checks no temporal property. It draws labels at random, so fairness must not split them.
+        # A simulation checks no temporal property, so pass none. Their fairness conditions would also split actions
+        # into several, which would change the simulation's random choice of an action.
         return Unit(
             run.program,
             group,
             run.program.coverage,
             () if run.program.registers.is_simulation else run.obligations(),
-            labels_fairness=run.checkpointing is None,  # a checkpoint has one label for each action
+            labels_fairness=run.checkpointing is None,  # a checkpoint needs exactly one number for each action
             layouts=packed,
             dependence=dependence,
             creates_strings=self.creates_strings,
         )
 
     def _evaluate_constants_in_order(self) -> None:
-        """Generate the Python code first, so that constants draw their random values in the interpreter's order."""
+        """Evaluate the model's constants in the same order as the interpreter, so that random ones get the same values.
+
+        This is done by generating the interpreter's Python code, which evaluates constants as it meets them.
+        """
         run, program, problem = self._run, self._run.program, self._run.problem
         assert problem.init is not None and problem.next is not None
         try:
@@ -126,10 +144,11 @@ class Compilation:
             raise run.locate(failure) from failure
 
     def _layouts(self, dependence: Dependence, is_symmetric: bool) -> layouts.Layouts | None:
-        """Return the packed layouts of the variables, or None if states must hold general values.
+        """Return how the variables are packed into bits, or None if states must be stored unpacked.
 
-        SYMMETRY permutes general values only. If all evaluations are counted, or depend on each other, they must match
-        the interpreter's one for one, and code for packed values evaluates differently.
+        SYMMETRY can permute only unpacked values. Packing is also off if `--coverage` counts every evaluation, or if
+        evaluations depend on each other. The C++ must then make exactly the interpreter's evaluations, and code for
+        packed values does not.
         """
         program = self._run.program
         coverage = program.coverage

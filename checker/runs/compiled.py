@@ -13,7 +13,7 @@ from .run import Run, check_with, simulate_with
 
 
 class CompiledEngine:
-    """The fastest engine, and the one that uses several workers. It needs a C++ compiler, and time to compile.
+    """The fastest engine, and the only one with several workers. It needs a C++ compiler, and time to compile.
 
     It implements `engine.Engine`. An unsupported model and a missing compiler are errors in the result.
     """
@@ -40,7 +40,10 @@ class CompiledEngine:
 
 
 def translation(problem: Problem, options: Options) -> str:
-    """Return the C++ for a model. Raise SpecError, or UnsupportedModelError if this engine cannot check it."""
+    """Return the C++ for a model.
+
+    Raise UnsupportedModelError if the compiled engine cannot check the model, and SpecError if it is invalid.
+    """
     if problem.init is None or problem.next is None:
         raise UnsupportedModelError("a model without behaviours has no C++: only its assumptions are checked")
     with prepared_interpreter():

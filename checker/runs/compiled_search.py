@@ -1,4 +1,4 @@
-"""The compiled engine's part of a run: starts the executable, confirms its answer, and builds the result."""
+"""Runs a compiled search: starts the executable, confirms its violations in the interpreter, and builds the result."""
 
 from __future__ import annotations
 
@@ -36,7 +36,7 @@ if TYPE_CHECKING:
     from ..liveness.branches import Branch
 
 MAX_WORKERS = 256
-"""The limit of the C++ runtime (`runtime/search/search.hpp`)."""
+"""The most worker threads that the C++ runtime supports (`runtime/search/search.hpp`)."""
 EXACT = "exact"
 WORD_BITS = 64
 VERDICTS = {"pass": Verdict.PASS, "incomplete": Verdict.INCOMPLETE}
@@ -47,7 +47,10 @@ def _not_compiled(*_states: object) -> int:
 
 
 NOT_COMPILED = Predicates(*[_not_compiled] * 5)
-"""Stands in for the interpreter's predicates, which are generated only if there is something to replay."""
+"""A placeholder for the Python code of the invariants and constraints.
+
+A compiled search generates that code only if the interpreter has to confirm a violation or an error.
+"""
 
 
 class Finished(Struct, frozen=False):
@@ -82,7 +85,7 @@ class CompiledSearch:
         self._initial_hits: list[int] = []
         """The coverage counts from before the child process started, to which its own are added."""
         self._least_distinct = 0
-        """The number of distinct states that the interpreter had found before the hand-over."""
+        """The number of distinct states that the interpreter had found before the compiled search replaced it."""
 
     def prepare(self) -> None:
         checkpointing = self._run.checkpointing
@@ -103,7 +106,10 @@ class CompiledSearch:
         return self._check(built, limits)
 
     def take_over(self, built: Built, initial_hits: list[int], limits: Limits) -> CheckResult:
-        """Search from the start, in place of an interpreted search that was abandoned. Its warnings are dropped."""
+        """Search from the initial states, in place of an interpreted search that was abandoned.
+
+        The warnings of the abandoned search are dropped.
+        """
         run = self._run
         self._initial_hits = initial_hits
         self._least_distinct = 0 if run.traversal is None else run.traversal.stats.distinct
@@ -126,7 +132,11 @@ class CompiledSearch:
         self._compilation.open_checkpoints(records_graph=self._records_graph)
 
     def _check(self, built: Built, limits: Limits) -> CheckResult:
-        """Run the search. Start again if the checkpoint does not fit, or if the model must be compiled differently."""
+        """Run the compiled search.
+
+        Start it again if the checkpoint turns out not to fit, or if the model must be recompiled without an
+        optimisation.
+        """
         checkpoints = self._compilation.checkpoints
 
         def search(executable: Path) -> CheckResult:
@@ -218,7 +228,10 @@ class CompiledSearch:
             raise process.SearchFailed(message, hint=process.HINT)
 
     def _report_checkpoint_failures(self, not_saved: Sequence[str], *, is_last: bool) -> None:
-        """Warn of each checkpoint that was not written. Raise InputError if it was the last of a stopped search."""
+        """Add a warning for each checkpoint that could not be written.
+
+        With `is_last` the search was stopped early. If its final checkpoint failed, raise InputError instead.
+        """
         checkpoints = self._compilation.checkpoints
         if checkpoints is None:
             return
@@ -239,10 +252,13 @@ class CompiledSearch:
             stats.actions[name] = (generated, distinct)
         return stats
 
-    # --- the recorded graph (the modules for it load numpy, so they are imported late) --------------------------------
+    # --- the recorded state graph (its modules load numpy, so they are imported late) ---------------------------------
 
     def _behaviours_in_child(self, search: Search, unit: Unit, child: process.SearchProcess) -> BehavioursFor:
-        """Let the child process look for violating behaviours. Its graph is fetched only if it finds a candidate."""
+        """Return a function that has the C++ process look for a behaviour that violates a temporal property.
+
+        The state graph is fetched from that process only if it finds a possible violation.
+        """
         from ..compiled.driver.fairness import FairnessQuestions
 
         program = self._run.program
@@ -255,14 +271,17 @@ class CompiledSearch:
             return RecordedSearch(RecordedGraph(child, program), self._labels(unit), fairness, search.stats.generated)
 
         def behaviours_for(branch: Branch) -> Behaviours | None:
-            # If all evaluations are counted, they must be exactly those that the interpreter would make.
+            # If every evaluation is counted, skip the C++ pre-check: the counts must match the interpreter's.
             candidate = None if unit.counts_all else fairness.candidate(branch)
             return None if candidate is not None and not candidate.states else recorded().behaviours(candidate)
 
         return behaviours_for
 
     def _behaviours_copied(self, search: Search, unit: Unit, child: process.SearchProcess) -> BehavioursFor:
-        """Copy the whole graph into this process. Steps that depend on more than the state cannot be replayed."""
+        """Return a function that copies the whole state graph from the C++ process, to check temporal properties on it.
+
+        This is needed if steps depend on more than the state, because such steps cannot be computed again later.
+        """
 
         @cache
         def copied() -> Behaviours:
@@ -286,7 +305,10 @@ class CompiledSearch:
     # --- simulation ---------------------------------------------------------------------------------------------------
 
     def simulate(self, simulation: Simulation, built: Built | None = None) -> CheckResult:
-        """Check random behaviours: for a given seed, the same as in the interpreter. `built` comes from a hand-over."""
+        """Check random behaviours. For a given seed they are the same behaviours as in the interpreter.
+
+        `built` is the executable, if the default engine has compiled the model already.
+        """
         built = built or self._compilation.compile()
         try:
             return self._launch(lambda executable: self._simulate(built.unit, executable, simulation), built)
@@ -294,7 +316,9 @@ class CompiledSearch:
             return self.simulate(simulation, self._compilation.recompile(reason))
 
     def _simulate(self, unit: Unit, executable: Path, simulation: Simulation) -> CheckResult:
-        """Run the behaviours in one child process after another. Each ends when it has used up its memory."""
+        """Run the simulation in a child process, and continue in a new one whenever the child has used up its
+        memory.
+        """
         from ..interpreted.simulation import nothing_to_simulate
 
         run, registers = self._run, self._run.program.registers
@@ -333,7 +357,10 @@ class CompiledSearch:
     # --- shared by both -----------------------------------------------------------------------------------------------
 
     def _launch(self, execute: Callable[[Path], CheckResult], built: Built) -> CheckResult:
-        """Call `execute`. If the executable does not start, rebuild it once: it may be cached from another machine."""
+        """Call `execute` with the path of the executable.
+
+        If the executable does not start, rebuild it and try once more: the cached file may come from another machine.
+        """
         try:
             return execute(built.executable)
         except process.NotStarted:
@@ -342,7 +369,10 @@ class CompiledSearch:
             return execute(self._compilation.build(built.translation))
 
     def _start_traversal(self, limits: Limits) -> Search:
-        """Create the empty interpreted search that holds the counts, and later the replayed counterexamples."""
+        """Create an empty interpreter `Search` that holds the compiled search's statistics.
+
+        The interpreter later replays the counterexamples in it.
+        """
         run = self._run
         search = run.traversal = Search(run.program, limits, run.observer, Exact(), NOT_COMPILED)
         return search
@@ -356,11 +386,14 @@ class CompiledSearch:
         return 1 if unit.is_ordered else min(self._workers, MAX_WORKERS)
 
     def _labels(self, unit: Unit) -> list[int]:
-        """Map each label number of the child process to the interpreter's number for that label."""
+        """Map each action number of the child process to the interpreter's number for the same action."""
         return [self._run.program.labels.index(label) for label in unit.labels]
 
     def _replay(self, search: Search, answer: Answer, unit: Unit, callbacks: HostCallbacks) -> tuple[Violation, ...]:
-        """Confirm the child's violations in the interpreter, and return them. Raise SpecError if it met an error."""
+        """Confirm in the interpreter the violations that the C++ process found, and return them.
+
+        Raise SpecError if the C++ process met an evaluation error.
+        """
         if answer.found is None and not answer.violations:
             return ()
         run = self._run

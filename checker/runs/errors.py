@@ -30,7 +30,10 @@ def verdict_of(error: SpecError) -> Verdict:
 
 
 def locate_failure(failure: Exception, program: Program, traversal: Search | RandomBehaviours | None) -> SpecError:
-    """Return the error behind `failure`. `traversal` is where the search stopped, or None if it had not started."""
+    """Turn a Python exception from generated code into an error that points into the specification.
+
+    `traversal` is the search or simulation in which it was raised, or None if none had started.
+    """
     checked = checked_program(program)
     if traversal is None:
         return reproduced(failure, program, checked, lambda: compile_predicates(checked))
@@ -54,7 +57,10 @@ def _enumerate(checked: Program, state: State | None) -> None:
 def _locate_in_predicates(
     failure: Exception, program: Program, checked: Program, traversal: Search | RandomBehaviours, successor: State
 ) -> SpecError:
-    """Evaluate the constraints, the VIEW and the properties of the pending state again, in the order of a search."""
+    """Locate a failure by evaluating the constraints, the VIEW and the properties on `successor` again.
+
+    They are evaluated with run-time checks, in the same order as in a search.
+    """
     state, view = traversal.current_state, program.problem.view
     in_property = False
 

@@ -1,4 +1,4 @@
-"""The hand-over from the interpreter to the compiled engine.
+"""Switches a running check from the interpreter to the compiled engine.
 
 The interpreter polls a `CompilerHandover` between states. Once the search has run for a while, a poll translates the
 model and starts the C++ compiler in a thread. When the executable is ready, a poll raises `HandedOver`, which abandons
@@ -23,10 +23,16 @@ if TYPE_CHECKING:
     from .compilation import Built
 
 PAUSE_SECONDS = 3.0
-"""The longest that the interpreter pauses for the compiler. Searching meanwhile would double the compile time."""
+"""The longest time that the interpreter pauses while the C++ compiler runs.
+
+It pauses because searching at the same time would double the compile time.
+"""
 PAUSE_STEP_SECONDS = 0.05
 ENDING_RATIO = 8
-"""A search that has expanded this many states for each queued one may end before the compiler, so it does not pause."""
+"""The interpreter does not pause for the C++ compiler once it has expanded this many states per queued state.
+
+Such a search is probably near its end, and may finish before the compiler does.
+"""
 
 
 class HandedOver(Exception):
@@ -93,7 +99,9 @@ class CompilerHandover:
             self._builder.join()
 
     def _should_pause(self) -> bool:
-        """Return whether the interpreter waits for the compiler. It does if its search is far from the end."""
+        """Return whether the interpreter should pause while the compiler runs: only if its search is far from
+        the end.
+        """
         search = self._run.traversal
         if not isinstance(search, Search) or self._run.is_interrupted:
             return False
@@ -125,7 +133,7 @@ class CompilerHandover:
         def compile_text() -> None:
             try:
                 self._executable = build.build(translation, compiler)
-            except Exception as failure:  # `_finish` handles it in the thread of the search
+            except Exception as failure:  # `_finish` handles the failure later, in the thread that searches
                 self._failure = failure
 
         self._builder = Thread(target=compile_text, daemon=True)

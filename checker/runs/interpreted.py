@@ -45,7 +45,10 @@ class InterpretedEngine:
 
 
 class InterpretedSearch:
-    """The interpreter's part of a run (see `run.EngineSearch`). It polls `handover`, if given, as it goes."""
+    """Checks or simulates a model in the interpreter. It implements `run.EngineSearch`.
+
+    If `handover` is given, the search polls it regularly, so that the compiled engine can take over.
+    """
 
     name = InterpretedEngine.name
 
@@ -131,20 +134,24 @@ class InterpretedSearch:
         return recorded_behaviours(self._run.program, search, recording, self._poll)
 
     def _early_checks(self, temporal: TemporalCheck, search: Search, recording: Recording) -> Callable[[int], bool]:
-        """Return the callback that checks temporal properties after a level, and says whether the search continues."""
+        """Return the callback that the search calls after each breadth-first level, with its number of states.
+
+        The callback checks the temporal properties if a check is due, and returns whether the search should continue.
+        """
         run, due = self._run, self._run.first_early_check
         behaviours_for: BehavioursFor = lambda _: self._behaviours(search, recording)  # noqa: E731
 
         def goes_on(count: int) -> bool:
             nonlocal due
             if count < due or (self._handover is not None and self._handover.is_expected):
-                return True  # a compiled search that takes over will do the check faster
+                return True  # a compiled search may still take over, and it checks temporal properties faster
             interruption = None if run.checkpointing is None else run.checkpointing.interruption
             try:
                 with nullcontext() if interruption is None else interruption.polled(is_polled=False):
                     due = temporal.check_early(behaviours_for, count)
             except KeyboardInterrupt:
-                # If a stop was requested, the search sees that next and writes its checkpoint.
+                # If the user asked to stop, return normally: the search then sees the request and writes its
+                # checkpoint.
                 if not run.is_interrupted:
                     raise
             return due > 0

@@ -20,7 +20,10 @@ ASSUMPTION_EXIT_CODE = 10
 
 
 def with_possible(program: Program, result: CheckResult, is_symmetric: Callable[[], bool]) -> CheckResult:
-    """Record which _POSSIBLE predicates were ever TRUE. One that never was fails a run that came to its end."""
+    """Add to the result which of the configuration's _POSSIBLE predicates were TRUE at least once.
+
+    If the search or simulation ran to its end and one was never TRUE, the check fails.
+    """
     coverage, possible = program.coverage, program.problem.possible
     if coverage is None or not possible:
         return result
@@ -41,8 +44,8 @@ def with_possible(program: Program, result: CheckResult, is_symmetric: Callable[
 def with_postconditions(program: Program, result: CheckResult) -> CheckResult:
     """Evaluate the postconditions, and report the first one that is FALSE.
 
-    As in TLC, they are skipped if a limit stopped the search, and they never replace a violation: they then only add a
-    warning (Tool.java, checkPostCondition, and Worker.java).
+    As in TLC, they are skipped if a limit stopped the search, and a FALSE postcondition never replaces a violation that
+    the search found: it only adds a warning (Tool.java, checkPostCondition, and Worker.java).
     """
     is_violated = result.verdict not in (Verdict.PASS, Verdict.INCOMPLETE)
     if result.verdict is Verdict.INCOMPLETE and result.stats.behaviours is None:

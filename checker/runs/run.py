@@ -1,4 +1,4 @@
-"""The course of one check, which is the same in every engine.
+"""The steps of one check, which are the same in every engine.
 
 A `Run` checks the assumptions, warns about the configuration, and then lets its engine's search object explore the
 states. It also holds what the engines share: the interpreter's program, the symmetry group, the temporal properties
@@ -43,13 +43,16 @@ if TYPE_CHECKING:
 
 
 class EngineSearch(Protocol):
-    """The part of a run that differs between engines. Its methods raise SpecError for an error in the specification."""
+    """The interface that each engine implements for `Run`.
+
+    Its methods raise SpecError for an error in the specification.
+    """
 
     name: str
-    """The engine that the result names."""
+    """The name of the engine, as it is reported in the result."""
 
     def prepare(self) -> None:
-        """Do what must precede every evaluation, such as adopting the string order of a checkpoint."""
+        """Do any setup that must come before the first evaluation, such as adopting a checkpoint's order of strings."""
         ...
 
     def false_assumption(self) -> ir.Assumption | None:
@@ -71,7 +74,7 @@ MakeSearch = Callable[["Run"], EngineSearch]
 def check_with(
     make_search: MakeSearch, problem: Problem, limits: Limits, observer: Observer | None, options: Options
 ) -> CheckResult:
-    """Run an exhaustive check. Errors in the specification are in the result. Raise Interrupted."""
+    """Run an exhaustive check. Errors in the specification are returned in the result; Ctrl-C raises Interrupted."""
     run = Run(problem, observer, options, make_search)
     return _conclude(run, lambda: run.check(limits))
 
@@ -79,7 +82,7 @@ def check_with(
 def simulate_with(
     make_search: MakeSearch, problem: Problem, simulation: Simulation, observer: Observer | None
 ) -> CheckResult:
-    """Run a simulation. Errors in the specification are in the result. Raise Interrupted."""
+    """Run a simulation. Errors in the specification are returned in the result; Ctrl-C raises Interrupted."""
     run = Run(problem, observer, Options(vacuity=False), make_search)
     return replace(_conclude(run, lambda: run.simulate(simulation)), seed=simulation.seed)
 
@@ -98,7 +101,10 @@ def _conclude(run: Run, work: Callable[[], CheckResult]) -> CheckResult:
 
 
 class Run:
-    """One check of one model. Creating it sets the process-wide string order, so only one can be active at a time."""
+    """One check of one model.
+
+    Creating a Run sets the order in which strings compare. That order is process-wide, so only one Run can be active.
+    """
 
     first_early_check, early_growth = 20_000, 10
     """Temporal properties are first checked at this many states, and again whenever the count grows by this factor."""
@@ -112,7 +118,7 @@ class Run:
         self._implications: list[Implication] = []
         self.program = Program(problem, coverage=self._make_coverage())
         self.traversal: Search | RandomBehaviours | None = None
-        """The counts and the current position of the search under way. Errors and interrupts are reported from it."""
+        """The running search or simulation, whose counts and position are reported on an error or an interrupt."""
         self.warnings: list[str] = []
         self._obligations: list[Obligation] | None = None
         self._group: list[Mapping] | None = None
@@ -133,7 +139,7 @@ class Run:
     # --- the course of a check ----------------------------------------------------------------------------------------
 
     def check(self, limits: Limits) -> CheckResult:
-        """Check the assumptions, then all behaviours. Raise SpecError."""
+        """Check the assumptions, then all behaviours. Raise SpecError for an error in the specification."""
         violated = self._check_assumptions()
         if violated is not None:
             return violated
@@ -143,7 +149,7 @@ class Run:
         return self.search.check(limits)
 
     def simulate(self, simulation: Simulation) -> CheckResult:
-        """Check the assumptions, then random behaviours. Raise SpecError."""
+        """Check the assumptions, then random behaviours. Raise SpecError for an error in the specification."""
         self.program.registers.is_simulation = True
         violated = self._check_assumptions()
         if violated is not None:
@@ -157,7 +163,7 @@ class Run:
         return self.search.simulate(simulation)
 
     def _check_assumptions(self) -> CheckResult | None:
-        """Check everything that needs no state. Return a result only if an assumption is FALSE."""
+        """Run the checks that come before any state is computed. Return a result only if an assumption is FALSE."""
         self.search.prepare()
         create_startup_strings(self.program)
         self._require_known_action()
@@ -179,7 +185,8 @@ class Run:
         why = self.options.why
         if why is None or self.problem.next is None:
             return
-        # Use a separate program: checkpoints number things in the order in which the search compiles them.
+        # Compile Next in a separate Program. The search's own Program numbers actions and counters in the order of
+        # compilation, and checkpoints depend on those numbers.
         program = Program(self.problem, registers=self.program.registers)
         program.compile_next(self.problem.next)
         actions = [program.labels[index].name or UNNAMED_ACTION for index in program.action_labels]
@@ -226,7 +233,10 @@ class Run:
         return View(view) if view is not None else Exact()
 
     def symmetry_group(self) -> list[Mapping]:
-        """Return the permutations that SYMMETRY generates, without the identity; none if TLC would ignore it."""
+        """Return the group that the SYMMETRY permutations generate, without the identity.
+
+        The list is empty if there is no SYMMETRY, or if TLC would ignore it.
+        """
         if self._group is None:
             self._group = []
             symmetry = self.problem.symmetry
@@ -267,7 +277,8 @@ class Run:
     def with_reports(self, result: CheckResult, search: Search, *, has_all_hits: bool = True) -> CheckResult:
         """Add the requested coverage and `--why` reports, and the vacuity warnings, to a result.
 
-        `has_all_hits` is False if a checkpoint lacked the coverage of its states. Vacuity is then unknown.
+        `has_all_hits` is False if the search resumed a checkpoint without coverage counts. No vacuity warnings are
+        given then.
         """
         coverage, options = self.program.coverage, self.options
         if coverage is not None and options.coverage:
@@ -287,7 +298,10 @@ class Run:
         return self._base_result(Verdict.INCOMPLETE, self._stats(), self._violations())
 
     def error_result(self, error: SpecError) -> CheckResult:
-        """Build the result for an error in the specification, with the path to it and the earlier violations."""
+        """Build the result for an error in the specification.
+
+        It includes the behaviour that led to the error, and the violations found before it.
+        """
         path = self.traversal.so_far() if self.traversal else None
         return CheckResult(
             verdict_of(error),

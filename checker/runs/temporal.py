@@ -13,14 +13,18 @@ from ..result import Violation
 from .run import Run
 
 TEMPORAL_EXIT_CODE = 77
-"""TLC's exit code for an evaluation error in a temporal property, although it exits with 255 for most of them."""
+"""TLC's documented exit code for an evaluation error in a temporal property.
+
+In practice TLC exits with 255 for most such errors.
+"""
 
 
 class TemporalCheck:
     """Checks the temporal properties of a run on the states of one search.
 
-    The early checks matter because a search may never end. A behaviour among the states found so far is also a
-    behaviour of the whole model, so a violation that is found early is real.
+    Besides the check at the end, early checks run during the search. They matter because a search may never end. A
+    behaviour among the states found so far is also a behaviour of the whole model, so a violation that is found early
+    is real.
     """
 
     def __init__(self, run: Run, search: Search) -> None:
@@ -28,7 +32,9 @@ class TemporalCheck:
         self._search = search
         self._early_violations: tuple[Violation, ...] = ()
         self._early_error: tuple[SpecError, int | None] | None = None
-        """The error that an early check met, and the number of the state on which it did."""
+        """The error raised by a check of the properties during the search, and the number of the state that
+        caused it.
+        """
 
     def checks_early(self) -> bool:
         """Return whether the properties are also checked while the search runs."""
@@ -36,7 +42,10 @@ class TemporalCheck:
         return bool(self._run.obligations()) and not (options.keep_going or options.coverage or self._is_impure())
 
     def check_early(self, behaviours_for: BehavioursFor, count: int) -> int:
-        """Check the `count` states found so far. Return the count for the next check, or 0 to end the search."""
+        """Check the temporal properties on the `count` states found so far.
+
+        Return the number of states at which to check next, or 0 if a violation or an error should end the search.
+        """
         search = self._search
         position = search.current, search.pending
         try:
@@ -48,7 +57,7 @@ class TemporalCheck:
         return 0 if self._early_violations or self._early_error else count * self._run.early_growth
 
     def early_violations(self) -> tuple[Violation, ...]:
-        """Return the violations that an early check found, or raise the SpecError that it met."""
+        """Return the violations found by a check during the search. If that check met a SpecError, raise it."""
         if self._early_error is not None:
             error, self._search.current = self._early_error
             self._search.pending = None
@@ -68,7 +77,7 @@ class TemporalCheck:
             run.warnings.append(f"{names}: not checked, since the search did not come to its end")
             return ()
         if run.is_interrupted:
-            raise KeyboardInterrupt  # the request arrived just as the search ended
+            raise KeyboardInterrupt  # the request to stop arrived just as the search ended
         found = self._violations(behaviours_for)
         if not is_complete and not found:
             run.warnings.append(f"{names}: checked only on the states found before the search was stopped")

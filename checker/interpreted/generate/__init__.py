@@ -1,1 +1,1 @@
-"""Generates Python from the core IR."""
+"""Generates Python from the model's intermediate representation (IR)."""

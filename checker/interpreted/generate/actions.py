@@ -1,6 +1,7 @@
 """Translates Init and Next to Python functions that produce states. `codegen.walk` decides their structure.
 
-A path that more code follows becomes a loop with one iteration, so that `continue` abandons it.
+If more code follows a branch of an action, the branch is written as a loop with one iteration. A guard that fails can
+then skip the rest of the branch with `continue`.
 """
 
 from __future__ import annotations
@@ -24,7 +25,7 @@ ONCE = prim("ONCE")
 
 
 class PythonWalk(Walk):
-    """Writes the walk of an action in Python."""
+    """Writes the Python code that enumerates the states which satisfy Init or an action."""
 
     emitter: Emitter
 
@@ -92,7 +93,10 @@ class PythonWalk(Walk):
         return prim("not {}", builtins.equality(self.emitter, left, right))
 
     def note_change(self) -> None:
-        """Write code that records if this step changes the state. Values that cannot be compared count as changed."""
+        """Write code that records whether this step changes the state, for the warning about actions that never do.
+
+        Values that cannot be compared count as changed.
+        """
         point, emitter = self.change_point(), self.emitter
         if point is None:
             return
@@ -122,7 +126,7 @@ class PythonWalk(Walk):
             yield inner, body
 
     def begin_iteration(self) -> None:
-        """Write nothing: only the compiled engine skips iterations."""
+        """Write nothing. This hook lets the compiled engine skip loop iterations, which the interpreter never does."""
 
     def require_member(self, argument: Expr, domain: Py) -> None:
         self.statement(call("require_member", argument, domain.code))
@@ -166,7 +170,10 @@ class PythonWalk(Walk):
 
 
 def finish_state(walk: PythonWalk, *, with_arguments: bool = False) -> None:
-    """Write the call of `found` at the end of a path, or an error if the path leaves variables unassigned."""
+    """Write the code that passes a finished state to the callback `found`, at the end of one branch of an action.
+
+    If the branch leaves variables unassigned, write code that raises an error instead.
+    """
     program = walk.emitter.program
     label = program.label_index(walk.action, is_step=walk.is_step)
     indices = range(program.variable_count)
@@ -185,7 +192,7 @@ def finish_state(walk: PythonWalk, *, with_arguments: bool = False) -> None:
 
 
 def _arguments(walk: PythonWalk) -> Iterator[Expr]:
-    """Yield the values of the arguments of the current action, without those that are operators."""
+    """Yield the code for each argument of the current action, except for arguments that are operators."""
     if walk.action_call is not None:
         node, context = walk.action_call
         for argument in node.args:
@@ -194,5 +201,5 @@ def _arguments(walk: PythonWalk) -> Iterator[Expr]:
 
 
 def _interned(value: Expr) -> Expr:
-    """Intern a component of a new state. An unchanged component is interned already."""
+    """Return the code that interns a variable's value for a new state. An unchanged value is interned already."""
     return prim("INTERNED[{}]", value) if isinstance(value, NextValue) else value

@@ -22,7 +22,7 @@ EmitValue = Callable[[Emitter, Arguments, Context], Py]
 
 
 def builtin_value(emitter: Emitter, operator: Operator, args: Arguments, context: Context) -> Py:
-    """Return the value of an application of a built-in operator."""
+    """Return the Python code that computes the value of a built-in operator applied to `args`."""
     key = (operator.module, operator.name)
     if key in TESTS:
         return emitter.boolean(TESTS[key](emitter, args, context))
@@ -33,7 +33,8 @@ def builtin_value(emitter: Emitter, operator: Operator, args: Arguments, context
         message = f"`{operator.name}` of module {operator.module} is not supported"
         return emitter.program.refusal(emitter.writer.span, message, None)
     result = _library_call(emitter, row, args, _arities(operator), context)
-    # A call that has an effect or may create a string becomes a statement, so that later operands cannot overtake it.
+    # Evaluate a call that has an effect or may create a string in a statement of its own, so that it runs before any
+    # later operand.
     return emitter.keep(result) if row.effect or operator_traits(key) else result
 
 
@@ -46,10 +47,11 @@ def builtin_test(emitter: Emitter, operator: Operator, args: Arguments, context:
 
 
 def replaced_call(emitter: Emitter, definition: ir.Definition, row: Row, args: Arguments, context: Context) -> Py:
-    """Call the library function that replaces a definition.
+    """Return the call of the Python function that overrides a TLA+ definition.
 
-    The function needs all its arguments evaluated. If TLC evaluates the definition instead, it may never need an
-    argument that fails. The generated code then falls back on the definition.
+    The function needs all its arguments evaluated. If TLC does not override the definition, it evaluates arguments
+    lazily, and may never evaluate one that would fail. The generated code therefore falls back on the TLA+ definition
+    if an argument fails.
     """
     arities = [param.arity for param in definition.params]
     if row.in_tlc or not any(
@@ -68,7 +70,10 @@ def replaced_call(emitter: Emitter, definition: ir.Definition, row: Row, args: A
 
 
 def _library_call(emitter: Emitter, row: Row, args: Arguments, arities: Sequence[int], context: Context) -> Py:
-    """Call the function of a row. `arities` holds the arity of each parameter, which is 0 for a value."""
+    """Return the call of the Python function that the operator table's `row` names.
+
+    `arities` holds the arity of each parameter, which is 0 for a value.
+    """
     arguments = _passed(emitter, args, arities, context)
     return Py(call(_library_function(emitter, row), *arguments), row.kind)
 
@@ -99,9 +104,9 @@ def _operands(emitter: Emitter, args: Arguments, context: Context) -> tuple[Py, 
 
 
 def _if_both(emitter: Emitter, class_: str, fast: str, slow: str, left: Py, right: Py) -> Expr:
-    """Apply the Python operator `fast` if both operands have this class, and otherwise the form `slow`.
+    """Return code that applies the Python operator `fast` if both operands have the class `class_`.
 
-    `slow` refers to the operands as `{1}` and `{3}`.
+    Otherwise the code evaluates the template `slow`, in which `{1}` and `{3}` stand for the two operands.
     """
     form = f"({{1}} {fast} {{3}} if {{0}}.__class__ is {{2}}.__class__ is {class_} else {slow})"
     return with_temporaries(form, *emitter.inline(left), *emitter.inline(right))
@@ -139,7 +144,7 @@ _CLASSES: Final = {"int": "int", "str": "str", "bool": "Bool"}
 
 
 def equality(emitter: Emitter, left: Py, right: Py) -> Expr:
-    """Return the condition `left = right`. If Python finds them different, check that TLC can compare them."""
+    """Return the code for `left = right`. If the values differ, it also checks that TLC could compare them."""
     if emitter.checked:
         return call("equal", left.code, right.code)
     if left.kind in _CLASSES and left.kind == right.kind:
@@ -167,7 +172,7 @@ def _subset(emitter: Emitter, args: Arguments, context: Context) -> Expr:
 
 
 def _for_membership(emitter: Emitter, node: ir.Argument, context: Context) -> Expr:
-    """Return a set that is used only for membership tests. A UNION need not be built for that."""
+    """Return the code for a set that is used only for membership tests. A UNION is then not built."""
     if isinstance(node, ir.Builtin) and node.operator.name == "UNION":
         return call("united", emitter.value(node.args[0], context).code)
     return emitter.value(node, context).code
@@ -178,7 +183,8 @@ def _ordering(symbol: str, function: str, *, swapped: bool = False) -> EmitTest:
         left, right = _operands(emitter, args, context)
         if emitter.checked:
             return call(function, right.code, left.code) if swapped else call(function, left.code, right.code)
-        if "int" in (left.kind, right.kind):  # one integer suffices: Python cannot order it with anything else
+        # If one operand is an integer, no type check is needed: Python raises an error unless the other is one too.
+        if "int" in (left.kind, right.kind):
             return prim(f"({{}} {symbol} {{}})", left.code, right.code)
         return _if_both(emitter, "int", symbol, function + ("({3}, {1})" if swapped else "({1}, {3})"), left, right)
 
@@ -208,7 +214,8 @@ def _arithmetic(symbol: str, function: str) -> EmitValue:
         left, right = _operands(emitter, args, context)
         if emitter.checked:
             return Py(call(function, left.code, right.code), "int")
-        # One integer suffices for + and -. Python also multiplies tuples and strings by integers.
+        # For + and -, Python itself rejects a non-integer if the other operand is an integer. For * it does not,
+        # because it also multiplies tuples and strings by integers.
         if left.kind == right.kind == "int" or (symbol != "*" and "int" in (left.kind, right.kind)):
             return Py(prim(f"({{}} {symbol} {{}})", left.code, right.code), "int")
         return Py(_if_both(emitter, "int", symbol, function + "({1}, {3})", left, right), "int")

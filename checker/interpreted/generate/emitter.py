@@ -1,4 +1,4 @@
-"""The complete Python emitter, which dispatches on the class of each IR node and writes loops."""
+"""The concrete Python code generator for expressions: dispatches on the class of each IR node, and writes loops."""
 
 from __future__ import annotations
 
@@ -20,12 +20,12 @@ from .operands import FALSE, FALSE_VALUE, TRUE, TRUE_VALUE, Py
 from .printer import has_many_brackets
 
 MAX_NESTED_LOOPS = 18
-"""If the loops of some bounds would nest deeper than this, one loop runs over their Cartesian product."""
+"""If the loops for several bound variables would nest deeper than this, one loop over their product replaces them."""
 LOOPING = (ir.Choose, ir.FunctionConstructor, ir.Quantifier, ir.SetFilter, ir.SetMap)
 """The IR nodes that become loops."""
 
 Plan = list[tuple[ir.Bound, ir.Local | None, Expr]]
-"""For each loop: its bound, its variable (None for a tuple of variables), and its iterable."""
+r"""For each loop: its `x \\in S` clause, its variable (None for a tuple of variables), and its Python iterable."""
 
 
 class PythonEmitter(Emitter):
@@ -69,7 +69,7 @@ class PythonEmitter(Emitter):
         return condition
 
     def _in_function(self, node: ir.Expr, context: Context, emit: Callable[[], Expr]) -> Expr:
-        """Emit `node` in a nested function, where it is outside all open loops, and return the call."""
+        """Generate `node` in a nested Python function, where loop nesting starts again at zero, and return the call."""
         name = self.name("f")
         self.prepare_closure([node], context)
         with self.writer.function(name):
@@ -89,7 +89,10 @@ class PythonEmitter(Emitter):
             self.record(point, holds=True)
 
     def _probed_operands(self, node: ir.Expr, context: Context) -> list[Expr]:
-        """Evaluate the two operands of a relation for the probe. Return nothing without a probe or a relation."""
+        """Evaluate the two operands of a relation such as `a < b`, so that they can be reported if it is FALSE.
+
+        Return [] if `node` is not a relation, or if the program has no callback for failed guards (`probe`).
+        """
         if self.program.probe is None or not isinstance(node, ir.Builtin) or len(node.args) != 2:
             return []
         if node.operator.name in ("=>", r"\equiv") or (node.operator.module, node.operator.name) not in builtins.TESTS:
@@ -148,7 +151,7 @@ class PythonEmitter(Emitter):
     def _plan(
         self, bounds: Sequence[ir.Bound], context: Context, in_order: bool, quantifier: ir.Quantifier | None
     ) -> Plan:
-        """Evaluate the sets of the bounds, and return their loops, outermost first."""
+        """Evaluate the sets that the bound variables range over, and return the loops to write, outermost first."""
         is_single = len(bounds) == len(bounds[0].locals) == 1
         plan: Plan = []
         for bound in bounds:

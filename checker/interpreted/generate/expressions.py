@@ -32,7 +32,7 @@ Exit = Callable[[], None]
 
 
 class Emitter(BaseEmitter[Py]):
-    """The emitter that the modules of the Python generator call. `emitter.PythonEmitter` completes it."""
+    """The abstract Python code generator that the other generator modules call. `emitter.PythonEmitter` extends it."""
 
     TRUE, FALSE = TRUE, FALSE
     AND, OR, NOT = " and ", " or ", "not ({})"
@@ -48,7 +48,9 @@ class Emitter(BaseEmitter[Py]):
         self.next_state = next_state
         self.is_init = False
         self.kinds: dict[Expr, str | None] = {}
-        """The kinds of the values that the writer remembers."""
+        """The known type ("int", "set" and so on, or None) of each variable in which the generated code
+        caches a value.
+        """
 
     @abstractmethod
     def test(self, node: ir.Argument, context: Context) -> Expr:
@@ -66,16 +68,16 @@ class Emitter(BaseEmitter[Py]):
         in_order: bool = True,
         quantifier: ir.Quantifier | None = None,
     ) -> AbstractContextManager[Context]:
-        """Open nested loops over bounds, for a body that evaluates `needed`. Yield the context of the body.
+        """Open nested loops over the bound variables, and yield the context of the loop body.
 
-        `after` is written after each inner loop. `filling` names the list that the body fills, whose size is limited.
-        Without `in_order`, the elements may come in any order. The loop of a `quantifier` may also skip the elements
-        that cannot affect its result.
+        `needed` lists the expressions that the body evaluates. `after` writes code after each inner loop. `filling`
+        names the list that the body appends to, so that the loops can limit its size. Without `in_order`, the elements
+        may come in any order. The loop of a `quantifier` may also skip the elements that cannot affect its result.
         """
 
     @abstractmethod
     def call_native(self, definition: ir.Definition, native: Row, args: Arguments, context: Context) -> Py:
-        """Call the library function that replaces a definition."""
+        """Return the call of the Python function that overrides a TLA+ definition."""
 
     # --- operands -----------------------------------------------------------------------------------------------------
 
@@ -103,7 +105,10 @@ class Emitter(BaseEmitter[Py]):
         return py if py.simple else Py(self.writer.let(self.name(hint), py.code), py.kind, True)
 
     def inline(self, py: Py) -> tuple[Expr, Expr]:
-        """Return an expression that evaluates a value, and one that reuses it later in the same `with_temporaries`."""
+        """Return two Python expressions for a value: the first computes it (with `:=`), and the second reuses it.
+
+        Both must be passed to the same call of `with_temporaries`.
+        """
         if py.simple:
             return py.code, py.code
         name = self.name()
@@ -158,7 +163,10 @@ class Emitter(BaseEmitter[Py]):
         return Py(name, kind, True)
 
     def failing(self, node: ir.Expr, context: Context, fail: Exit, operands: Sequence[Expr] = ()) -> None:
-        """Write the code for a guard that has failed: report it to the probe, if there is one, and leave the block."""
+        """Write the code that runs when a guard is FALSE.
+
+        It reports the guard to the program's `probe` callback, if there is one, and then leaves the block.
+        """
         if self.program.probe is not None:
             bound = [
                 prim("{}: {}", literal(name.name), binding.value.code)
@@ -172,16 +180,16 @@ class Emitter(BaseEmitter[Py]):
     # --- coverage -----------------------------------------------------------------------------------------------------
 
     def record(self, point: Point | None, *, holds: bool) -> None:
-        """Write code that records the outcome of a coverage point, if there is one."""
+        """Write code that updates the TRUE or the FALSE counter of a coverage point. Do nothing if `point` is None."""
         if point is not None:
             self.writer.do(prim("HITS[{}] += 1" if point.is_counted else "HITS[{}] = 1", point.counter(holds=holds)))
 
     def is_new(self, point: Point) -> Expr:
-        """Return the condition that a coverage point has never been TRUE."""
+        """Return a Python condition that is true while the expression tracked by `point` has never been TRUE."""
         return prim("not HITS[{}]", point.counter(holds=True))
 
     def branch(self, node: ir.Expr, context: Context) -> Expr:
-        """Return the `test` of a condition inside an expression. With full coverage, count its outcomes."""
+        """Return the Python condition for a Boolean subexpression. With `--coverage`, also count its outcomes."""
         condition = self.test(node, context)
         coverage = self.program.coverage
         point = None if coverage is None else coverage.branch(node)
@@ -194,7 +202,9 @@ class Emitter(BaseEmitter[Py]):
     # --- variables ----------------------------------------------------------------------------------------------------
 
     def variable(self, index: int, *, primed: bool) -> Py:
-        """Return the current or next value of a variable. Evaluating an unassigned variable is an error."""
+        """Return the code for a variable's current or next value. If it is not yet assigned, the code raises
+        an error.
+        """
         state = self.state(primed=primed)
         if isinstance(state, Name):
             return Py(StateWord(state, index), None, True)
@@ -203,11 +213,11 @@ class Emitter(BaseEmitter[Py]):
         return Py(call("unassigned", literal(self.program.variable_name(index)), not self.is_init))
 
     def component(self, index: int, *, primed: bool) -> Expr:
-        """Return a variable of the current or next state, in the form in which states store it."""
+        """Return the code for a variable's current or next value, in the form in which states store it."""
         return self.variable(index, primed=primed).code
 
     def state_tuple(self, *, primed: bool) -> Expr:
-        """Return the whole current or next state, as an argument of a call."""
+        """Return the code for the whole current or next state as a tuple, to pass to a generated function."""
         state = self.state(primed=primed)
         if isinstance(state, Name):
             return state
@@ -220,7 +230,7 @@ class Emitter(BaseEmitter[Py]):
         return call("PartialState", values, literal(tuple(map(self.program.variable_name, indices))), not self.is_init)
 
     def whole_next_state(self) -> Name:
-        """Assign the whole next state to a new name."""
+        """Write a statement that stores the whole next state in a new Python variable, and return that variable."""
         return self.writer.let(self.name("s"), self.state_tuple(primed=True))
 
     # --- lazy values --------------------------------------------------------------------------------------------------
@@ -289,11 +299,12 @@ class Emitter(BaseEmitter[Py]):
             result = self.call_native(definition, native, args, context)
         else:
             result = self.call_definition(definition, args, context)
-        # A call that may create strings becomes a statement, so that it runs before the loops of later operands.
+        # Evaluate a call that may create strings in a statement of its own. It then runs before any loops that later
+        # operands need, and strings are created in the right order.
         return self.keep(result) if self.program.strings.of_definition(definition) & MAY_CREATE else result
 
     def call_definition(self, definition: ir.Definition, args: Arguments, context: Context) -> Py:
-        """Call the function that is generated from a definition, even if a library function replaces it."""
+        """Return the call of the function generated from a definition's TLA+ body, ignoring any Python override."""
         function = self.program.function(definition)
         facts = self.analysis.body(definition)
         states: list[Expr] = []

@@ -1,7 +1,8 @@
 """Lets a loop skip the elements that are certain to fail a test on a field, as in `{m \\in messages : m.term = t}`.
 
 During trace validation, the sets and sequences of a state are indexed by the values of their fields (`values.groups`),
-so such a loop visits only a few elements. A field test is generated as a tuple of the field, a value and a relation.
+so such a loop visits only a few elements. A "field test" is such a comparison. It is passed to the loop as a tuple of
+the field, a value and a relation.
 """
 
 from __future__ import annotations
@@ -19,7 +20,7 @@ from .membership import loop_domain
 from .operands import literal, tuple_of
 
 NEGATIONS = {"#": "=", r"\notin": r"\in", r"\geq": "<", r"\leq": ">", ">": r"\leq", "<": r"\geq"}
-"""Maps a relation to its negation, if a field test supports that negation."""
+"""Maps a relation to its negation, for those negations by which a loop can look up records in an index."""
 
 
 class _Condition(NamedTuple):
@@ -32,12 +33,18 @@ class _Condition(NamedTuple):
 
 
 def filter_tests(emitter: Emitter, node: ir.SetFilter, context: Context) -> list[Expr]:
-    """Return the field tests for the leading conjuncts of a filter's predicate."""
+    """Return the comparisons of record fields with which a set filter's predicate starts.
+
+    The loop can skip the elements that fail them.
+    """
     return _filter_tests(emitter, node, _conditions(emitter, node.predicate, is_negated=False), context)
 
 
 def removal_tests(emitter: Emitter, node: ir.SetFilter, context: Context) -> list[Expr]:
-    """Return equality tests that every element which a filter removes must pass, as in `{e \\in log : e.id # id}`."""
+    """Return the equalities on record fields that hold for every element that a set filter removes.
+
+    For `{e \\in log : e.id # id}` this is `e.id = id`.
+    """
     conditions = _conditions(emitter, node.predicate, is_negated=True)
     return _filter_tests(emitter, node, [one for one in conditions if one.relation == "="], context)
 
@@ -49,9 +56,10 @@ def _filter_tests(
 
 
 def quantifier_domain(emitter: Emitter, node: ir.Quantifier, context: Context) -> Expr:
-    """Return an iterable, in any order, of the values that can decide a quantifier with one variable.
+    """Return the code for an iterable of the values that could decide a quantifier with one variable, in any order.
 
-    The variable is either the element itself or an index, as in `\\A k \\in 1..Len(log) : log[k].term # t`.
+    Values are left out if a comparison of a record field shows that they cannot affect the result. The variable is
+    either the record itself or an index, as in `\\A k \\in 1..Len(log) : log[k].term # t`.
     """
     local = node.bounds[0].locals[0]
     conditions = _conditions(emitter, node.body, is_negated=node.is_forall)
@@ -64,9 +72,9 @@ def quantifier_domain(emitter: Emitter, node: ir.Quantifier, context: Context) -
 
 
 def filtered_bound(emitter: Emitter, bound: ir.Bound, body: ir.Expr, context: Context) -> ir.Bound:
-    """Filter the set of an `\\E` in an action by the leading conjuncts that compare a field, such as `o.id = id`.
+    """Narrow the set of an `\\E` in an action to the elements that pass the body's first comparisons of record fields.
 
-    The conjuncts keep their order, because one may guard the evaluation of the next.
+    An example is `o.id = id`. The comparisons keep their order, because one may guard the evaluation of the next.
     """
     if bound.is_tuple or len(bound.locals) != 1 or emitter.is_lazy_set(bound.set, context):
         return bound
@@ -108,7 +116,10 @@ def _field_test(conjunct: ir.Builtin, local: ir.Local) -> ir.Expr | None:
 
 
 def _guarded(elements: ir.Expr, guards: Sequence[ir.Expr]) -> ir.Expr:
-    """Build `IF elements # {} /\\ guards THEN elements ELSE {}`: a loop over an empty set evaluates no guard."""
+    """Build `IF elements # {} /\\ guards THEN elements ELSE {}`.
+
+    The test for the empty set comes first, because the original loop would evaluate no guard for an empty set.
+    """
     span = elements.span
     named = ir.Definition("elements", (), span, "", elements)
     value, empty = ir.Call(span, named), ir.SetEnumeration(span, ())
@@ -153,7 +164,10 @@ def _conjuncts(node: ir.Argument, is_negated: bool) -> Iterator[tuple[ir.Argumen
 def _tests(
     emitter: Emitter, conditions: Sequence[_Condition], local: ir.Local, sequence: Expr | None, context: Context
 ) -> list[Expr]:
-    """Return the field tests for the leading conditions on `local`, or on `sequence[local]` if a sequence is given."""
+    """Return the code for the first `conditions` that compare a field of the loop variable `local` with a fixed value.
+
+    If `sequence` is given, the conditions must compare a field of `sequence[local]` instead.
+    """
     tests: list[Expr] = []
     for item, field, relation, value in conditions:
         is_element = isinstance(item, ir.LocalRef) and item.local is local
@@ -167,7 +181,7 @@ def _tests(
 
 
 def _sequence(emitter: Emitter, item: ir.Expr, local: ir.Local, context: Context) -> Expr | None:
-    """Return `f` if `item` is `f[local]` and the value of `f` exists already."""
+    """If `item` is `f[local]` and the generated code has already computed `f`, return the code for `f`."""
     match item:
         case ir.FunctionApplication(arg=ir.LocalRef(local=index)) if index is local:
             return _existing(emitter, item.function, context)
@@ -175,7 +189,7 @@ def _sequence(emitter: Emitter, item: ir.Expr, local: ir.Local, context: Context
 
 
 def _existing(emitter: Emitter, node: ir.Argument, context: Context) -> Expr | None:
-    """Return the expression of a value if it can be read without evaluating anything that may fail."""
+    """Return the code for the value of `node` if it can be read without an evaluation that may fail; or else None."""
     if isinstance(node, (ir.Lambda, ir.OperatorRef)):
         return None
     constant = emitter.program.constant_value(node)
@@ -196,7 +210,7 @@ def _existing(emitter: Emitter, node: ir.Argument, context: Context) -> Expr | N
 
 
 def _on_demand(emitter: Emitter, node: ir.Argument, local: ir.Local, context: Context) -> Expr | None:
-    """Return a thunk for a value that is the same in every iteration, or None if it may differ."""
+    """Return a thunk for `node` if its value is the same in every iteration of the loop over `local`; or else None."""
     if isinstance(node, (ir.Lambda, ir.OperatorRef)):
         return None
     facts = emitter.analysis.facts(node)

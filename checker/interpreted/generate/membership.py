@@ -19,22 +19,27 @@ MAX_PRESORTED = 100_000
 """A constant set with at most this many elements is sorted once, at translation time."""
 
 FieldTests = Sequence[Expr] | None
-"""The tests of `field_prefilter`, or None if the loop needs all elements in TLC's order."""
+"""Comparisons of record fields that let a loop skip elements (see `field_prefilter`).
+
+None means that the loop needs all elements, in TLC's order.
+"""
 
 
 def loop_domain(
     emitter: Emitter, node: ir.Expr, context: Context, tests: FieldTests = None, *, may_stop: bool = False
 ) -> Expr:
-    """Return an iterable of the elements of a set, in TLC's order. It is a `Name` only if it can be iterated twice.
+    """Return the code for an iterable of the elements of a set, in TLC's order.
 
-    With `tests`, the order does not matter, and elements that fail a test may be skipped. A loop that `may_stop` early
-    never runs in hash order, which would decide whether it reaches an element that raises an error.
+    The result is a bare `Name` only if it can be iterated twice. With `tests`, the order does not matter, and elements
+    that fail a test may be skipped. A loop that `may_stop` early never runs in hash order: chance would then decide
+    whether it reaches an element that raises an error.
     """
     domain = _loop_domain(emitter, node, context, tests if emitter.program.runs_in_any_order else None, may_stop)
     if not emitter.checked or isinstance(domain, Name):
         return domain
     with emitter.at(node, context):
-        return prim("({})", emitter.writer.let(emitter.name("s"), domain))  # not a bare name: it may be an iterator
+        # Add parentheses: callers assume that a bare name can be iterated twice, but this may be an iterator.
+        return prim("({})", emitter.writer.let(emitter.name("s"), domain))
 
 
 def _loop_domain(emitter: Emitter, node: ir.Expr, context: Context, tests: FieldTests, may_stop: bool) -> Expr:
@@ -70,7 +75,10 @@ def _is_part_of_state(emitter: Emitter, node: ir.Expr, context: Context) -> bool
 
 
 def domain_name(emitter: Emitter, elements: Value) -> Name | None:
-    """Return the global name of the `Domain` of a constant set. If building it fails, leave the error to run time."""
+    """Return the global name of the `Domain` object (the keys of a function) for a constant set.
+
+    Return None if building it fails, so that the error is raised at run time.
+    """
     try:
         return emitter.program.name_of(domain_of(sets.as_frozenset(elements)))
     except EVALUATION_FAILURES:
@@ -93,14 +101,18 @@ def member_test(emitter: Emitter, item: Py, node: ir.Argument, context: Context)
 
 
 def _structural(emitter: Emitter, item: Py, node: ir.Argument, context: Context) -> Expr | None:
-    """Test membership by the operands of a set expression. Return None if the set itself must be evaluated."""
+    r"""Return the code for `item \\in node` without building the set, for example as two tests for a union.
+
+    Return None if the set itself must be evaluated.
+    """
     if isinstance(node, ir.Call):
         inlined = emitter.inlined(node, context)
         if inlined is not None and not emitter.analysis.facts(inlined[0]).primed:
             return _structural(emitter, item, *inlined)
         return None
     if isinstance(node, ir.SetFilter):
-        is_lazy = emitter.is_lazy_set(node.bound.set, context)  # otherwise TLC tests all elements
+        # if the set is not lazy, TLC applies the filter to all its elements
+        is_lazy = emitter.is_lazy_set(node.bound.set, context)
         return _in_filter(emitter, item, node, context) if is_lazy else None
     if not isinstance(node, ir.Builtin):
         return None
@@ -124,7 +136,7 @@ def _in_union(emitter: Emitter, item: Py, node: ir.Builtin, context: Context) ->
     if not (emitter.is_certain_set(left, context) and emitter.is_certain_set(right, context)):
         return None  # TLC evaluates both operands, so an error in either must surface
     if emitter.is_lazy_set(left, context) and not emitter.is_lazy_set(right, context):
-        left, right = right, left  # TLC searches the enumerated operand first
+        left, right = right, left  # TLC first searches the operand that is not a lazy set
     tests = [lambda side=side: member_test(emitter, item, side, context) for side in (left, right)]
     return emitter.chain(tests, is_and=False)
 
@@ -153,7 +165,10 @@ def _in_constant(emitter: Emitter, item: Py, values: Value) -> Expr:
 
 
 def _fast_test(emitter: Emitter, x: Expr, values: Value) -> Expr | None:
-    """Return a cheap condition that implies membership, if there is one. If it is false, the set must be asked."""
+    """Return a cheap Python condition that implies that `x` is in the constant set `values`, or None.
+
+    If the condition is false, the full membership test is still needed.
+    """
     if type(values) is frozenset:
         return prim("{} in {}", x, emitter.embed(values).code)
     if values is sets.NAT:
@@ -186,12 +201,16 @@ def _has_domain(x: Expr, domain: Name) -> Expr:
 
 
 def _part_test(emitter: Emitter, x: Expr, values: Value) -> Expr:
-    """Return the fast test for a part of a value, or the full test if the set has no fast one."""
+    """Return the membership test for one field or entry `x` of a value: the cheap one if possible, else the
+    full one.
+    """
     return _fast_test(emitter, x, values) or prim("{}.contains({})", emitter.embed(values).code, x)
 
 
 def _each_field(emitter: Emitter, x: Expr, domain: Name, parts: tuple[Value, ...]) -> Expr:
-    """Test that `x` is a record or tuple with this domain, and that each field is in its set."""
+    """Return the condition that `x` is a record or tuple with this domain, each field of which is in its set in
+    `parts`.
+    """
 
     def field(position: int, values: Value) -> Callable[[], Expr]:
         return lambda: _part_test(emitter, prim("{}[{}]", x, position), values)
@@ -201,7 +220,7 @@ def _each_field(emitter: Emitter, x: Expr, domain: Name, parts: tuple[Value, ...
 
 
 def _each_item(emitter: Emitter, x: Expr, shape: Expr, values: Value) -> Expr:
-    """Test that the condition `shape` holds, and that each item of the function `x` is in `values`."""
+    """Return the condition that `shape` holds and that every value of the function `x` is in the set `values`."""
     writer = emitter.writer
     result, item = writer.let(emitter.name("q"), shape), emitter.name("e")
     with writer.if_(result), writer.loop(item, prim("{}[1:]", x)):

@@ -1,4 +1,4 @@
-"""The global namespace in which all generated Python of one problem runs."""
+"""The global namespace in which all Python code generated for one model runs."""
 
 from __future__ import annotations
 
@@ -26,11 +26,14 @@ MAX_DECIMAL = 1 << 64
 """Larger integers are written in hexadecimal, because Python refuses to parse very long decimal literals."""
 
 Probe = Callable[[ir.Expr, dict[str, Value], tuple[Value, ...]], None]
-"""Receives each guard that fails, the values bound around it by name, and the operands if it is a relation."""
+"""A callback that is told about each guard that is FALSE.
+
+It receives the guard, the values of the enclosing bound variables by name, and the operands if it is a relation.
+"""
 
 
 class Function(Struct, eq=True):
-    """The generated function of a definition: its global name, and the kind of its result if that is known."""
+    """The Python function generated for a definition: its global name, and the type of its result if that is known."""
 
     name: Name
     kind: str | None
@@ -42,11 +45,11 @@ class Label(Struct, eq=True):
     name: str
     span: Span | None
     parameters: tuple[str, ...] = ()
-    """The names of the parameters that are not operators."""
+    """The names of the action's parameters, except those that take an operator."""
 
     @staticmethod
     def of(action: ir.Definition | None) -> Label:
-        """Return the label of a definition, or the unnamed label for None."""
+        """Return the Label for the action that a definition defines, or the Label of unnamed actions for None."""
         if action is None:
             return Label("", None)
         return Label(action.name, action.span, tuple(one.name for one in action.params if not one.arity))
@@ -55,12 +58,16 @@ class Label(Struct, eq=True):
 class Namespace(AnalysedProblem):
     """Holds the globals of generated code, and hands out names. `Program` adds the compilation of functions.
 
-    `checked` selects checked code (see `expressions`). `registers` hold the values of TLCSet and TLCGet, which all
-    programs of one run share. With `coverage`, the code records which conjuncts held and which failed.
+    With `checked`, the code tests every operation, to locate errors (see `expressions`). `registers` hold the values of
+    TLCSet and TLCGet, which all programs of one check share. With `coverage`, the code records which conjuncts held and
+    which failed.
     """
 
     runs_in_any_order = False
-    """True if the global `iterate` accepts field tests and may reorder elements: see `field_prefilter`."""
+    """True if loops may visit elements in any order, and skip records by their fields (see `field_prefilter`).
+
+    The global `iterate` of the generated code must then support both.
+    """
 
     def __init__(
         self,
@@ -107,11 +114,13 @@ class Namespace(AnalysedProblem):
 
     @abstractmethod
     def constant(self, node: ir.Expr) -> Py | None:
-        """Return the operand of a closed expression, or None if it is not closed or cannot be evaluated now."""
+        """Return the code for the value of a constant expression; None if it is not constant or cannot be evaluated
+        yet.
+        """
 
     @abstractmethod
     def function(self, definition: ir.Definition) -> Function:
-        """Return the function of a definition, and compile it if this is its first use."""
+        """Return the Python function for a TLA+ definition, and generate it if this is its first use."""
 
     def serial(self) -> int:
         """Return a number that no generated name uses yet."""
@@ -132,7 +141,7 @@ class Namespace(AnalysedProblem):
         return name
 
     def embed(self, value: Value) -> Py:
-        """Return the operand of a value that is known at translation time."""
+        """Return the code for a value that is known at translation time: a literal, or the name of a global."""
         if value is core.TRUE or value is core.FALSE:
             return TRUE_VALUE if value is core.TRUE else FALSE_VALUE
         if type(value) is int:
@@ -142,7 +151,10 @@ class Namespace(AnalysedProblem):
         return Py(self.name_of(value), "set" if sets.is_set(value) else None, True)
 
     def label_index(self, action: ir.Definition | None, *, is_step: bool) -> int:
-        """Return the index of an action in `labels`, and add it if it is new. `is_step`: it is an action of Next."""
+        """Return the index of an action in `labels`, and add the action if it is new.
+
+        `is_step` is True for an action of Next, which is also recorded in `action_labels`.
+        """
         label = Label.of(action)
         if label not in self.labels:
             self.labels.append(label)

@@ -1,4 +1,4 @@
-"""Compiles generated code that is indented too deeply for Python's parser, although its compiler accepts it.
+"""Compiles generated Python that is indented too deeply for Python's parser.
 
 The parser allows 100 levels of indentation. Deeper blocks are parsed separately and spliced into the syntax tree.
 """
@@ -19,7 +19,6 @@ PLACE = "BLOCK"
 
 def compiled(lines: Sequence[Line], text: str, file: str) -> CodeType:
     """Compile `lines`, whose source is `text`. Raise the same errors as `compile`."""
-    """The code of what has been written, whose `text` is known. Raises what `compile` raises."""
     if max(indent for indent, _, _ in lines) <= MAX_LEVELS:
         return compile(text, file, "exec")
     module = ast.Module([], [])
@@ -33,7 +32,10 @@ def compiled(lines: Sequence[Line], text: str, file: str) -> CodeType:
 
 
 def _parsed(lines: Sequence[Line], start: int, end: int, file: str) -> tuple[ast.Module, dict[int, int]]:
-    """Parse a range of lines without the blocks that are too deep. Also return the end of each such block by start."""
+    """Parse the lines from `start` to `end`, with a placeholder for each block that is indented too deeply.
+
+    Return the tree, and a map from the first line of each omitted block to its end.
+    """
     first = lines[start][0]
     texts: list[str] = [""] * start  # keeps the line numbers right
     deeper: dict[int, int] = {}

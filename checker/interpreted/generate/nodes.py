@@ -33,7 +33,10 @@ def emits_value(*types: type) -> Callable[[Callable[..., Py]], Callable[..., Py]
 
 
 def emits_test(*types: type) -> Callable[[Callable[..., Expr]], Callable[..., Expr]]:
-    """Register the function that emits these node classes as a condition. By default it also provides their value."""
+    """Register the function that generates a Python condition for these node classes.
+
+    Unless `emits_value` registers another function, the condition is also used to compute their TLA+ value.
+    """
 
     def register(function: Callable[..., Expr]) -> Callable[..., Expr]:
         TESTS.update(dict.fromkeys(types, function))
@@ -116,7 +119,8 @@ def quantifier(emitter: Emitter, node: ir.Quantifier, context: Context) -> Expr:
 @emits_value(ir.Choose)
 def choose(emitter: Emitter, node: ir.Choose, context: Context) -> Py:
     writer = emitter.writer
-    result = writer.let(emitter.name("c"))  # the loop variable is read after the loop
+    # this is the loop variable, and its value after the loop is the chosen element
+    result = writer.let(emitter.name("c"))
     emitter.prepare_loop([node.body], context)
     with writer.loop(result, membership.loop_domain(emitter, node.bound.set, context)):
         emitter.guard(node.body, _bind_element(emitter, node.bound, result, context), writer.continue_)
@@ -147,7 +151,7 @@ def set_filter(emitter: Emitter, node: ir.SetFilter, context: Context) -> Py:
     emitter.prepare_loop([node.predicate], context)
     domain = membership.loop_domain(emitter, node.bound.set, context, tests)
     writer.let(result, prim("[]"))
-    if not isinstance(domain, Name):  # a name holds a constant set of limited size
+    if not isinstance(domain, Name):  # a bare name holds a constant set, whose size is already limited
         domain = call("bounded", domain, result)
     with writer.loop(element, domain):
         emitter.guard(node.predicate, _bind_element(emitter, node.bound, element, context), writer.continue_)
@@ -165,7 +169,7 @@ def _predicate(emitter: Emitter, node: ir.SetFilter, context: Context) -> Name:
 
 
 def _bind_element(emitter: Emitter, bound: ir.Bound, element: Name, context: Context) -> Context:
-    """Return the context in which the variable, or tuple of variables, of a bound denotes `element`."""
+    r"""Return a context in which the variable of `x \\in S`, or the tuple of variables, is bound to `element`."""
     env = dict(context.env)
     if bound.is_tuple:
         emitter.unpack(bound.locals, element, env)
@@ -199,7 +203,7 @@ def function_constructor(emitter: Emitter, node: ir.FunctionConstructor, context
 
 
 def _domain(emitter: Emitter, factors: Sequence[ir.Expr], context: Context) -> Name:
-    """Return the name of the `Domain` object of an expanded function."""
+    """Return the Python variable that holds the `Domain` (the keys) of a function that is built eagerly."""
     constant = emitter.program.constant_value(factors[0]) if len(factors) == 1 else None
     if constant is not None and sets.is_set(constant) and not emitter.program.is_infinite(constant):
         known = membership.domain_name(emitter, constant)
@@ -210,13 +214,16 @@ def _domain(emitter: Emitter, factors: Sequence[ir.Expr], context: Context) -> N
 
 
 def _product(emitter: Emitter, factors: Sequence[ir.Expr], context: Context) -> Expr:
-    """Return the set of the arguments of a function with one or several parameters."""
+    """Return the code for a function's domain: one set, or the product of the sets of several parameters."""
     codes = emitter.codes(factors, context)
     return codes[0] if len(codes) == 1 else prim("product_domain(({}))", join(", ", codes))
 
 
 def _bind_key(emitter: Emitter, node: ir.FunctionConstructor, key: Name, context: Context) -> Context:
-    """Return the context in which the variables of a function constructor denote its argument, or the components."""
+    """Return a context in which a function constructor's variable is bound to `key`.
+
+    If there are several variables, each is bound to its component of `key`.
+    """
     first = node.bounds[0]
     if len(node.bounds) == 1 and (first.is_tuple or len(first.locals) == 1):
         return _bind_element(emitter, first, key, context)
@@ -290,7 +297,10 @@ def except_(emitter: Emitter, node: ir.Except, context: Context) -> Py:
 
 
 def _update(emitter: Emitter, function: Py, update: ir.Update, step: int, context: Context) -> Py:
-    """Apply an EXCEPT update from index `step` of its path on. Outside the domain it changes nothing, as in TLC."""
+    """Write the code for one update of an EXCEPT, starting at selector number `step` of its path `![a][b]…`.
+
+    As in TLC, a key outside the function's domain changes nothing.
+    """
     writer = emitter.writer
     old = writer.let(emitter.name("w"), function.code)
     with writer.if_(prim("{}.__class__ is not tuple", old)):

@@ -1,4 +1,4 @@
-"""The operands of generated Python, and the primitives that several modules of the generator use."""
+"""Defines `Py`, the Python code for a TLA+ value, and the small expressions that several generator modules use."""
 
 from __future__ import annotations
 
@@ -12,7 +12,7 @@ FALSE: Final = Const(False)
 NONE: Final = Const(None)
 UNSET: Final = Name("UNSET", role=Role.GLOBAL)
 NEXT: Final = Name("t")
-"""The parameter that holds the next state, in a function of a step."""
+"""The parameter that holds the next state, in a generated function that is evaluated on a pair of states."""
 FOUND: Final = Name("found")
 """The parameter that holds the callback for each state that Init or Next produces."""
 
@@ -30,7 +30,7 @@ class Py(NamedTuple):
 
     @property
     def boxed(self) -> Expr:
-        """The expression itself, because Python has only one representation of values."""
+        """The code for the value in its general representation. In Python that is the only one, so this is `code`."""
         return self.code
 
 
@@ -39,7 +39,10 @@ FALSE_VALUE: Final = Py(Name("FALSE", role=Role.GLOBAL), "bool", True)
 
 
 class Walrus(Prim):
-    """`(name := value)`. It must be a direct operand of `with_temporaries`, which limits the scope of the name."""
+    """The Python expression `(name := value)`.
+
+    It must be passed directly to `with_temporaries`, which limits the scope of the name.
+    """
 
     __slots__ = ("name",)
 
@@ -49,7 +52,10 @@ class Walrus(Prim):
 
 
 def with_temporaries(form: str, *operands: Expr) -> Expr:
-    """Apply a primitive, and bind in it the names that its `Walrus` operands assign."""
+    """Fill the code template `form` with `operands`.
+
+    The temporary variables that `:=` operands assign are marked as local to the resulting expression.
+    """
     body = Prim(form, operands)
     names = [operand.name for operand in operands if type(operand) is Walrus]
     return Scoped(names, body) if names else body
@@ -60,6 +66,6 @@ def literal(value: str | tuple[str, ...]) -> Const:
 
 
 def tuple_of(items: Iterable[Expr]) -> Expr:
-    """Return a tuple display. Each item is followed by a comma, so that one item is a tuple too."""
+    """Return the code for a Python tuple. Each item is followed by a comma, so that a single item is a tuple too."""
     operands = list(items)
     return Prim("(" + "{}, " * len(operands) + ")", operands)

@@ -1,4 +1,4 @@
-"""The statements that only Python has, and the printer for all statements."""
+"""Prints generated statements as Python source, and defines the statements that the C++ generator does not have."""
 
 from __future__ import annotations
 
@@ -10,13 +10,19 @@ from ...codegen.tree import Block, Do, Expr, Func, If, Let, Loop, Return, Set, S
 
 INDENT = " "
 MAX_BRACKETS = 60
-"""An expression with more opening brackets than this gets its own statement, because each use would add more."""
+"""An expression with more opening brackets than this is assigned to a variable.
+
+Nesting it in further expressions could exceed the limit of Python's parser.
+"""
 
 
 Place = tuple[Span | None, Sequence[ir.Call]]
 """The span in the specification that a statement comes from, and the inlined calls that enclose it."""
 Line = tuple[int, str, Place]
-"""The level of indentation, the text and the place. Plain tuples are much faster to create than named ones."""
+"""A line of generated code: its level of indentation, its text, and its origin in the specification.
+
+This is a plain tuple because that is much faster to create than a named one.
+"""
 
 
 class When(Statement):
@@ -44,9 +50,10 @@ def has_many_brackets(expression: Expr) -> bool:
 
 
 def lines_of(statements: Sequence[Statement]) -> list[Line]:
-    """Print statements. A `Let` without a value prints nothing, because Python has no declarations."""
+    """Return the source lines of statements. A declaration without a value (`Let`) needs no line in Python."""
     lines: list[Line] = []
-    stack = [iter(statements)]  # a long conjunction nests one block for each conjunct, too deep for recursion
+    # Use a stack and not recursion, because a long conjunction nests one block for each conjunct.
+    stack = [iter(statements)]
     while stack:
         indent = len(stack) - 1
         for statement in stack[-1]:

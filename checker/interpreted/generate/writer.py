@@ -16,7 +16,9 @@ CONTINUE = prim("continue")
 
 
 class Writer(BaseWriter):
-    """Gives each new statement the place that `span` and `calls` describe at that time."""
+    """Collects Python statements, and tags each with its origin in the specification: the current `span` and
+    `calls`.
+    """
 
     def __init__(self) -> None:
         super().__init__()
@@ -48,12 +50,15 @@ class Writer(BaseWriter):
         return self._open(Loop(prim("{} in {}", name, iterable), (name,)), self.loops + 1)
 
     def function(self, name: Name, *parameters: Name) -> AbstractContextManager[None]:
-        """Open a function. It can read the names around it, but not assign to them."""
+        """Start a nested Python function. It can read the variables of the enclosing code, but not assign to them."""
         return self._open(Func(name, call(name, *parameters), parameters), 0, name)
 
 
 class Located:
-    """Sets the place of a writer's statements. After an error the place stays, so that the error can report it."""
+    """A context manager that sets the specification location with which a writer tags new statements.
+
+    After an exception the location is not restored, so that the error message can use it.
+    """
 
     __slots__ = ("outside", "writer")
 

@@ -13,7 +13,10 @@ from .tlc import AssertionViolated, check_assert, fails
 
 
 def function_of(row: Row, registers: Registers) -> Callable[..., Value]:
-    """Return the library function of a row. Its file is imported on first use, which keeps start-up fast."""
+    """Return the Python function that an entry of the operator table names.
+
+    Its module is imported on first use, which keeps start-up fast.
+    """
     name = row.python.partition(".")[2]
     return attrgetter(name)(registers if row.home == "registers" else import_module(f"{__name__}.{row.home}"))
 

@@ -28,7 +28,7 @@ def _counts(operator: str, value: Value, *, least: int | None = None) -> dict[Va
 
 
 def _function(operator: str, value: Value) -> Value:
-    """Require a function, but leave its values unchecked: TLC checks a count only when it uses it."""
+    """Return a bag as a function, or fail if it is not one. Like TLC, do not check its counts until they are used."""
     value = expanded(value)
     if not is_function(value):
         raise _no_bag(operator, value)

@@ -47,7 +47,8 @@ class Files:
             return asked
         beside = asked.parent.parts
         if beside and self.folder.absolute().parts[-len(beside) :] == beside:
-            return self.folder / asked.name  # the path is relative to the project root
+            # the path's folders match the end of the root module's folder, so the file is there
+            return self.folder / asked.name
         return self.folder / asked
 
     def read(self, operator: str, path: Value, encoding: str = "utf-8") -> str:
@@ -209,7 +210,7 @@ def _outcome(exit_value: int, stdout: str, stderr: str) -> Value:
 
 
 def java_format(template: str, items: Sequence[str]) -> str:
-    """Apply the string subset of Java's String.format: `%s` takes the next item, `%2$s` the second."""
+    """Format a template as Java's String.format does, for strings only: `%s` takes the next item, `%2$s` the second."""
     remaining = iter(items)
 
     def item(match: re.Match[str]) -> str:

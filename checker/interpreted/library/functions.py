@@ -21,7 +21,7 @@ def as_range(value: Value) -> Value:
 
 def is_injective(value: Value) -> Value:
     if isinstance(value, RecordSet):
-        values = value.sets  # TLC treats the record set [a: S] as the record [a |-> S] here
+        values = value.sets  # TLC's IsInjective treats the record set [a: S] as the record [a |-> S]
     else:
         value = expanded(value)
         if type(value) is not tuple:

@@ -1,4 +1,4 @@
-"""Bitwise, Combinatorics, DyadicRationals and Statistics."""
+"""The operators of the community modules Bitwise, Combinatorics, DyadicRationals and Statistics."""
 
 from __future__ import annotations
 
@@ -29,7 +29,10 @@ def _bits(symbol: str, combine: Callable[[int, int], int]) -> Callable[[Value, V
 
 
 def _with_counters(combine: Callable[[Value, Value], Value]) -> Callable[[Value, Value, Value, Value], Value]:
-    """Adapt a binary operator to the four-parameter helper of the community Bitwise module, ignoring its counters."""
+    """Wrap a binary operator so that it takes the four parameters of And, Or and Xor in the module Bitwise.
+
+    The last two parameters are counters for the recursive TLA+ definition, and are ignored.
+    """
     return lambda a, b, _n, _m: combine(a, b)
 
 

@@ -25,7 +25,10 @@ def element_text(element: Value) -> Value:
 
 
 def _children(value: Value) -> tuple[Value, ...]:
-    """Flatten the children of an element. Any function may hold them, and SVGDoc nests them in sequences."""
+    """Return the children of an SVG element as a flat tuple.
+
+    They may be the values of any function, and SVGDoc nests them in further sequences.
+    """
     children: list[Value] = []
     for child in as_function(value)[1:]:
         if as_function(child)[0].is_sequence:

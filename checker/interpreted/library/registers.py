@@ -49,14 +49,14 @@ MAX_INT = 2**31 - 1
 
 
 class Run(Protocol):
-    """The view of a running search or simulation that TLCGet and Trace need."""
+    """The properties of a running search or simulation that TLCGet and TLCExt's Trace read."""
 
     stats: Stats
     examining: bool
 
     @property
     def level(self) -> int:
-        """The level of the state being expanded, or 0 if no state is being expanded."""
+        """The length of the behaviour up to the state being expanded, or 0 if no state is being expanded."""
         ...
 
     @property
@@ -66,7 +66,7 @@ class Run(Protocol):
 
     @property
     def is_filling(self) -> bool:
-        """True if the search has already found a state of the next level."""
+        """True if the search has already found a state of the next breadth-first level."""
         ...
 
     @property
@@ -80,13 +80,15 @@ class Run(Protocol):
 class Registers:
     """The mutable state behind TLCGet, TLCSet and the random operators of one run.
 
-    `describe` sets `problem` and `actions`, which lists the actions of Next.
+    The method `describe` supplies the model (`problem`) and a function that lists the actions of Next (`actions`).
     """
 
     def __init__(self, seed: int = 0) -> None:
         self.values: dict[Value, Value] = {}
         self.properties: dict[str, str] = {"tlc2.tool.impl.Tool.cdot": "true"}
-        r"""Emulated Java system properties. Specifications read this one to learn that `\cdot` is supported."""
+        r"""Emulated Java system properties. Specifications read the `cdot` property to learn that `\cdot` is
+        supported.
+        """
         self.seed = seed
         self.random = random.Random(seed)
         self.started = time.monotonic()
@@ -95,24 +97,30 @@ class Registers:
         self.run: Run | None = None
         self.is_searching = False
         self.is_simulation = False
-        """True in simulation mode. It is stored here because an ASSUME may read it before the run starts."""
+        """True in simulation mode. It is not taken from `run`, because an ASSUME may ask before `run` is set."""
         self.in_step = False
-        """True while an action-level predicate is evaluated. The step's source state is then the current state."""
+        """True while an action property or action constraint is evaluated.
+
+        TLCGet then describes the state in which the step starts, and not its successor.
+        """
         self.shown: Sequence[Step] | None = None
         """While an ALIAS is evaluated: the counterexample up to and including the current state."""
         self.in_temporal = False
-        """True while a temporal property is evaluated. Its states have no defined level then."""
+        """True while a temporal property is evaluated. TLCGet("level") is undefined then."""
         self.found_then: tuple[int, int] | None = None
-        """For temporal properties: the distinct and queued state counts just after the current state was expanded."""
+        """The values of TLCGet("distinct") and TLCGet("queue") while a temporal property is evaluated on a state.
+
+        They are the counts that the search had just after it expanded that state.
+        """
         self.composed = 0
-        """The number of intermediate states of composed actions since the last call of `take_composed`."""
+        """The number of intermediate states that action composition has generated since the last `take_composed`."""
         self.is_exiting = False
         """True once the specification has requested the end of the run with TLCSet("exit", TRUE)."""
         self.counterexample: Counterexample | None = None
         """The violation that was found, which a POSTCONDITION may read."""
 
     def describe(self, problem: Problem, actions: Callable[[], Iterable[tuple[str, Span | None]]]) -> None:
-        """Record the problem and its actions. Only the first call has an effect."""
+        """Record the model and its actions, for TLCGet("spec"). Only the first call has an effect."""
         if self.problem is None:
             self.problem, self.actions = problem, actions
 
@@ -125,7 +133,7 @@ class Registers:
 
     @contextmanager
     def searching(self, run: Run) -> Iterator[None]:
-        """Attach `run` as the source of statistics. It stays attached afterwards, for the POSTCONDITION."""
+        """Make `run` the search whose statistics TLCGet reports. It still is after the block, for the POSTCONDITION."""
         self.run = run
         self.is_searching = True
         try:
@@ -188,7 +196,7 @@ class Registers:
     # --- the counts of _POSSIBLE --------------------------------------------------------------------------------------
 
     def possible_counts(self) -> Value:
-        """Return how often each predicate was TRUE, by name."""
+        """Return how often each _POSSIBLE predicate of the configuration was TRUE, by name."""
         return self.values.get(POSSIBLE_REGISTER, EMPTY_SEQUENCE)
 
     def track_possible(self, holds: Value, name: Value) -> Value:
@@ -197,7 +205,10 @@ class Registers:
         return self.set(POSSIBLE_REGISTER, function(counts))
 
     def check_possible(self, name: Value) -> Value:
-        """Test that a predicate was TRUE at least once; if not, print all counts."""
+        """Return TRUE if the named _POSSIBLE predicate was ever TRUE.
+
+        Otherwise print the counts of all and return FALSE.
+        """
         if dict(pairs_of(as_function(self.possible_counts()))).get(name, 0) != 0:
             return TRUE
         self.print_possible()
@@ -242,7 +253,7 @@ class Registers:
         return int(time.monotonic() - self.started)
 
     def _all(self) -> Value:
-        """Map each numbered register to its per-worker values. There is always exactly one worker."""
+        """Return TLCGet("all"), which maps each numbered register to its value in each worker. There is one worker."""
         return function({key: sequence([value]) for key, value in self.values.items() if type(key) is int})
 
     def _all_named(self) -> Value:

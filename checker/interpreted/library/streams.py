@@ -1,8 +1,9 @@
 """TLC's binary value format (tlc2/value/ValueOutputStream.java), for IOSerialize and IODeserialize.
 
-A value is a tag byte followed by its contents. A string carries its index in the writer's intern table, which the
-reader ignores. Records, functions, sets, tuples and strings are numbered in order of appearance, and later values may
-refer back to them by number. Model values cannot be exchanged, because TLC stores only a process-local index.
+A value is a tag byte followed by its contents. A string includes its index in the string table of the program that
+wrote it; Comitia ignores that index. Records, functions, sets, tuples and strings are numbered in order of appearance,
+and later values may refer back to them by number. Model values cannot be exchanged, because TLC stores only an index
+that is meaningless in another process.
 """
 
 from __future__ import annotations
@@ -119,7 +120,7 @@ class _Reader:
         return self.seen[place]
 
     def string(self) -> Value:
-        self.position += 8  # skip the string's index in the writer's intern table
+        self.position += 8  # skip the string's index in the string table of the program that wrote the file
         size = self.take("i")
         self.position += size
         return ranked(self.data[self.position - size : self.position].decode("latin-1"))

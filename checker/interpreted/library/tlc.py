@@ -1,4 +1,7 @@
-"""The operators of TLC and TLCExt that need no run state. The others are in `registers`."""
+"""The operators of the modules TLC and TLCExt that do not depend on the running search.
+
+Those that do, such as TLCGet, are in the module `registers`.
+"""
 
 from __future__ import annotations
 

@@ -1,1 +1,1 @@
-"""Checkpoint files: the header that both engines share, and the body of each engine."""
+"""Checkpoint files: the header format that both engines share, and each engine's own format for the saved search."""

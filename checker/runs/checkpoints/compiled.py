@@ -1,13 +1,14 @@
-"""Checkpoints of a compiled search, which the search itself writes and reads (`runtime/search/checkpoint.hpp`).
+"""Checkpoints of a compiled search. The C++ search writes and reads them itself (`runtime/search/checkpoint.hpp`).
 
-The file holds numbers that belong to the generated code. Its first line names them, so that other code can resume it:
+The file refers to strings, actions and the like by numbers that depend on the generated code. Its first line says what
+each number means, so that a search with different generated code can resume it. The resumed search adopts the stored
+order of strings and the stored packed layouts (how values are stored in bits), because states and fingerprints depend
+on them. It maps the numbers of actions and coverage counters to its own, and compares the stored list of invariants and
+properties with its own.
 
-    strings, layouts            determine the stored states and fingerprints, so the resumed search adopts them
-    labels, coverage points     are mapped to the current numbers
-    predicates                  are compared with the current ones
-
-The search audits a sample of the restored states (`runtime/search/audit.hpp`). If something cannot be mapped, it audits
-all of them and recomputes labels, coverage and violations. It starts again only if the audit finds a difference.
+The resumed search also audits a sample of the restored states, by checking them again (`runtime/search/audit.hpp`). If
+some number cannot be mapped, it audits all states and recomputes their actions, coverage and violations. It starts
+again from the initial states only if the audit finds a difference.
 """
 
 from __future__ import annotations
@@ -49,18 +50,22 @@ from .stored_layouts import adopt_layouts, describe_layouts
 
 WORD_BYTES = 8
 GRAPH_OPTIONS = ("--dump", "--why")
-"""The header sets both options whenever the file holds the behaviour graph, even if neither was given."""
+"""The options that need the state graph.
+
+A checkpoint that holds the graph records both as given, even if the user gave neither.
+"""
 
 
 def adopt_string_order(program: Program, folder: Path) -> None:
-    """Number strings as a checkpoint does, unless that would reorder the strings of the specification.
+    """Give strings the numbers that they have in the checkpoint in `folder`.
 
-    Call this before anything is evaluated. Raises InputError.
+    Do nothing if that would change the relative order of the specification's string literals. Call this before anything
+    is evaluated. Raise InputError if the checkpoint is unreadable or belongs to another model.
     """
     problem, header = program.problem, read_header(folder / FILE)
     check_header(header, folder / FILE, COMPILED, problem, {}, b"")
     stored = header["strings"]
-    if not has_names(header):  # the older versions ordered computed strings arbitrarily
+    if not has_names(header):  # formats 2 and 3 list computed strings in an arbitrary order, so drop those
         stored = stored[: len(stored) - len(computed_strings(stored, problem))]
     adopted = list(dict.fromkeys([*stored, *problem.strings]))
     if is_in_same_order(literal_strings(program), adopted, problem.strings):
@@ -77,7 +82,7 @@ class Checkpoints:
         self.problem = problem
         self.records_graph = records_graph
         self.required = {**options_of(problem, options), "--fingerprint": options.fingerprint, "--why": True}
-        """The options that the checkpoint to resume must have been written with."""
+        """A checkpoint can be resumed only if it was written with these option values."""
         self.options = self.required | dict.fromkeys(GRAPH_OPTIONS, records_graph)
         for name, is_given in zip(GRAPH_OPTIONS, (options.record_graph, options.why is not None), strict=True):
             if not is_given:
@@ -85,15 +90,20 @@ class Checkpoints:
         self.needs_hits = options.coverage or bool(problem.possible)
         self.warnings: list[str] = []
         self.lacks_hits = False
-        """True if the coverage of the restored states is unknown. Only vacuity warnings are lost then."""
+        """True if the checkpoint has no usable coverage counts. The only consequence is that vacuity is not
+        reported.
+        """
         self.creates_strings = False
-        """True if the stored search evaluated in the interpreter's order, which allows it to create strings."""
+        """True if the saved search was built to create new strings, for which it evaluates in the
+        interpreter's order.
+        """
         self._header: dict[str, Any] | None = None
 
     def restore(self) -> bool | None:
-        """Read the header of the checkpoint to resume, and return whether its variables may have layouts.
+        """Read the header of the checkpoint to resume, and return whether its search packed variables into bits.
 
-        Return None if there is nothing to resume. Raises InputError.
+        Return None if there is nothing to resume. Raise InputError if the checkpoint does not fit this model and
+        options.
         """
         if self.checkpointing.resume is None:
             return None
@@ -105,16 +115,19 @@ class Checkpoints:
 
     @property
     def is_of_older_format(self) -> bool:
-        """True if the search resumes a checkpoint of format 2 or 3, which does not name its labels and layouts."""
+        """True if the resumed checkpoint has format 2 or 3.
+
+        Those formats record neither the names of the actions nor how variables are packed into bits.
+        """
         return self._header is not None and not has_names(self._header)
 
     def adopt_layouts(self, layouts: Layouts) -> None:
-        """Give the variables the layouts of the stored states."""
+        """Change `layouts` so that each variable is packed into bits in the same way as in the checkpoint's states."""
         if self._header is not None and has_names(self._header):
             adopt_layouts(layouts, self.problem, self._header["variables"], self._header["strings"])
 
     def saving(self, unit: Unit, *, packs: bool) -> CheckpointArguments:
-        """Return the checkpoint arguments of the search process."""
+        """Return the arguments that tell the C++ search process where to write checkpoints and which one to resume."""
         labels, points = [name_at(label.span, label.name) for label in unit.labels], _point_names(unit)
         checkpointing, resume, numbers = self.checkpointing, None, b""
         if self._header is not None and checkpointing.resume is not None:
@@ -144,12 +157,19 @@ class Checkpoints:
     def _renumbering(
         self, header: Mapping[str, Any], path: Path, unit: Unit, labels: list[str], points: list[str]
     ) -> bytes:
-        """Encode the `Renumbering` of `runtime/search/checkpoint.hpp`."""
-        # Formats 2 and 3 do not name their labels. The child then compares the number of labels, and audits the rest.
+        """Return the bytes that tell the C++ search how to map the checkpoint's actions and coverage counters to its
+        own.
+
+        They are read as the struct `Renumbering` of `runtime/search/checkpoint.hpp`.
+        """
+        # Formats 2 and 3 do not store the names of actions. The C++ search then compares only the number of actions,
+        # and relies on checking restored states again.
         label_numbers = renumbering(header.get("labels", labels), labels)
         stored_points = header.get("points")
         if not has_names(header) and unit.is_ordered and self.needs_hits and not self.problem.possible:
-            stored_points = points  # this search cannot be audited, and no verdict depends on its counts
+            # Trust the stored coverage counters: a search that depends on evaluation order cannot be checked again, and
+            # no verdict depends on the counts.
+            stored_points = points
         point_numbers = None if stored_points is None else renumbering(stored_points, points)
         recomputes = (
             label_numbers is None
@@ -162,7 +182,7 @@ class Checkpoints:
         return array("I", [recomputes, point_numbers is not None, *numbers]).tobytes()
 
     def restart(self) -> None:
-        """Discard the checkpoint to resume, with a warning."""
+        """Give up resuming the checkpoint, so that the search starts from the initial states, and warn about it."""
         assert self.checkpointing.resume is not None
         self.warnings = [restart_warning(self.checkpointing.resume / FILE)]
         self.lacks_hits = False
@@ -173,7 +193,7 @@ class Checkpoints:
 
 
 def _point_names(unit: Unit) -> list[str]:
-    """Name the coverage points, in the order of their counters in the generated code."""
+    """Return a name for each coverage counter of the generated code, in order, made from its expression's location."""
     if unit.coverage is None:
         return []
     points = unit.coverage.points.items()
@@ -186,7 +206,10 @@ def _byte_order(header: Mapping[str, Any]) -> str:
 
 
 def _has_same_strings(header: Mapping[str, Any], path: Path, unit: Unit) -> bool:
-    """Return whether the stored strings, including those made at run time, certainly keep their numbers."""
+    """Return whether every string of the checkpoint is certain to have the same number in the new generated code.
+
+    This includes the strings that the saved search created while it ran.
+    """
     stored = header["strings"]
     if _has_made_names(path):
         return unit.names == stored and (has_names(header) or unit.is_ordered)
@@ -194,7 +217,10 @@ def _has_same_strings(header: Mapping[str, Any], path: Path, unit: Unit) -> bool
 
 
 def _has_made_names(path: Path) -> bool:
-    """Return whether the stored search created strings. Their count is the second word after the header."""
+    """Return whether the saved search created strings while it ran.
+
+    The checkpoint holds their count in the second 8-byte word after the header.
+    """
     with path.open("rb") as file:
         file.readline()
         return any(file.read(2 * WORD_BYTES)[WORD_BYTES:])

@@ -4,9 +4,9 @@ In either engine a checkpoint is one file, replaced atomically. Its first line i
 of each source text, the options that affect the search, and a checksum. The checksum covers the header and, if the body
 has no checksum of its own, the body.
 
-Format 4 names everything that the body refers to by number, so that a later version can map it. Formats 2 and 3 are
-still read. The versions that wrote them missed states or violations of some specifications, so resuming them gives a
-warning.
+The body refers to actions, strings and the like by number. Format 4 lists their names in the header, so that a later
+version of Comitia can map the numbers to its own. Formats 2 and 3 are still read, but resuming them gives a warning:
+the versions that wrote them missed states or violations of some specifications.
 """
 
 from __future__ import annotations
@@ -94,7 +94,7 @@ def read_header(path: Path) -> dict[str, Any]:
 
 
 def writer_of(folder: Path) -> str:
-    """Return the name of the engine that wrote the checkpoint in a folder. Raise InputError."""
+    """Return the name of the engine that wrote the checkpoint in a folder. Raise InputError if it is unreadable."""
     return str(read_header(folder / FILE).get("engine"))
 
 
@@ -105,24 +105,30 @@ def _format_of(header: Mapping[str, Any]) -> int:
 
 
 def has_names(header: Mapping[str, Any]) -> bool:
-    """Return whether a checkpoint names its labels, predicates, coverage points and layouts."""
+    """Return whether a checkpoint has format 4 or later, whose header describes the numbers in the body.
+
+    Such a header lists the actions, invariants and properties, coverage counters, and how variables are packed.
+    """
     return _format_of(header) >= FIRST_WITH_NAMES
 
 
 def name_at(span: Span | None, *words: str | None) -> str:
-    """Name an action, a predicate or a coverage point by its place in the specification."""
+    """Return a name for an action, a predicate or a counted expression: `words`, followed by its source location."""
     place = "" if span is None else f"{_name(span.source)}:{span.line}:{span.column}-{span.end_line}:{span.end_column}"
     return " ".join(filter(None, (*words, place)))
 
 
 def _predicate_names(problem: Problem) -> list[list[str]]:
-    """Name the predicates that a search checks, by kind."""
+    """Return three lists of names: the model's invariants, initial-state properties and action properties."""
     kinds = (problem.invariants, problem.initial_properties, problem.action_properties)
     return [[name_at(one.expr.span, one.name) for one in kind] for kind in kinds]
 
 
 def renumbering(stored: Sequence[object], current: Sequence[object]) -> list[int] | None:
-    """Map each stored name to its current number; equal names keep their order. Return None if the names differ."""
+    """Return, for each name in `stored`, its index in `current`; or None if the two do not hold the same names.
+
+    A name that occurs several times is matched in order of occurrence.
+    """
     if sorted(map(str, stored)) != sorted(map(str, current)):
         return None
     before, now = (sorted(range(len(names)), key=lambda at: str(names[at])) for names in (stored, current))
@@ -130,22 +136,23 @@ def renumbering(stored: Sequence[object], current: Sequence[object]) -> list[int
 
 
 def computed_strings(stored: Sequence[str], problem: Problem) -> Sequence[str]:
-    """Return the end of a stored string order: the strings that were computed, and not read from a text."""
+    """Return the strings at the end of a checkpoint's string list that were computed and occur in no source file."""
     read = {*problem.strings, *(text for source in problem.sources for _, text in tokens(source.text))}
     return stored[max((place + 1 for place, name in enumerate(stored) if name in read), default=0) :]
 
 
 def is_in_same_order(names: Iterable[str], stored: Sequence[str], current: Sequence[str]) -> bool:
-    """Return whether two string orders agree on those of `names` that both contain."""
+    """Return whether the strings of `names` that occur in both `stored` and `current` have the same order in both."""
     common = {*names} & {*stored} & {*current}
     return [name for name in stored if name in common] == [name for name in current if name in common]
 
 
 def needs_full_audit(header: Mapping[str, Any], problem: Problem, *, has_graph: bool) -> bool:
-    """Return whether the stored search may have checked other predicates, or told other states apart.
+    """Return whether all states of a checkpoint must be checked again before the search resumes.
 
-    The versions without names treated some action properties as temporal ones, for which they recorded the graph. They
-    also chose other representatives under SYMMETRY with a VIEW, and did not count _POSSIBLE predicates.
+    They must if the saved search may have checked other predicates, or had another notion of equal states. The versions
+    that wrote formats 2 and 3 treated some action properties as temporal ones, for which they recorded the state graph.
+    They also chose other representative states under SYMMETRY with a VIEW, and did not count _POSSIBLE predicates.
     """
     if has_names(header):
         return header["predicates"] != _predicate_names(problem)
@@ -219,7 +226,9 @@ def _name(source: Source) -> str:
 
 
 def _hashes(problem: Problem) -> dict[str, str]:
-    """Return the hash of each source file, by name. A module that follows the root in its file is part of that text."""
+    """Return the hash of each source file, by file name. A file that holds several modules is hashed once, as
+    a whole.
+    """
     texts: dict[str, str] = {}
     for source in problem.sources:
         texts.setdefault(_name(source), hashlib.sha256(source.saved.encode()).hexdigest())

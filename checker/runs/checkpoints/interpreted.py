@@ -1,6 +1,6 @@
 """Writes and reads the checkpoints of an interpreted search.
 
-After the header (`header.py`) comes a pickle of plain data. The reader builds only TLA+ values and
+After the header (`header.py`) comes a pickle of plain data. For safety, unpickling can build only TLA+ values and
 arrays, whatever the file contains. Each state is a row of indices into a table of the variables' values.
 
 A resumed search visits the same states in the same order as an uninterrupted one. The table of seen states, memoised
@@ -53,7 +53,7 @@ from .header import (
 
 SECONDS_PER_MINUTE = 60.0
 AUDITED_STATES = 1_000
-"""How many states of a checkpoint of format 2 or 3 are expanded again, if there is no reason to check all."""
+"""How many states of a checkpoint of format 2 or 3 have their successors recomputed, as a spot check on resuming."""
 NOT_BEGUN = "no checkpoint was written: the search ended before all initial states were found"
 
 
@@ -116,7 +116,11 @@ class Checkpoints:
     # --- reading ------------------------------------------------------------------------------------------------------
 
     def restore(self, search: Search) -> bool:
-        """Load the checkpoint into a search whose code is generated. Return whether it resumes. Raise InputError."""
+        """Load the checkpoint to resume into `search`, and return True; or False if the search must start from scratch.
+
+        The search's Python code must have been generated already. Raise InputError if the checkpoint is unreadable or
+        belongs to another model.
+        """
         folder = self.checkpointing.resume
         if folder is None:
             return False
@@ -143,7 +147,10 @@ def literal_strings(program: Program) -> set[str]:
 
 
 class _Skimmer(pickle.Unpickler):
-    """An unpickler that reads only the plain data. Building TLA+ values would fix the order of their strings."""
+    """An unpickler that reads a checkpoint's plain data and builds no TLA+ values.
+
+    Building them would register their strings, and so fix the order of those strings too early.
+    """
 
     def find_class(self, module_name: str, global_name: str, /) -> Any:
         return lambda *_: None
@@ -153,7 +160,10 @@ class _Skimmer(pickle.Unpickler):
 
 
 class _Table:
-    """Numbers the distinct values of variables, which are interned, so that a state is a row of numbers."""
+    """Gives each distinct value of a variable a number, so that a state can be stored as a row of numbers.
+
+    Values are interned, so they are compared by identity.
+    """
 
     def __init__(self) -> None:
         self.components: list[Value] = []
@@ -172,7 +182,7 @@ class _Table:
 
 
 def _states(rows: array[int], components: Sequence[Value], width: int, count: int) -> list[State]:
-    """Rebuild the states from the first `count` rows."""
+    """Rebuild `count` states from `rows`, in which each state is `width` consecutive indices into `components`."""
     return [tuple([components[number] for number in rows[row * width : (row + 1) * width]]) for row in range(count)]
 
 
@@ -200,14 +210,17 @@ def _contents(search: Search) -> dict[str, Any]:
 
 
 def _actions(search: Search) -> list[str | None]:
-    """Return the names of the labels, which stored states and counts refer to by number."""
+    """Return the names of the actions, in the order of the numbers by which a checkpoint refers to them."""
     return [label.name for label in search.program.labels]
 
 
 def _restore_if_valid(
     search: Search, header: dict[str, Any], data: bytes, new_identity: Callable[[], Identity]
 ) -> bool:
-    """Restore a checkpoint that another version may have written, unless this one checks the model differently."""
+    """Restore a checkpoint into `search`, and return whether that was possible.
+
+    It is not if another version of Comitia wrote the checkpoint and that version checks the model differently.
+    """
     problem, coverage, current = search.problem, search.program.coverage, string_order()
     strings: list[str] = header["strings"] if has_names(header) else _Skimmer(io.BytesIO(data)).load()["strings"]
     computed = computed_strings(strings, problem)
@@ -215,7 +228,7 @@ def _restore_if_valid(
         for name in computed:
             rank_of(name)
     elif not {*computed} <= {*current}:
-        return False  # the older versions ordered computed strings arbitrarily
+        return False  # formats 2 and 3 list computed strings in an arbitrary order, so it cannot be restored
     contents, actions = unpickled(data), _actions(search)
     labels = renumbering(contents.get("actions", actions), actions)
     if labels is None or len(labels) != len(contents["generated_by"]):
@@ -231,10 +244,11 @@ def _restore_if_valid(
     is_suspect = needs_full_audit(header, problem, has_graph=contents["graph"] is not None)
     is_suspect = is_suspect or not is_in_same_order(values, strings, current)
     if is_suspect and coverage is not None and coverage.everything:
-        return False  # the stored counts are those of other predicates, and a full audit takes as long as a new search
+        # The saved coverage counts belong to other predicates, and recomputing them takes as long as a new search.
+        return False
     if any(search.program.analysis.facts(expr).impure for expr in searched(problem)):
         if is_suspect:
-            return False  # an audit would repeat the effects of evaluations
+            return False  # checking the saved states again would repeat the model's side effects
     elif is_suspect or not has_names(header):
         expanded = contents["position"][0] if is_suspect else min(contents["position"][0], AUDITED_STATES)
         if not _passes_audit(search, contents, states, new_identity(), expanded):
@@ -244,7 +258,7 @@ def _restore_if_valid(
 
 
 def _relabel(contents: dict[str, Any], labels: Sequence[int]) -> None:
-    """Replace the stored numbers of labels by the current ones."""
+    """Replace the action numbers in a checkpoint's contents by the current ones. `labels` maps old to new."""
     numbers: dict[int | None, int | None] = {None: None, -1: -1, **dict(enumerate(labels))}
     contents["labels"] = [numbers[label] for label in contents["labels"]]
     contents["generated_by"] = [count for _, count in sorted(zip(labels, contents["generated_by"], strict=True))]
@@ -257,13 +271,16 @@ def _relabel(contents: dict[str, Any], labels: Sequence[int]) -> None:
 def _passes_audit(
     search: Search, contents: dict[str, Any], states: Sequence[State], identity: Identity, expanded: int
 ) -> bool:
-    """Expand the first states again; return whether that finds the stored ones, in order, and no new violation."""
+    """Recompute the successors of the first `expanded` saved states, as a check on a checkpoint.
+
+    Return whether this yields the saved states, in the saved order, and no new violation.
+    """
     coverage = search.program.coverage
     hits = [] if coverage is None else list(coverage.hits)
     try:
         return _derives(search, contents, states, identity, expanded)
     except EVALUATION_FAILURES:
-        return False  # the new search reports the failure
+        return False  # the search starts from scratch, and will meet and report the same failure
     finally:
         if coverage is not None and coverage.everything:
             coverage.hits[: len(hits)] = hits

@@ -1,6 +1,7 @@
-"""Describes the layouts of variables in the header of a checkpoint, and builds them again from that description.
+"""Saves in a checkpoint's header how each variable is packed into bits (its layout), and restores the layouts.
 
-Packed states and their fingerprints depend on the layouts, so a resumed search keeps them whatever it would infer.
+The saved states and their fingerprints depend on the layouts. A resumed search therefore uses the saved layouts, even
+if it would infer others.
 """
 
 from __future__ import annotations
@@ -17,13 +18,16 @@ Description = list[Any]
 
 
 def describe_layouts(layouts: Layouts, problem: Problem) -> dict[str, Description]:
-    """Describe the layouts as JSON, by the name of their variable."""
+    """Describe as JSON how each variable is packed into bits, by the name of the variable."""
     variables = problem.module.variables
     return {variables[index].name: _describe(layout) for index, layout in layouts.variables.items()}
 
 
 def adopt_layouts(layouts: Layouts, problem: Problem, stored: Mapping[str, Description], names: list[str]) -> None:
-    """Replace each inferred layout that differs from the stored one. `names` is the stored string order."""
+    """Change `layouts` so that each variable is packed into bits as a checkpoint describes in `stored`.
+
+    `names` lists the checkpoint's strings in order.
+    """
     inferred = describe_layouts(layouts, problem)
     for index, variable in enumerate(problem.module.variables):
         if variable.name not in stored:
@@ -47,7 +51,10 @@ def _describe(layout: Layout) -> Description:
 
 
 def _build(layouts: Layouts, description: Description, names: list[str]) -> Layout:
-    """Build a layout, or reuse an equal one: the code generator compares layouts by identity."""
+    """Return the packed layout (how a value is stored in bits) for a JSON description.
+
+    An equal layout is reused if one exists, because the code generator compares layouts by identity.
+    """
     known = next((layout for layout in layouts.all if _describe(layout) == description), None)
     if known is not None:
         return known
