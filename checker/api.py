@@ -109,6 +109,10 @@ def run_check(target: Target, request: Request, observer: Observer | None = None
     with _ONE_AT_A_TIME:
         engine = make_engine(request.engine, request.workers)
         problem = _load(target, request)
+        if (checkpointing := request.options.checkpointing) is not None:
+            from .runs.checkpoints.header import set_aside
+
+            problem.warnings += set_aside(checkpointing, problem)
         if simulation is None:
             result = engine.check(problem, request.limits, observer, request.options)
         else:
@@ -202,6 +206,8 @@ def _target(
     for name, items in (("invariants", invariants), ("properties", properties), ("library", library)):
         if isinstance(items, str | os.PathLike):
             raise TypeError(f"{name} must be a list; write {name}=[{items!r}]")
+    if constants is not None and not isinstance(constants, Mapping):
+        raise TypeError(f"constants must be a dict, not {constants!r}")
     folders = tuple(map(Path, library))
     for folder in folders:
         if not is_folder(folder):

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Mapping
+from collections.abc import Mapping, Sequence
 from typing import Any
 
 from ..model.structs import Struct
@@ -85,20 +85,27 @@ def _plain_values(values: Mapping[str, Value]) -> dict[str, Any]:
     return {name: _plain(value) for name, value in values.items()}
 
 
-def _plain(value: Value) -> Any:
+def _plain(value: Value, suffix: str = "") -> Any:
+    """Convert a value. `suffix` is added to the names of model values, where they would be mistaken for strings."""
     if isinstance(value, int | str):
         return value
     if isinstance(value, Bool):
         return value.truth
     if isinstance(value, ModelValue):
-        return value.name
+        return value.name + suffix
     if isinstance(value, LazyFunction):
-        return _plain(value.expand())
+        return _plain(value.expand(), suffix)
     if isinstance(value, tuple):
-        domain, items = value[0], map(_plain, value[1:])
+        domain, items = value[0], [_plain(item, suffix) for item in value[1:]]
         if domain.is_sequence:
             return tuple(items)
-        return _Function(zip(map(_plain, domain.keys_in_order), items, strict=True))
+        return _Function(zip(_distinct(domain.keys_in_order, suffix), items, strict=True))
     if isinstance(value, LazySet) and not value.is_finite():
         return value.describe()
-    return frozenset(map(_plain, ordered(value)))
+    return frozenset(_distinct(ordered(value), suffix))
+
+
+def _distinct(values: Sequence[Value], suffix: str) -> list[Any]:
+    """Convert the elements of a set so that none is lost, even if a model value and a string have the same name."""
+    found = [_plain(value, suffix) for value in values]
+    return found if len(set(found)) == len(found) else [_plain(value, " (model value)") for value in values]

@@ -18,7 +18,7 @@ from ..model.source import Source, Span
 from ..model.syntax.parser import parse_expression
 from .catalog import CONSTANT, Settings
 
-NAME = re.compile(r"[A-Za-z0-9_!]*[A-Za-z][A-Za-z0-9_!]*")
+NAME = re.compile(r"(?!(?:TRUE|FALSE)$)[A-Za-z0-9_!]*[A-Za-z][A-Za-z0-9_!]*")
 
 
 def configured(source: Source, settings: Settings, module: ResolvedModule) -> Source:
@@ -27,6 +27,8 @@ def configured(source: Source, settings: Settings, module: ResolvedModule) -> So
     Those that are expressions are left to `add_checks`. Raise ConfigError if the module lacks one of the constants.
     """
     config = read_config(source)
+    _require_definitions("--invariant", settings.invariants, module)
+    _require_definitions("--property", settings.properties, module)
     texts = _assignments(settings.constants, module)
     given = [(name, span) for name, span in _given(config) if name in texts]
     edits = [(span, texts[name]) for name, span in given]
@@ -37,6 +39,16 @@ def configured(source: Source, settings: Settings, module: ResolvedModule) -> So
     added += [f"PROPERTY {name}" for name in settings.properties if NAME.fullmatch(name)]
     text = "\n".join([config.source.edited(edits).rstrip(), *added, ""])
     return Source(re.sub(r"\.tla$", ".cfg", source.name), text, source.path)
+
+
+def _require_definitions(option: str, texts: Sequence[str], module: ResolvedModule) -> None:
+    """Report an undefined name at its option. The configuration file, to which it is added, does not contain it."""
+    for name in filter(NAME.fullmatch, texts):
+        if name not in module.definitions:
+            hint = did_you_mean(name, module.definitions)
+            raise ConfigError(
+                f"module {module.name} has no definition `{name}`", Source(option, name).place(0), hint=hint
+            )
 
 
 def _assignments(constants: Sequence[str], module: ResolvedModule) -> dict[str, str]:
@@ -88,6 +100,10 @@ def add_checks(problem: Problem, settings: Settings, config: ModelConfig) -> Non
     for text in expressions(settings.properties):
         definition, name = _defined(problem, "--property", text, Level.TEMPORAL, config)
         add_property(problem, ir.Call(name.span, definition), name)
+        if problem.levels.definition_level(definition) == Level.STATE:
+            problem.warnings.append(
+                f"the property {text} is checked in initial states only; use --invariant to check it in all states"
+            )
 
 
 def _defined(

@@ -40,7 +40,7 @@ def check(
     find = lambda: find_target(target, config, library, Settings(constants, invariants, properties))  # noqa: E731
     parsed = parse_check_options(given)
     for file in (parsed.emit_cpp, parsed.json, parsed.itf, parsed.graph):
-        require_output(file)
+        require_output(file, [config] if config else [])
     if parsed.request.options.checkpointing is not None:
         require_output_folder(parsed.request.options.checkpointing.folder)
     if parsed.emit_cpp is not None:

@@ -6,6 +6,7 @@ Each function raises InputError if a file cannot be written.
 from __future__ import annotations
 
 import json
+import os
 import sys
 from collections.abc import Iterable, Iterator
 from contextlib import contextmanager
@@ -15,13 +16,21 @@ from ...model.diagnostics import InputError
 from ...model.writing import require_writable, require_writable_folder, write_text
 
 STANDARD_OUTPUT = "-"
+INPUT_SUFFIXES = (".tla", ".cfg")
 
 
-def require_output(destination: str | Path | None) -> None:
-    """Check that a file can be written; None and `-` always can."""
+def require_output(destination: str | Path | None, inputs: Iterable[str | Path] = ()) -> None:
+    """Check that a file can be written, and is no module, configuration or one of `inputs`. None and `-` pass."""
     if destination is not None and destination != STANDARD_OUTPUT:
+        path = Path(destination)
         with naming_errors(destination):
-            require_writable(Path(destination))
+            require_writable(path)
+            if path.exists() and (path.suffix in INPUT_SUFFIXES or any(_is_same(path, one) for one in inputs)):
+                raise InputError(f"will not overwrite {destination}, which is an input file")
+
+
+def _is_same(path: Path, other: str | Path) -> bool:
+    return os.path.isfile(other) and path.samefile(other)
 
 
 def require_output_folder(folder: Path) -> None:

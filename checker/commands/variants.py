@@ -51,6 +51,10 @@ def combinations(constants: Sequence[str]) -> Iterator[dict[str, str]]:
         values = values_of(text[match.end() :])
         if not all(values):
             raise click.BadParameter(f"`{text}` lacks a value")
+        if not values:
+            raise click.BadParameter(f"the range in `{text}` is empty")
+        if match[1] in choices:
+            click.echo(f"warning: `{match[1]}` is given more than once; `{text}` is used", err=True)
         choices[match[1]] = [replaced + value for value in values]
     for values in itertools.product(*choices.values()):
         yield dict(zip(choices, values, strict=True))

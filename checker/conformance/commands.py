@@ -99,7 +99,7 @@ def validate(
     if a limit stopped the search. If several apply, 1 wins, then 2, then other errors, then 3.
     """
     for file in (json_file, junit_file, coverage_file):
-        require_output(file)
+        require_output(file, [*traces, *filter(None, [mapping])])
     is_covering = coverage_file is not None or min_coverage is not None
     judge = Judge(target, mapping, library, max_steps, strict, is_covering, mutations)
     if follow and (is_covering or mutations):

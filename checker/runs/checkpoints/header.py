@@ -22,7 +22,7 @@ from ....model.diagnostics import InputError
 from ....model.modules.interning import tokens
 from ....model.problem import Problem
 from ....model.source import Source, Span
-from ...engine import Options, damaged_checkpoint
+from ...engine import Checkpointing, Options, damaged_checkpoint
 
 FORMAT, VERSION = "comitia checkpoint", 4
 FIRST_WITH_NAMES = 4
@@ -91,6 +91,25 @@ def read_header(path: Path) -> dict[str, Any]:
             got=str(header.get("version")),
         )
     return header
+
+
+def set_aside(checkpointing: Checkpointing, problem: Problem) -> list[str]:
+    """Move another module's checkpoint into a subfolder, so that this search does not overwrite it. Return warnings."""
+    folder = checkpointing.folder
+    if checkpointing.resume is not None and checkpointing.resume.resolve() == folder.resolve():
+        return []
+    try:
+        module = str(read_header(folder / FILE).get("module"))
+    except InputError:  # there is no checkpoint that could be resumed
+        return []
+    if module == problem.module.name or not re.fullmatch(r"\w+", module):
+        return []
+    try:
+        (folder / module).mkdir(exist_ok=True)
+        (folder / FILE).replace(folder / module / FILE)
+    except OSError as error:
+        raise not_written(folder, error.strerror) from error
+    return [f"{folder} had a checkpoint of module {module}, which is now in {folder / module}"]
 
 
 def writer_of(folder: Path) -> str:
@@ -216,6 +235,8 @@ def _check_texts(texts: dict[str, str], path: Path, problem: Problem) -> None:
         name = _name(source)
         if texts.get(name) != known[name]:
             why = "which has changed since" if name in texts else "which was not among them"
+            if name in texts and not name.endswith(".tla"):
+                why += ", or --constant, --invariant or --property differs"
             span = Span(source, 1, 1, 1, max(1, len(source.line(1))))
             raise InputError(message, span, expected=expected, got=f"{name}, {why}")
     raise InputError(message, expected=expected, got=", ".join(known))

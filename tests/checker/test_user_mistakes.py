@@ -1,0 +1,75 @@
+"""Mistakes in options get a located message or a warning, and lose no data."""
+
+import comitia
+import pytest
+from click.testing import CliRunner
+from comitia.checker.cli import main
+
+COUNTER = """---- MODULE {} ----
+EXTENDS Integers, TLC
+CONSTANTS N, a
+VARIABLES x, names
+Init == x = 0 /\\ names = <<{{a, "a"}}, a :> 1 @@ "a" :> 2, {{a}}>>
+Next == x' = (x + 1) % N /\\ UNCHANGED names
+====
+"""
+
+
+@pytest.fixture(autouse=True)
+def models(tmp_path, monkeypatch):
+    monkeypatch.chdir(tmp_path)
+    for name in "AB":
+        (tmp_path / f"{name}.tla").write_text(COUNTER.format(name))
+        (tmp_path / f"{name}.cfg").write_text("INIT Init NEXT Next CONSTANTS N = 30 a = a")
+
+
+def run(command):
+    return CliRunner().invoke(main, command.split())
+
+
+@pytest.mark.parametrize(
+    ("command", "code", "text"),
+    [
+        ("check A.tla --property x<2", 0, "checked in initial states only"),
+        ("check A.tla --invariant FALSE", 12, "FALSE"),
+        ("check A.tla --invariant Inti", 151, "--invariant:1:1"),
+        ("sweep A.tla --constant N=3..1", 2, "is empty"),
+        ("sweep A.tla --constant N=1,2 --constant N=3", 0, "given more than once"),
+    ],
+)
+def test_the_mistake_is_reported(command, code, text):
+    result = run(command)
+    assert (result.exit_code, text in result.output) == (code, True), result.output
+
+
+@pytest.mark.parametrize(
+    "command",
+    [
+        "check A.tla --json A.cfg",
+        "check A.tla --itf A.tla",
+        "sweep A.tla --json A.tla",
+        "validate run.ndjson --spec A.tla --json run.ndjson",
+    ],
+)
+def test_an_output_never_overwrites_an_input(command, tmp_path):
+    (tmp_path / "run.ndjson").write_text("{}")
+    before = {path: path.read_bytes() for path in tmp_path.iterdir()}
+    assert "will not overwrite" in run(command).output
+    assert {path: path.read_bytes() for path in tmp_path.iterdir()} == before
+
+
+def test_the_checkpoint_of_another_module_is_kept():
+    run("check A.tla --max-states 5 --checkpoint saved")
+    assert "is now in saved/A" in run("check B.tla --max-states 5 --checkpoint saved").output
+    assert "30 distinct" in run("check A.tla --resume saved/A").output
+    assert "--constant" in run("check B.tla --resume saved --constant N=4").output
+
+
+def test_the_api_keeps_a_model_value_apart_from_the_string_of_its_name():
+    names = comitia.check("A.tla", invariants=["FALSE"]).trace[0].state["names"]
+    assert names == ({"a", "a (model value)"}, {"a (model value)": 1, "a": 2}, {"a"})
+
+
+def test_the_api_refuses_constants_that_are_no_mapping():
+    with pytest.raises(TypeError, match="must be a dict"):
+        comitia.check("A.tla", constants=[("N", 2)])
