@@ -227,7 +227,7 @@ class PathWriter(ABC):
 
     @abstractmethod
     def begin_iteration(self) -> None:
-        r"""Write the code that starts each iteration of the loop for an `x' \\in S` or an `\\E`."""
+        r"""Write the code that starts each iteration of the loop for an `x' \in S` or an `\E`."""
 
     @abstractmethod
     def instances(self, node: ir.Quantifier, context: Context) -> Instances:
@@ -235,14 +235,14 @@ class PathWriter(ABC):
 
     @abstractmethod
     def instance_function(self, name: Name, index: Name) -> AbstractContextManager[Expr]:
-        r"""Start the recursive function that handles instance number `index` of an `\\A`.
+        r"""Start the recursive function that handles instance number `index` of an `\A`.
 
         Yield the code that calls the same function for the next instance.
         """
 
     @abstractmethod
     def call_instance(self, name: Name, index: Expr) -> None:
-        r"""Write the call that starts the recursive function for an `\\A` (see `instance_function`) at `index`."""
+        r"""Write the call that starts the recursive function for an `\A` (see `instance_function`) at `index`."""
 
     @abstractmethod
     def require_member(self, argument: Expr, domain: Any) -> None:
@@ -268,4 +268,4 @@ class PathWriter(ABC):
 
     @abstractmethod
     def count_composed(self) -> None:
-        r"""Write code that adds the intermediate state of `A \\cdot B` to the number of generated states."""
+        r"""Write code that adds the intermediate state of `A \cdot B` to the number of generated states."""

@@ -191,7 +191,7 @@ class Walk(PathWriter):
     def _every_from(
         self, node: ir.Quantifier, context: Context, instances: Instances, first: Expr, then: Continuation
     ) -> None:
-        r"""Translate the instances of an `\\A` from index `first` on, as a function that calls itself for the next one.
+        r"""Translate the instances of an `\A` from index `first` on, as a function that calls itself for the next one.
 
         Generated code is valid only for one set of assigned variables. If an instance assigns further variables, the
         remaining instances therefore get a new function.

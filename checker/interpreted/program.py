@@ -176,7 +176,7 @@ class Program(Namespace):
             return TOO_MANY
 
     def _iterations(self, bound: ir.Bound) -> int:
-        r"""Return the number of combinations of values for a clause such as `x, y \\in S`, or 0 if it is not known."""
+        r"""Return the number of combinations of values for a clause such as `x, y \in S`, or 0 if it is not known."""
         values = self.constant_value(bound.set)
         size = len(values) if type(values) is frozenset else 0
         if isinstance(values, sets.LazySet) and not self.is_infinite(values):

@@ -25,7 +25,7 @@ LOOPING = (ir.Choose, ir.FunctionConstructor, ir.Quantifier, ir.SetFilter, ir.Se
 """The IR nodes that become loops."""
 
 Plan = list[tuple[ir.Bound, ir.Local | None, Expr]]
-r"""For each loop: its `x \\in S` clause, its variable (None for a tuple of variables), and its Python iterable."""
+r"""For each loop: its `x \in S` clause, its variable (None for a tuple of variables), and its Python iterable."""
 
 
 class PythonEmitter(Emitter):

@@ -101,7 +101,7 @@ def member_test(emitter: Emitter, item: Py, node: ir.Argument, context: Context)
 
 
 def _structural(emitter: Emitter, item: Py, node: ir.Argument, context: Context) -> Expr | None:
-    r"""Return the code for `item \\in node` without building the set, for example as two tests for a union.
+    r"""Return the code for `item \in node` without building the set, for example as two tests for a union.
 
     Return None if the set itself must be evaluated.
     """

@@ -169,7 +169,7 @@ def _predicate(emitter: Emitter, node: ir.SetFilter, context: Context) -> Name:
 
 
 def _bind_element(emitter: Emitter, bound: ir.Bound, element: Name, context: Context) -> Context:
-    r"""Return a context in which the variable of `x \\in S`, or the tuple of variables, is bound to `element`."""
+    r"""Return a context in which the variable of `x \in S`, or the tuple of variables, is bound to `element`."""
     env = dict(context.env)
     if bound.is_tuple:
         emitter.unpack(bound.locals, element, env)
