@@ -196,7 +196,7 @@ def find_target(
                 f"{path} has no configuration",
                 expected=f"a file {config}",
                 got="no such file",
-                hint="name another with --config FILE",
+                hint="name a configuration with --config FILE",
             )
     elif not is_file(config):
         raise InputError(f"no such configuration file: {config}", hint=_near(str(config), "*.cfg"))

@@ -157,9 +157,9 @@ def _inlined_argument(
     assert not isinstance(arg, (ir.Lambda, ir.OperatorRef))
     if inside and walk.assigns(arg, context):
         raise UnsupportedError(
-            f"a recursive call of `{definition.name}` makes a new formula about next values for `{param.name}`",
+            f"a recursive call of `{definition.name}` passes a new formula with primed variables as `{param.name}`",
             arg.span,
-            hint="hand the parameter on as it is, or write the formula in the body",
+            hint="pass the parameter on unchanged, or write the formula in the body",
         )
     return Deferred(arg, context) if not inside and walk.branches(arg, context) else None
 

@@ -73,7 +73,7 @@ def exported(target: Target) -> Export:
     provided = [name for name in module.module_names if name in FALLBACK and name not in copies]
     texts |= {f"{name}{SUFFIX}": stand_in(name) for name in provided if name in PROOF_LIBRARIES}
     warnings = [
-        f"TLC has to be given the module {name}: it is one of the CommunityModules, and written in Java"
+        f"TLC needs the CommunityModules for the module {name}, which is implemented in Java"
         for name in provided
         if name not in PROOF_LIBRARIES
     ]
@@ -353,7 +353,7 @@ def write(export: Export, folder: Path, module: Path) -> None:
         raise InputError(
             f"{folder} holds the module itself",
             expected="another folder: copies of the modules are written into it",
-            hint="name one that need not exist yet",
+            hint="the folder is created if it does not exist",
         )
     with naming_errors(folder):
         folder.mkdir(parents=True, exist_ok=True)

@@ -111,7 +111,9 @@ def with_table(text: str, kind: str, lines: list[str], file: Path) -> str:
     before, found, rest = text.partition(start + "\n")
     old, ended, after = rest.partition(END)
     if not found or not ended or "<!-- kills:" in old:
-        raise InputError(f"{file} has no place for the table", expected=f"a line `{start}`, and after it `{END}`")
+        raise InputError(
+            f"{file} has no marker lines for the table", expected=f"a line `{start}`, and after it `{END}`"
+        )
     return before + found + "\n".join([*lines, END]) + after
 
 
@@ -127,7 +129,7 @@ def with_table(text: str, kind: str, lines: list[str], file: Path) -> str:
     "file",
     type=click.Path(path_type=Path, dir_okay=False),
     metavar="FILE",
-    help="Update the table in FILE, between its marks.",
+    help="Update the table in FILE, between its marker lines.",
 )
 @click.pass_context
 def kills(

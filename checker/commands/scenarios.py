@@ -28,7 +28,7 @@ LIMIT_REACHED = 3
     metavar="FILE",
     help="How events map to actions.  [default: <Spec>.trace.toml beside the specification]",
 )
-@click.option("--edges", is_flag=True, help="Take each edge of the state graph, and not only each event once.")
+@click.option("--edges", is_flag=True, help="Cover every edge of the state graph, not just every event.")
 @click.option("--out", "file", default=STANDARD_OUTPUT, metavar="FILE", help="Write to FILE.  [default: the terminal]")
 @click.option(
     "--max-states",
@@ -63,7 +63,7 @@ def scenarios(
         scenario = scenario_lines(graph, number, start, path)
         lines += [json.dumps(line, ensure_ascii=False) + "\n" for line in scenario]
     write_output(file, lines)
-    found_in = f"was not found in {max_states:,} states" if planner.is_cut else "is possible in no state of the model"
+    found_in = f"was not found in {max_states:,} states" if planner.is_cut else "cannot occur in any state of the model"
     for form in planner.missing:
         click.echo(f"warning: {form.title} {found_in}", err=True)
     if planner.is_cut:

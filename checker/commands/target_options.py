@@ -41,7 +41,7 @@ def config_option(command: click.decorators.FC) -> click.decorators.FC:
         "--config",
         type=click.Path(path_type=Path, dir_okay=False),
         metavar="FILE",
-        help="The configuration of the model.  [default: TARGET with the ending .cfg]",
+        help="The configuration of the model.  [default: TARGET with the suffix .cfg]",
     )(command)
 
 
@@ -53,7 +53,7 @@ def target_options(command: click.decorators.FC) -> click.decorators.FC:
 def _assignments(_context: click.Context, _option: click.Parameter, given: Sequence[str]) -> tuple[str, ...]:
     for text in given:
         if CONSTANT.match(text) is None:
-            raise click.BadParameter(f"`{text}` gives no constant a value; write NAME=VALUE")
+            raise click.BadParameter(f"`{text}` does not assign a constant; write NAME=VALUE")
     return tuple(given)
 
 

@@ -51,7 +51,7 @@ class _Reader(pickle.Unpickler):
     def find_class(self, module_name: str, global_name: str, /) -> Any:
         if global_name in READABLE.get(module_name, ()):
             return super().find_class(module_name, global_name)
-        raise InputError(f"the checkpoint refers to {module_name}.{global_name}, which no checkpoint does")
+        raise InputError(f"the checkpoint refers to {module_name}.{global_name}, which is not allowed")
 
 
 def stored_registers(registers: Registers) -> dict[str, Any]:

@@ -265,7 +265,7 @@ class Program(Namespace):
         places = self._files[file]
         line = error.lineno if isinstance(error, SyntaxError) and error.lineno else len(places)
         span = next((span for span, _ in reversed(places[:line]) if span is not None), None)
-        return UnsupportedError("this is nested too deeply", span, hint="give parts of it definitions of their own")
+        return UnsupportedError("this is nested too deeply", span, hint="move parts of it into separate definitions")
 
     def compile_value(
         self, node: ir.Expr, *, state: bool = True, action: bool = False, values: Values = NO_VALUES

@@ -87,7 +87,7 @@ class Compilation:
             unit = self.make_unit()
             return unit, unit.translation()
         except NotCompilable as unsupported:
-            hint = "`--engine interpreted` does it"
+            hint = "`--engine interpreted` supports it"
             raise UnsupportedModelError(str(unsupported), unsupported.span, hint=hint) from unsupported
 
     def build(self, translation: Translation) -> Path:

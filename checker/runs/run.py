@@ -157,7 +157,7 @@ class Run:
         if self.problem.init is None or self.problem.next is None:
             raise InputError("there is nothing to simulate: the configuration names no initial predicate and no action")
         self.warnings.extend(
-            f"{item.name} is a temporal property, and no behaviour of a simulation is checked for it"
+            f"{item.name} is a temporal property, which a simulation does not check"
             for item in self.problem.temporal_properties
         )
         return self.search.simulate(simulation)
@@ -192,7 +192,7 @@ class Run:
         actions = [program.labels[index].name or UNNAMED_ACTION for index in program.action_labels]
         if why not in actions:
             raise InputError(
-                f"`{why}` is no action of Next",
+                f"`{why}` is not an action of Next",
                 self.problem.next.span,
                 expected=f"one of: {', '.join(dict.fromkeys(actions))}",
                 hint=did_you_mean(why, actions),

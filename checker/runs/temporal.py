@@ -74,7 +74,7 @@ class TemporalCheck:
         names = ", ".join(dict.fromkeys(obligation.name for obligation in run.obligations()))
         is_complete = self._search.is_complete and not run.program.registers.is_exiting
         if not is_complete and (run.is_interrupted or self._is_impure()):
-            run.warnings.append(f"{names}: not checked, since the search did not come to its end")
+            run.warnings.append(f"{names}: not checked, since the search did not finish")
             return ()
         if run.is_interrupted:
             raise KeyboardInterrupt  # the request to stop arrived just as the search ended

@@ -87,7 +87,7 @@ def test_a_file_without_markers_is_unchanged(monkeypatch: pytest.MonkeyPatch, tm
     file.write_text(text)
     code, output = run("pbft", "--write", str(file))
     assert code == InputError.exit_code
-    assert "has no place for the table" in output
+    assert "has no marker lines for the table" in output
     assert file.read_text() == text
 
 

@@ -267,4 +267,4 @@ def test_another_specification_is_refused(folder: Path) -> None:
     write_model(folder, COUNTER_CONFIG + "INVARIANT Tiny")
     result = run("Counter.tla", "--resume", "kept")
     assert result.exit_code == 255
-    assert result.stderr.startswith("Counter.cfg:1:1: input error: the checkpoint in kept is of another specification")
+    assert result.stderr.startswith("Counter.cfg:1:1: input error: the checkpoint in kept is for another specification")

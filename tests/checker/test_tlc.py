@@ -110,7 +110,7 @@ def test_constant_expressions_fail_one_by_one() -> None:
 
 
 def test_expressions_that_do_not_parse() -> None:
-    with pytest.raises(InputError, match="does not read"):
+    with pytest.raises(InputError, match="cannot parse"):
         tlc.evaluate_constants(["1 +"], timeout_seconds=60)
 
 
@@ -133,5 +133,5 @@ def test_without_java_the_message_says_how_to_install_it(monkeypatch: pytest.Mon
 
 def test_the_jar_in_the_environment_takes_precedence(monkeypatch: pytest.MonkeyPatch, tmp_path: Path) -> None:
     monkeypatch.setenv("TLA2TOOLS_JAR", str(tmp_path / "absent.jar"))
-    with pytest.raises(InputError, match="TLA2TOOLS_JAR names no jar file"):
+    with pytest.raises(InputError, match="TLA2TOOLS_JAR is not a jar file"):
         tlc.installation()

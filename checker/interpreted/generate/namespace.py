@@ -179,7 +179,7 @@ class Namespace(AnalysedProblem):
             forms, hint = "`x = e` or `x \\in S`", None
         else:
             forms = "`x' = e`, `x' \\in S` or UNCHANGED"
-            hint = f"where values stay as they are, add UNCHANGED <<{missing}>>"
+            hint = f"if the step does not change them, add UNCHANGED <<{missing}>>"
         raise EvaluationError(
             f"{f'`{name}`' if name else 'the formula'} does not give a value to {missing}",
             span,

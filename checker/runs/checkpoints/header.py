@@ -83,7 +83,7 @@ def read_header(path: Path) -> dict[str, Any]:
     except ValueError:
         header = None
     if not isinstance(header, dict) or header.get("format") != FORMAT:
-        raise InputError(f"{path} is no checkpoint")
+        raise InputError(f"{path} is not a checkpoint")
     if not OLDEST_VERSION <= _format_of(header) <= VERSION:
         raise InputError(
             f"this version of comitia cannot read the checkpoint {path}",
@@ -206,7 +206,7 @@ def check_header(
         raise InputError(
             f"the checkpoint in {path.parent} was written by the {header.get('engine')} engine",
             expected=f"one of the {engine} engine",
-            hint=f"`--engine {header.get('engine')}` goes on from it, and so does `--engine auto`",
+            hint=f"`--engine {header.get('engine')}` or `--engine auto` can resume it",
         )
     if header.get("hash") != header_hash(header, data):
         raise damaged_checkpoint(path)
@@ -229,8 +229,8 @@ def _check_texts(texts: dict[str, str], path: Path, problem: Problem) -> None:
     known = _hashes(problem)
     if known == texts:
         return
-    message = f"the checkpoint in {path.parent} is of another specification or configuration"
-    expected = f"the texts it was written for: {', '.join(texts)}"
+    message = f"the checkpoint in {path.parent} is for another specification or configuration"
+    expected = f"the files it was written for: {', '.join(texts)}"
     for source in problem.sources:
         name = _name(source)
         if texts.get(name) != known[name]:

@@ -398,7 +398,7 @@ def test_a_damaged_file(tmp_path: Path, folder: Path) -> None:
         file.write_bytes(raw[:size])
         assert f"the checkpoint {file} is damaged" in refusal(posed, folder)
     file.write_bytes(raw.replace(b'"layouts": true', b'"layouts": tru ', 1))
-    assert "is no checkpoint" in refusal(posed, folder)
+    assert "is not a checkpoint" in refusal(posed, folder)
     file.write_bytes(raw.replace(b"Walk.tla", b"Wolk.tla", 1))
     assert "is damaged" in refusal(posed, folder)
     file.write_bytes(raw)

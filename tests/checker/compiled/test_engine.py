@@ -474,7 +474,7 @@ def test_an_unsupported_model_is_refused_before_the_search(tmp_path: Path) -> No
     result = CompiledEngine().check(problem(tmp_path, COUNTER_CONFIG + "INVARIANT Small", module))
     assert isinstance(result.error, UnsupportedModelError)
     assert "cannot hold the integer 2305843009213693952, which has more than 61 bits" in result.error.message
-    assert result.error.hint == "`--engine interpreted` does it"
+    assert result.error.hint == "`--engine interpreted` supports it"
 
 
 def test_a_random_constant_that_fails_is_unsupported(tmp_path: Path) -> None:

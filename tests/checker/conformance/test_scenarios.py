@@ -92,7 +92,7 @@ def test_an_unreachable_event_gives_a_warning(folder: Path) -> None:
     (folder / "Courier.tla").write_text(COURIER.read_text().replace('door[c] = "open"\n', "FALSE\n"))
     result = run("scenarios", "Courier.tla", "--out", "out.jsonl")
     assert result.exit_code == 0 and result.stdout == ""
-    assert "warning: Shut is possible in no state of the model" in result.stderr
+    assert "warning: Shut cannot occur in any state of the model" in result.stderr
     limited = run("scenarios", "Courier.tla", "--max-states", "2")
     assert limited.exit_code == 3 and "Deliver was not found in 2 states" in limited.stderr
     assert '"event": "Send"' in limited.stdout

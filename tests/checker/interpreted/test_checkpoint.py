@@ -127,7 +127,7 @@ def refusal(posed: Problem, folder: Path, options: Options | None = None) -> str
 
 def test_a_changed_configuration_is_refused_with_a_location(tmp_path: Path, folder: Path) -> None:
     message = refusal(walk(tmp_path, "INVARIANT Few"), folder)
-    assert f"{tmp_path}/Walk.cfg:1:1: input error: the checkpoint in {folder} is of another specification" in message
+    assert f"{tmp_path}/Walk.cfg:1:1: input error: the checkpoint in {folder} is for another specification" in message
     assert "got:      Walk.cfg, which has changed since" in message
 
 
@@ -156,8 +156,8 @@ def test_no_checkpoint(tmp_path: Path) -> None:
 @pytest.mark.parametrize(
     ("damage", "message"),
     [
-        (lambda raw: b"", "is no checkpoint"),
-        (lambda raw: b"[]\n", "is no checkpoint"),
+        (lambda raw: b"", "is not a checkpoint"),
+        (lambda raw: b"[]\n", "is not a checkpoint"),
         (lambda raw: raw[:-1], "is damaged"),
         (lambda raw: raw[:-9] + b"x" + raw[-8:], "is damaged"),
         (lambda raw: raw.replace(b"format 4", b"format 0", 1), "this version of comitia cannot read the checkpoint"),
