@@ -23,9 +23,10 @@ Texts = dict[int, str]
 
 
 def encode(value: Value, known: int | None = None) -> str:
-    """Encode a value. Raise NotEncodable.
+    """Encode a value as text. Raise NotEncodable if the runtime cannot represent it.
 
-    Strings are encoded by their rank. If the reader knows only the first `known` names, later strings are spelled out.
+    A string is encoded as its index in the table of all strings. If the reader knows only the first `known` entries of
+    that table, later strings are spelled out.
     """
     return _encode(value, known, {})
 
@@ -119,7 +120,7 @@ def _library_set(value: sets.LazySet, text: Callable[..., str]) -> str:
 
 
 class Reader:
-    """Decodes values from a text. `names` lists the strings and model values by rank."""
+    """Decodes values from a text. `names` maps the numbers in the text to strings and model values."""
 
     def __init__(self, text: str, names: list[str]) -> None:
         self.text = text

@@ -15,7 +15,11 @@ VERDICTS = ("pass", "incomplete", "violation", "nothing")
 
 
 class Found(Struct, eq=True):
-    """A violation: its kind, the index of its predicate within that kind, and the path as (ordinal, state) pairs."""
+    """A violation that the compiled search found.
+
+    `found` is the kind of the violated predicate, and `index` is its position among the predicates of that kind. `path`
+    pairs each state with its position among the successors of the state before.
+    """
 
     found: str
     index: int
@@ -45,7 +49,7 @@ class Answer(Struct, eq=True):
 
 
 def answer_of(message: Mapping[str, Any]) -> Answer:
-    """Parse the last line of a search. Raise ValueError if it is not a valid answer."""
+    """Parse the last message that a compiled search prints. Raise ValueError if it is not a valid answer."""
     try:
         violations = tuple(Found(**{**one, "path": _path(one)}) for one in message.get("violations", ()))
         answer = Answer(**{**message, "path": _path(message), "violations": violations})
@@ -63,11 +67,11 @@ def _path(message: Mapping[str, Any]) -> tuple[tuple[int, str], ...]:
 
 
 class Known(Struct, eq=True):
-    """Facts about a search that do not come from its answer.
+    """Facts about a search that are known independently of its final answer, and are used to check that answer.
 
-    least_distinct: the number of distinct states that were reported before the end.
-    has_constraints: True if generated states may be discarded.
-    may_leave_states: True if the specification may have ended the search with `TLCSet("exit", TRUE)`.
+    `least_distinct` is the number of distinct states in earlier progress reports. `has_constraints` is True if a
+    constraint may discard generated states. `may_leave_states` is True if the specification may have ended the search
+    early with `TLCSet("exit", TRUE)`.
     """
 
     least_distinct: int = 0

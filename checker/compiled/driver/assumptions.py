@@ -1,4 +1,8 @@
-"""Evaluates slow assumptions in C++. Only TRUE is trusted: the interpreter decides and explains any other outcome."""
+"""Evaluates slow ASSUME statements in C++.
+
+Only the result TRUE is trusted. After any other outcome, the interpreter evaluates the assumptions again and explains
+the failure.
+"""
 
 from __future__ import annotations
 
@@ -14,11 +18,14 @@ from ..toolchain import build
 from . import process
 
 ARENA_BYTES = 1 << 30
-"""The memory limit. Compiled code frees nothing during an evaluation, so larger ones are left to the interpreter."""
+"""The memory limit for evaluating assumptions in C++.
+
+Compiled code frees nothing during an evaluation, so assumptions that need more memory are left to the interpreter.
+"""
 
 
 class _LooplessProgram(Program):
-    """A program that folds only constants without loops or recursion, and leaves the others to C++."""
+    """A program that evaluates constants in Python only if they have no loop or recursion. C++ evaluates the rest."""
 
     def is_left_to_cpp(self, node: ir.Node) -> bool:
         return self.analysis.is_closed(node) and has_loop(self, node)
@@ -53,7 +60,9 @@ def _as_search(problem: Problem) -> Problem:
 
 
 def are_confirmed(problem: Problem) -> bool:
-    """Return whether compiled code finds all assumptions TRUE. They must be pure, and need no host callback."""
+    """Return True if compiled code finds all assumptions TRUE. The assumptions must have no side effects, and use only
+    operators that are implemented in C++.
+    """
     unit = _AssumptionUnit(_LooplessProgram(_as_search(problem)))
     unit.define(f"[[maybe_unused]] static const u64 limited = arena_limit = {ARENA_BYTES};")
     try:

@@ -40,7 +40,10 @@ WORD = np.dtype("<u4")
 Words = NDArray[np.uint32]
 NO_STATE = 0xFFFFFFFF
 MAX_STEPS = 5_000_000
-"""The largest graph that is fetched whole. In a larger one, the counterexample may not be the shortest."""
+"""The most steps that a graph may have to be fetched whole.
+
+Of a larger graph only a part is fetched, so the counterexample may not be the shortest.
+"""
 
 
 class RecordedGraph:
@@ -58,7 +61,11 @@ class RecordedGraph:
         return np.frombuffer(answer, WORD)
 
     def column(self, variable: int) -> Words:
-        """Return the number of a variable's value in each state, then in each step's actual successor, if recorded."""
+        """Return a variable's value in every recorded state, as an index into `components(variable)`.
+
+        Under SYMMETRY or VIEW, a step may reach a state other than the stored representative. If these actual
+        successors were recorded, their values follow, one for each step.
+        """
         found = self._columns.get(variable)
         if found is None:
             parts = [self.numbers("column", variable), self.numbers("image", variable)]
@@ -66,7 +73,10 @@ class RecordedGraph:
         return found
 
     def components(self, variable: int) -> list[bytes]:
-        """Return the encoded values of a variable, by number."""
+        """Return the distinct values of a variable in the runtime's text format.
+
+        `column` holds indices into this list.
+        """
         if variable not in self._components:
             answer = self.process.ask("components", variable)
             assert isinstance(answer, bytes)
@@ -80,7 +90,10 @@ class RecordedGraph:
 
 
 class RecordedStates(Sequence[State]):
-    """The recorded states by number, followed by the actual successors of steps. Each is decoded on demand."""
+    """The states that the compiled search recorded, indexed by state number and decoded on demand.
+
+    Under SYMMETRY or VIEW, the stored representatives may be followed by the state that each step actually reached.
+    """
 
     def __init__(self, graph: RecordedGraph) -> None:
         self.graph = graph
@@ -125,7 +138,7 @@ class RecordedSearch(Struct, frozen=False):
     _whole: list[CompiledBehaviours] = field(default_factory=list)
 
     def behaviours(self, candidate: Candidate | None) -> Behaviours:
-        """Return a graph that includes the candidate behaviour; the whole graph if there is no candidate."""
+        """Return a graph that includes the candidate behaviour. Without a candidate, return the whole graph."""
         if candidate is not None and self.steps > MAX_STEPS:
             return self._among(candidate)
         if not self._whole:
@@ -174,7 +187,8 @@ def copy_graph(
 ) -> Recording:
     """Copy all states of a compiled search into `search`, and return the steps between them.
 
-    With `keeps_states`, also copy the actual successor of each step, which is recorded under SYMMETRY or VIEW.
+    With `keeps_states`, also copy the state that each step actually reached. Under SYMMETRY or VIEW, it may differ from
+    the stored representative.
     """
     recorded = RecordedGraph(process, search.program)
     parents = recorded.parents()
@@ -196,7 +210,10 @@ class ReplayedBehaviours(Behaviours):
     """A behaviour graph from the compiled search. The interpreter confirms every counterexample found in it."""
 
     candidate: Candidate | None = None
-    """The candidate that the child process found. It is an error if this graph then has no violation."""
+    """The violating behaviour that the child process found, if any.
+
+    If one is given, it is an internal error for this graph to contain no violation.
+    """
 
     def lasso(self, branch: Branch) -> Lasso | None:
         found = Behaviours.lasso(self, branch)
@@ -205,7 +222,7 @@ class ReplayedBehaviours(Behaviours):
         return found
 
     def placed(self, search: Search, number: int) -> int:
-        """Replay the path to a state into `search`, and return the state's number there."""
+        """Replay the shortest path to a state, and append its states to `search`. Return the last one's index."""
         states = [self.reached[state] for state in self._way(number)]
         follow(search, states, [-1] * len(states), len(states))
         return len(search.states) - 1
@@ -303,7 +320,7 @@ class CompiledBehaviours(ReplayedBehaviours):
 
 
 def add_found(search: Search, states: Sequence[State], parents: Sequence[int], labels: Sequence[int]) -> None:
-    """Append the states of replayed counterexamples to `search`, and renumber the findings that refer to them."""
+    """Append the states of replayed counterexamples to `search`, and update the state numbers in its findings."""
     first = len(search.states)
     search.states = [*search.states, *states]  # a new list, because the behaviour graph still uses the old one
     search.parents.extend(parent if parent < 0 else first + parent for parent in parents)

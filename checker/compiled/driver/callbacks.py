@@ -1,7 +1,7 @@
-"""Answers the host callbacks of a compiled search: operators without C++, which the interpreter evaluates.
+"""Evaluates operators that have no C++ implementation, when the compiled search asks for them (host callbacks).
 
-TLCSet registers, files and the random generator therefore stay in this process. If evaluation order matters, each
-request also carries the position of the search, which TLCGet and Trace report.
+TLCSet registers, files and the random generator therefore stay in the Python process. If evaluation order matters, each
+request also carries the search's current depth, counts and behaviour, which TLCGet and Trace report.
 """
 
 from __future__ import annotations
@@ -29,11 +29,11 @@ if TYPE_CHECKING:
     from ..generate.unit import Unit
 
 NO_VALUE = "an operator that has no C++ has no value"
-"""The text of the fault that the child reports after a callback has failed (`runtime/search/host_callbacks.cpp`)."""
+"""The error text that the child process reports after a callback has failed (`runtime/search/host_callbacks.cpp`)."""
 
 
 class HostCallbacks:
-    """Answers the requests of the child process, and stands in for its search as a `registers.Run`.
+    """Answers the callback requests of the child process, and tells TLCGet about its search (as a `registers.Run`).
 
     `labels` maps the label numbers of the child process to those of the interpreter.
     """
@@ -66,7 +66,10 @@ class HostCallbacks:
             raise UnorderedString("a string was created out of order") from None
 
     def _evaluated(self, request: Mapping[str, Any]) -> bytes:
-        """Answer with the strings that the operator created, then its value."""
+        """Evaluate the requested operator.
+
+        The reply lists any strings that the operator created, and then its value.
+        """
         count = string_count()
         registers, number = self.program.registers, request["foreign"]
         self._update_position(request)
@@ -85,9 +88,9 @@ class HostCallbacks:
         return f"{'*' if registers.is_exiting else '='}{created}{text}\n".encode()
 
     def _registers(self, stored: str) -> bytes:
-        """Restore the registers from the encoded text `stored`.
+        """Restore the TLCSet registers from the encoded text `stored`.
 
-        If it is empty, encode them for a checkpoint instead.
+        If `stored` is empty, return the current registers instead, encoded for a checkpoint.
         """
         from base64 import b64decode, b64encode
 
@@ -103,10 +106,10 @@ class HostCallbacks:
         try:
             return b"=%b\n" % b64encode(pickled({"strings": string_order(), **stored_registers(registers)}))
         except NotStorable as reason:
-            return f"!{json.dumps(str(reason))[1:-1]}\n".encode()  # escaped, because the child embeds it in JSON
+            return f"!{json.dumps(str(reason))[1:-1]}\n".encode()  # escaped: the child puts the reason into JSON
 
     def _update_position(self, request: Mapping[str, Any]) -> None:
-        """Update the position and counts of the search from a request that carries them."""
+        """Update the search's depth, counts and current behaviour, if the request includes them."""
         if "level" not in request:
             return
         self.level, self.examining = request["level"], bool(request["examining"])
@@ -144,7 +147,7 @@ class HostCallbacks:
     # --- the run ------------------------------------------------------------------------------------------------------
 
     def so_far(self) -> Counterexample | None:
-        """Return the behaviour that leads to the current state, if the request carried it."""
+        """Return the behaviour that leads to the current state, or None if the last request did not include it."""
         visits = [(self._state(text), self.labels[label]) for label, text in self._path]
         if not visits:
             return None

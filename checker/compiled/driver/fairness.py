@@ -1,10 +1,12 @@
-"""Asks the child process whether its graph has a fair behaviour that satisfies a branch of a temporal property.
+"""Asks the child process whether its state graph has a fair behaviour that violates a temporal property.
 
-Requests are lists of numbers. The predicates go first: the child evaluates each once, on all states or all edges, and
-from then on knows it by number (`runtime/liveness/predicate_bits.cpp`). Then comes the branch: the nodes of its tableau
-with the predicates that must hold there, and its fairness conditions (`runtime/liveness/fairness.cpp`).
+Each question is about one branch, which is a disjunct of the negated property. Requests are lists of numbers. The
+predicates are sent first, and the child evaluates each once, on all states or all edges. Then the branch is sent: its
+tableau, the predicates that must hold at each tableau node, and its fairness conditions
+(`runtime/liveness/fairness.cpp`).
 
-A predicate is split as in `interpreted.behaviours`. If the child cannot evaluate some part, the branch is not sent.
+A predicate is split into subformulas as in `interpreted.behaviours`. If the child cannot evaluate one of them, the
+branch is not sent.
 """
 
 from __future__ import annotations
@@ -60,7 +62,11 @@ class Predicate(Struct):
 
 
 class Candidate(Struct):
-    """The child's answer for a branch: the states of a behaviour that satisfies it, or of a step that met a fault."""
+    """The child process's answer when asked for a behaviour that violates a temporal property.
+
+    `states` are the states of such a behaviour. If `fault` is set, they are those of the step on which an evaluation
+    failed.
+    """
 
     states: Numbers
     fault: tuple[str, str] | None = None
@@ -73,7 +79,7 @@ class Candidate(Struct):
 
 
 class FairnessQuestions(Struct, frozen=False):
-    """Encodes branches for the child process, and tracks which predicates it already has."""
+    """Asks the child process for fair behaviours that violate a property, and tracks the predicates already sent."""
 
     process: SearchProcess
     program: Program
@@ -85,9 +91,9 @@ class FairnessQuestions(Struct, frozen=False):
     """The most recently numbered predicates, which have not been sent yet."""
 
     def candidate(self, branch: Branch) -> Candidate | None:
-        """Ask for a behaviour that satisfies a branch. The answer has no states if there is none.
+        """Ask the child process for a behaviour that satisfies `branch`, a disjunct of the negated property.
 
-        Return None if the child cannot evaluate the branch.
+        The answer has no states if there is no such behaviour. Return None if the child cannot evaluate the branch.
         """
         known = len(self._known)
         try:
@@ -106,7 +112,10 @@ class FairnessQuestions(Struct, frozen=False):
         return Candidate(array(NUMBER, answer).tolist())
 
     def bits(self, labelled: Labelled) -> bytes:
-        """Return a label-based predicate's value on each edge or state, as bits with the lowest first."""
+        """Return the truth value on each edge or state of a predicate that is decided by the action labels of steps.
+
+        The result has one bit for each edge or state, with the lowest bit first.
+        """
         if labelled not in self._known:
             self._ask("truths", len(self._known), [labelled.variables is None, *_by_labels(labelled)])
             self._known[labelled] = len(self._known)
@@ -180,7 +189,7 @@ class FairnessQuestions(Struct, frozen=False):
         return _joined(Form.ALL, [*conditions, body])
 
     def _part(self, expr: ir.Expr, values: Values, on_steps: bool) -> Numbers:
-        """Encode an expression, split in the same way as by `Behaviours._truths`."""
+        """Encode an expression as numbers, splitting it into the same subformulas as `Behaviours._truths` does."""
         if isinstance(expr, ir.Junction):
             form = Form.ALL if expr.is_and else Form.ANY
             return _joined(form, [self._part(item, values, on_steps) for item in expr.items])

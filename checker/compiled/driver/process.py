@@ -29,13 +29,18 @@ MAX_SHOWN = 200
 HINT = "`--engine interpreted` does without it"
 DISK_HINT = "TMPDIR chooses another folder; `--queue-megabytes` keeps more states in memory"
 Answering = Callable[[Mapping[str, Any]], bytes]
-"""Answers a host callback of the running search (see `callbacks`)."""
+"""A function that replies when the running search asks Python to evaluate an operator (see `callbacks`)."""
 DAMAGED, NUMBERED_DIFFERENTLY = "damaged", "numbered in another way"
-"""The child's reasons for rejecting a checkpoint: it is corrupt, or other generated code wrote it."""
+"""The child process's reasons for rejecting a checkpoint: the file is corrupt, or it was written by a different
+generated program.
+"""
 Pausing = Callable[[int], int]
-"""Called at a pause with the number of states. Returns the number for the next pause, or 0 to end the search."""
+"""A function that is called when the search pauses, with the number of states found so far.
+
+It returns the number of states at which to pause next, or 0 to end the search.
+"""
 Progress = Callable[[int, int, int, int], None]
-"""Called with the generated states, distinct states, depth, and queue length."""
+"""A function that receives the numbers of generated and distinct states, the depth, and the queue length."""
 
 
 class SearchFailed(SpecError):
@@ -45,7 +50,7 @@ class SearchFailed(SpecError):
 
 
 class DiskFailed(SearchFailed):
-    """A spill file of the queue could not be written or read. The exit code is TLC's ERROR_SYSTEM."""
+    """A file that holds part of the state queue could not be written or read. The exit code is TLC's ERROR_SYSTEM."""
 
     kind = "disk"
     exit_code = 153
@@ -56,15 +61,19 @@ class NotStarted(SearchFailed):
 
 
 class Renumbered(SearchFailed):
-    """The checkpoint numbers its states differently, so the search must start from the beginning."""
+    """The checkpoint uses a numbering that this program cannot read, so the search must start from the beginning."""
 
 
 class EncodingOverflow(SearchFailed):
-    """A value does not fit the packed layout of its variable, so the search must be repeated without packing."""
+    """A value does not fit into the bits reserved for its variable, so the search must be repeated without packing."""
 
 
 class UnorderedString(SearchFailed):
-    """The search needs to create a string, so it must be repeated in the interpreter's order of evaluation."""
+    """The specification creates a new string during the search.
+
+    Strings are ordered by their time of creation, so the search must be repeated in the interpreter's order of
+    evaluation.
+    """
 
 
 MILLISECONDS_PER_SECOND, MILLISECONDS_PER_MINUTE = 1_000, 60_000
@@ -79,11 +88,14 @@ class CheckpointArguments(Struct, eq=True):
     resume: Path | None
     interruption: Interruption
     renumbering: bytes = b""
-    """Maps the stored numbers to the current ones (`Renumbering` in `runtime/search/checkpoint.hpp`)."""
+    """Maps the numbers that the checkpoint uses to those of the current program.
+
+    See `Renumbering` in `runtime/search/checkpoint.hpp`.
+    """
 
 
 QUEUE_SHARE = 4
-"""By default the queue may use the machine's memory divided by this."""
+"""By default, the queue may use 1 / QUEUE_SHARE of the machine's memory."""
 
 
 def queue_bytes(megabytes: float | None) -> int:
@@ -153,14 +165,14 @@ class SearchProcess:
 
     def _send(self, data: bytes) -> None:
         assert self._process.stdin is not None
-        with suppress(OSError):  # if the child has died, the next read reports that
+        with suppress(OSError):  # if the child has died, the next read from it reports the failure
             self._process.stdin.write(data)
             self._process.stdin.flush()
 
     def _pass_on_interrupt(self) -> None:
         """Forward a requested interrupt, so that the child writes a checkpoint and ends.
 
-        Call this only after the child has printed a line. Before that it has no signal handler.
+        Call this only after the child has printed a line. Until then, the child has no signal handler.
         """
         if self.saving is not None and self.saving.interruption.is_requested:
             self._process.send_signal(signal.SIGINT)
@@ -200,7 +212,7 @@ class SearchProcess:
         self._send(self.answering(request))
 
     def ask(self, what: str, number: int = 0, count: int = 0, numbers: bytes = b"") -> bytes | dict[str, Any]:
-        """Query the recorded graph. Return the bytes of the answer, or the fault that the child met."""
+        """Query the recorded graph. Return the bytes of the answer, or the child's description of an error."""
         process = self._process
         assert process.stdin is not None and process.stdout is not None
         try:
@@ -219,7 +231,7 @@ class SearchProcess:
         return found
 
     def hits(self) -> Sequence[int]:
-        """Return the coverage counts, including the evaluations for queries about the graph."""
+        """Return the coverage counters. They include the evaluations that were made to answer graph queries."""
         found = self.ask("hits")
         assert isinstance(found, bytes)
         return array("Q", found)
@@ -287,7 +299,8 @@ def _environment() -> dict[str, str]:
 
 def _started(executable: Path, arguments: Sequence[object], *, has_input: bool = False) -> subprocess.Popen[bytes]:
     try:
-        # In a session of its own, the child does not get Ctrl-C from the terminal. We decide when to forward it.
+        # The child gets its own session, so that Ctrl-C in the terminal does not reach it. This process decides when to
+        # forward the interrupt.
         return subprocess.Popen(
             [str(executable), *map(str, arguments)],
             stdin=subprocess.PIPE if has_input else subprocess.DEVNULL,
@@ -310,7 +323,10 @@ def simulate(
     *,
     is_exiting: bool = False,
 ) -> Answer:
-    """Run random behaviours from number `first` on, until all are done or memory is used up. Raise SearchFailed."""
+    """Run random behaviours, starting with behaviour number `first`, until all are done or memory is used up.
+
+    Raise SearchFailed if the child process gives no answer.
+    """
     with SimulationProcess(
         executable, workers, first, simulation, check_deadlock, answering, is_exiting=is_exiting
     ) as process:
@@ -325,7 +341,7 @@ def run(
     progress: Progress,
     fingerprint: str = FINGERPRINTS[0],
 ) -> Answer:
-    """Run a search to its end. Raise SearchFailed."""
+    """Run a search to its end. Raise SearchFailed if the child process gives no answer."""
     with SearchProcess(executable, workers, limits, check_deadlock, fingerprint=fingerprint) as process:
         return process.answer(progress)
 
@@ -339,12 +355,12 @@ def _object(line: bytes) -> dict[str, Any]:
 
 
 def _rank_strings(message: Mapping[str, Any]) -> None:
-    """Decode the strings that the child has created, which gives them the same ranks in this process."""
+    """Decode the strings that the child process has created, so that both processes order strings alike."""
     Reader(message["strings"], []).values()
 
 
 def _require_no_contradiction(message: Mapping[str, Any]) -> None:
-    """Raise AssertionError if the child reports an internal inconsistency. That is our bug, not the user's."""
+    """Raise AssertionError if the child process reports an internal inconsistency, which is a bug in Comitia."""
     if message.get("fault") == "contradiction":
         raise AssertionError(f"the compiled search contradicts itself: {message['what']}")
 

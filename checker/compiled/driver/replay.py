@@ -1,7 +1,8 @@
 """Replays the counterexample of a compiled search in the interpreter, which must agree with it.
 
 A disagreement is a bug in Comitia. It raises an AssertionError that shows both sides, and never becomes a verdict. If
-evaluations depend on their order, repeating them would give other values, so the path is trusted instead.
+the specification depends on evaluation order (through TLCSet, for example), a replay would give other values. The
+counterexample is then accepted without a replay.
 """
 
 from __future__ import annotations
@@ -31,9 +32,10 @@ LIMIT_MESSAGES = {
 
 
 class Unrepeatable(Struct, eq=True):
-    """Replaces the replay if evaluations cannot be repeated. The path then holds label numbers instead of ordinals.
+    """The data that is used instead of a replay, when evaluating the specification again would give other values.
 
-    `labels` maps those to the interpreter's numbers. `failure` is the error that ended the search, if it is known.
+    The child process then reports the action label of each step, instead of its position among the successors. `labels`
+    maps the child's label numbers to the interpreter's. `failure` is the error that ended the search, if it is known.
     """
 
     labels: Sequence[int]
@@ -47,9 +49,10 @@ class EngineLimit(EvaluationError):
 
 
 def replay(search: Search, answer: Answer, unrepeatable: Unrepeatable | None = None) -> None:
-    """Put the paths of the child's violations into `search`, and the violations into its findings.
+    """Replay the violations that the child process found, and record them and their paths in `search`.
 
-    If the child met an evaluation error, raise the interpreter's exception, with `search` positioned at that state.
+    If the child met an evaluation error, raise the interpreter's exception for it. The current state of `search` is
+    then the state in which the error occurred.
     """
     with search.program.registers.searching(search):
         _replay(search, answer, unrepeatable)
@@ -146,8 +149,10 @@ class _Reached(Exception):
 
 
 def _label_of(state: State, ordinal: int, enumerate_states: Callable[..., None], *arguments: State) -> int | None:
-    """Return the label of `state` in an enumeration: at position `ordinal` if it is there, else at its first
-    occurrence.
+    """Find `state` among the states that `enumerate_states` generates, and return the label of its action.
+
+    Prefer the occurrence at position `ordinal`, and otherwise take the first. Return None if the state is not
+    generated.
     """
     first: int | None = None
     place = 0
@@ -165,8 +170,8 @@ def _label_of(state: State, ordinal: int, enumerate_states: Callable[..., None],
         with suppress(_Reached):
             enumerate_states(*arguments, find)
     except EvaluationError:
-        # A failure after the state was found does not affect this step. One before it is reported: the interpreter
-        # expands some sets that the compiled engine leaves lazy.
+        # An error after the wanted state was found does not affect this step, and is ignored. An earlier error is
+        # reported. It can occur because the interpreter enumerates some sets that the compiled engine does not.
         if first is None:
             raise
     return first
@@ -186,7 +191,7 @@ def _end_of_enumeration(search: Search, answer: Answer, unrepeatable: Unrepeatab
 
 
 def _enumerated(search: Search) -> list[tuple[State, int]]:
-    """Return the successors of the current state, or the initial states if there is none."""
+    """Return the successors of the current state. If there is no current state, return the initial states."""
     problem = search.problem
     assert problem.init is not None and problem.next is not None
     state = search.current_state
@@ -196,7 +201,10 @@ def _enumerated(search: Search) -> list[tuple[State, int]]:
 
 
 def _examine(search: Search) -> None:
-    """Evaluate the predicates of the pending state in the order of a search, so that the failing one raises."""
+    """Evaluate the constraints and invariants on `search.pending`, to reproduce an evaluation error.
+
+    They are evaluated in the same order as during a search.
+    """
     assert search.pending is not None
     successor, before = search.pending[0], search.current_state
     predicates = search.predicates
@@ -247,14 +255,17 @@ def _named(search: Search, last: Found) -> NamedExpr:
 
 
 def _failure(answer: Answer, unrepeatable: Unrepeatable | None) -> Exception:
-    """Return the error for a fault of the child that the interpreter did not reproduce."""
+    """Return the exception for an error of the child process that the interpreter did not reproduce."""
     if unrepeatable is None or answer.fault in LIMIT_MESSAGES:
         return error_for_fault(answer.fault, answer.what)
     return unrepeatable.failure or EvaluationError(f"an evaluation failed, and does not fail again: {answer.what}")
 
 
 def error_for_fault(fault: str, what: str) -> Exception:
-    """Return the error for a fault that only the compiled engine meets: a known limit, or else an internal error."""
+    """Return the exception for an error that only the compiled engine meets.
+
+    It is an EngineLimit if the cause is a known limit of that engine, and otherwise an AssertionError.
+    """
     if fault in LIMIT_MESSAGES:
         return EngineLimit(LIMIT_MESSAGES[fault], hint="`--engine interpreted` has no such bound")
     return AssertionError(f"the compiled engine failed where the interpreter does not: {brief(what)}")

@@ -1,6 +1,7 @@
-"""The C++ statements for the walk of Init and Next (`codegen.walk`), which becomes a function that reports states.
+"""Translates Init and Next into C++ functions that enumerate states and report each to the search.
 
-A path is a `do { … } while (0)`, which `continue` abandons. The functions of the walk are lambdas.
+`codegen.walk` traverses the formula, and this module supplies the C++ statements. Each alternative of an action (a
+"path") is a `do { … } while (0)`, which `continue` abandons. Helper functions are lambdas.
 """
 
 from __future__ import annotations
@@ -29,7 +30,7 @@ from .unit_base import NO_CONDITIONS, Conditions
 
 
 class CppWalk(Walk):
-    """Writes the walk of an action in C++."""
+    """Writes the C++ that enumerates the states that satisfy an action."""
 
     emitter: Emitter
 
@@ -39,11 +40,11 @@ class CppWalk(Walk):
 
     @property
     def returns(self) -> str:
-        """The return type of the functions of the walk."""
+        """The C++ return type of the generated helper functions: bool if they only test the action, else void."""
         return "bool" if self.is_test else "void"
 
     def label_number(self, conditions: Conditions = NO_CONDITIONS) -> int:
-        """Return the label for the steps of the current action that belong to these fairness conditions."""
+        """Return the label for steps of the current action that count as steps of the given fairness conditions."""
         return self.emitter.unit.label_number(self.action, conditions, is_step=self.is_step)
 
     # --- control flow -------------------------------------------------------------------------------------------------
@@ -90,10 +91,13 @@ class CppWalk(Walk):
         writer.add(path if invocation is None else Do(invocation))
 
     def last(self, emit: Callable[[], None]) -> None:
-        self.branch(emit)  # it needs a block too, because it declares names
+        self.branch(emit)  # the last alternative needs its own block too, because it declares names
 
     def _hoist_applications(self, body: list[Statement]) -> None:
-        """Move the applications that begin a disjunct, such as `pc[self]`, before it: later disjuncts reuse them."""
+        """Move function applications such as `pc[self]` from the start of a disjunct to just before it.
+
+        Later disjuncts can then reuse their values.
+        """
         emitter = self.emitter
         while body and isinstance(first := body[0], Let):
             if first.name not in emitter.shared_names or first.value not in emitter.applications:
@@ -102,7 +106,7 @@ class CppWalk(Walk):
             emitter.writer.remember(first.value, first.name)
 
     def _title(self) -> str:
-        """Return the name that the current path has in the specification."""
+        """Return a name for the disjunct being translated: that of the operator it calls, or else of its action."""
         node = self.disjunct
         while isinstance(node, ir.Quantifier):
             node = node.body
@@ -209,7 +213,7 @@ class CppWalk(Walk):
         count = prim("{}.size / {}", rows, len(names))
 
         def bind(index: Name) -> dict[object, Binding]:
-            # TLC takes the first instance first, and the others from the last backwards.
+            # TLC visits the first binding of the quantified variables first, and then the others in reverse order.
             start = prim("{0}.items + ({1} == 0 ? 0 : {2} - {1}) * {3}", rows, index, count, len(names))
             row = writer.let(emitter.name("row", "const V*"), start)
             words = [prim("{}[{}]", row, place) for place in range(len(names))]
@@ -291,7 +295,7 @@ def finish_state(walk: CppWalk, label: int) -> None:
         writer.when(call("skips_initial_state"), walk.fail())
         for index, value in sorted(walk.assigned.items()):
             if isinstance(value, NextValue) and unit.layout(index) is None:
-                writer.set(value, call("intern", value))  # so that later iterations of inner loops find it interned
+                writer.set(value, call("intern", value))  # intern once, not again in each inner iteration
     words = [word for index in range(count) for word in emitter.words_of_state(index, walk.assigned[index])]
     changed = {at: word for at, word in enumerate(words) if word != StateWord(CURRENT_STATE, at)}
     step = unit.table("u32", [label, unit.hit(walk.change_point()), len(changed), *changed])

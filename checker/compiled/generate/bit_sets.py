@@ -31,8 +31,8 @@ BIT_OPERATIONS = {UNION: "({} | {})", INTERSECTION: "({} & {})", DIFFERENCE: "({
 def as_bit_set(emitter: Emitter, node: ir.Argument, layout: BitSet, context: Context, other: Expr | None) -> Expr:
     """Emit a set as a bit set of the given layout.
 
-    `other` is the bit set that the result will only be compared with, as in an intersection. Then elements without a
-    bit are dropped. If `other` is None, such elements are an encoding overflow.
+    Pass `other` if the result will only be compared or intersected with that bit set. Elements that the layout has no
+    bit for are then dropped. If `other` is None, such an element is reported as an encoding overflow.
     """
     value = known_value(emitter, node, context)
     if value is not None:
@@ -54,7 +54,7 @@ def new_bit_set(emitter: Emitter, element: Layout) -> Name:
 
 
 def _as_bit(emitter: Emitter, node: ir.Expr, layout: BitSet, context: Context, other: Expr | None) -> Expr:
-    """Emit the set `{node}` as a bit set. See `as_bit_set` for `other`."""
+    """Emit the singleton set `{node}` as a bit set. The parameter `other` has the same meaning as in `as_bit_set`."""
     value, element = known_value(emitter, node, context), layout.element
     if value is not None:
         return bit_set_constant(element, element.bit_set([value]))
@@ -78,7 +78,7 @@ def _bit_or_nothing(element: Layout, index: Expr) -> Expr:
 
 
 def enumerated_set_as_bit_set(emitter: Emitter, value: Cpp, layout: BitSet) -> Cpp:
-    """Convert a set that is packed as an index into an enumeration of sets to a bit set."""
+    """Convert a set to a bit set. The given set is stored as an index into a fixed list of possible sets."""
     assert isinstance(value.kind, Enumeration)
     element = layout.element
     bit_sets = [bit_set_constant(element, element.bit_set(one)) for one in value.kind.values]
@@ -92,7 +92,7 @@ def try_set_operation(emitter: Emitter, node: ir.Builtin, context: Context) -> C
 
 
 def set_operation(emitter: Emitter, node: ir.Builtin, layout: BitSet, context: Context) -> Cpp:
-    """Emit a union, intersection or difference in the given layout."""
+    """Emit a union, intersection or difference as a bitwise operation on bit sets of the given layout."""
     left, right = node.args
     empty = bit_set_constant(layout.element, 0)
     name = node.operator.name
@@ -129,7 +129,7 @@ def try_inclusion(emitter: Emitter, left: ir.Argument, right: ir.Argument, conte
 
 
 def try_cardinality(emitter: Emitter, node: ir.Argument, context: Context) -> Cpp | None:
-    """Count the bits of a bit set. Return None if the set is not one."""
+    """Emit the cardinality of a set as a count of bits. Return None if the set is not stored as a bit set."""
     layout = layout_of(emitter, node, context)
     if not isinstance(layout, BitSet):
         return None

@@ -1,4 +1,4 @@
-"""Translates operators that have no C++ implementation into host callbacks, which the interpreter answers."""
+"""Translates operators that have no C++ implementation into calls back to the Python interpreter (host callbacks)."""
 
 from __future__ import annotations
 
@@ -23,7 +23,8 @@ def callback_value(emitter: Emitter, operator: Operator, args: Args, context: Co
     unit, key = emitter.unit, (operator.module, operator.name)
     register = register_name(key, args)
     if dependence_of(operator, args) > unit.dependence:
-        # The analysis of effects skipped this use as part of a constant, but that constant could not be evaluated.
+        # `optimise/effects.py` ignored this use of the operator, because it is inside a constant expression. But that
+        # constant could not be evaluated before the search.
         unit.decline(f"`{operator.name}` in a definition that has no value", emitter.span)
     if register == LEVEL:
         level = call("level_now")
@@ -48,7 +49,10 @@ def _callback(emitter: Emitter, key: Key, context: Context, *arguments: Expr, ne
 
 
 def _get_and_set(emitter: Emitter, args: Args, context: Context) -> Cpp:
-    """Translate `TLCGetAndSet(key, Op, value, default)` as a get and a set, because a callback cannot pass `Op`."""
+    """Translate `TLCGetAndSet(key, Op, value, default)` into one callback that reads and one that writes.
+
+    A single callback cannot be used, because the operator `Op` cannot be passed to Python.
+    """
     key = emitter.keep(emitter.value(args[0], context)).boxed
     op = emitter.callable(emitter.argument(args[1], context), 2, primed=context.primed)
     value = emitter.keep(emitter.value(args[2], context)).boxed

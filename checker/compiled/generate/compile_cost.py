@@ -31,6 +31,6 @@ def _own_cost(statement: Statement) -> int:
 
 
 def _call_count(statement: Statement) -> int:
-    """Count the named primitives in a statement's own expressions. The commas of lists do not count."""
+    """Count the calls in a statement's expressions, leaving out nested statements and comma-separated lists."""
     nodes = (node for expression in statement.reads for node in subexpressions(expression))
     return sum(isinstance(node, Prim) and node.op not in ("", ",") for node in nodes)

@@ -1,7 +1,7 @@
 """The operands of generated C++: a value with its representation, the domain of a loop, and common constants.
 
-Spell each call of a runtime function with `tree.call`, because cost estimates read the `op` of a primitive. The names
-of generated functions and tables have the role GLOBAL.
+Build each call of a runtime function with `tree.call`. It records the function's name in `Prim.op`, which the cost
+estimates read. The names of generated functions and tables have the role GLOBAL.
 """
 
 from __future__ import annotations
@@ -14,8 +14,12 @@ from ..optimise.layouts import BitSet, Enumeration, Layout
 from .bits import bit_set_type
 
 Kind = str | Layout | None
-"""How a value is represented. "int" is an i64 and "bool" a bool. A layout means a packed value: a u64 or Bits.
-Anything else is a V, which may be known to be a "set", a "str" or a "seq" (a sequence or a string)."""
+"""The C++ representation of a TLA+ value.
+
+"int" is an i64, and "bool" is a bool. A `Layout` means that the value is packed into the bits of a u64 or `Bits`. Any
+other value is a V, the runtime's general value type. A V may be known to be a "set", a "str" or a "seq" (a sequence or
+a string).
+"""
 
 TRUE: Final = Const(True, "true")
 FALSE: Final = Const(False, "false")
@@ -36,7 +40,7 @@ class Integer(Const):
 
 
 def global_name(identifier: str, type: str = "") -> Name:
-    """Return the name of something that every function can see."""
+    """Return a C++ name with global scope."""
     return Name(identifier, type, Role.GLOBAL)
 
 
@@ -51,12 +55,12 @@ def method(receiver: Expr, name: str, *arguments: Expr) -> Expr:
 
 
 def layout_name(layout: Layout) -> Name:
-    """Return the name of the run-time description of a layout."""
+    """Return the name of the C++ object that describes a packed layout to the runtime."""
     return global_name(layout.name, "Layout")
 
 
 def type_of(kind: Kind) -> str:
-    """Return the C++ type that holds values of a kind."""
+    """Return the C++ type that holds values with the given representation."""
     if isinstance(kind, Layout):
         return bit_set_type(kind.element) if isinstance(kind, BitSet) else "u64"
     return "i64" if kind == "int" else "bool" if kind == "bool" else "V"
@@ -75,7 +79,11 @@ class Cpp(NamedTuple):
 
     @property
     def boxed(self) -> Expr:
-        """The value as a V. For an enumeration, this is a primitive with the op "enumerated"."""
+        """The value converted to V, the runtime's general value type.
+
+        For a value that is stored as an index into an enumeration, the conversion is a table lookup with the `op`
+        "enumerated".
+        """
         if self.kind == "int":
             return call("integer", self.expr)
         if self.kind == "bool":
@@ -88,7 +96,7 @@ class Cpp(NamedTuple):
 
 
 class Bits(NamedTuple):
-    """A set of packed values of one layout, as a bit set."""
+    """A loop domain that is a bit set. Bit i stands for the value that the layout `element` encodes as i."""
 
     element: Layout
     bit_set: Expr
@@ -102,7 +110,7 @@ class Range(NamedTuple):
 
 
 class Elements(NamedTuple):
-    """The boxed values that the runtime's iterator `Each` takes from a set, a cached list or a generator of subsets."""
+    """A loop domain that the runtime's iterator `Each` traverses: a set, a cached list or a generator of subsets."""
 
     source: Expr
 
@@ -116,10 +124,11 @@ def equality(left: Cpp, right: Cpp) -> Expr:
         return prim("({} == {})", left.expr, right.expr)
     if {left.kind, right.kind} == {"int", "bool"} or isinstance(left.kind, Layout) or isinstance(right.kind, Layout):
         return call("equal", left.boxed, right.boxed)
-    # A Boolean expression may have an integer type, as a bit of a bit set has. That would match no overload.
+    # A Boolean operand may have an integer type in C++, for example a bit taken from a bit set. Cast it to bool, or no
+    # overload of `equal` would match.
     return call("equal", *(call("bool", one.expr) if one.kind == "bool" else one.expr for one in (left, right)))
 
 
 def atom(cpp: Cpp) -> Evaluated:
-    """Return the binding of a name to a value that is already evaluated."""
+    """Return a binding that gives a TLA+ name an already evaluated value."""
     return Evaluated(cpp)

@@ -1,8 +1,8 @@
-"""The complete C++ emitter: dispatch on IR nodes, lazy values, calls and loops.
+"""Translates TLA+ expressions into C++: dispatch on IR nodes, lazy values, calls and loops.
 
-Parameters and LET definitions are lazy, as in TLC: each is evaluated where it is first needed, once on each path. If a
-loop needs one, a slot is declared before the loop and filled by the first iteration that uses it. A closure gets a
-thunk instead.
+Parameters and LET definitions are lazy, as in TLC: each is evaluated where it is first needed, at most once on each
+path through the code. If a loop needs such a value, an empty variable (a "slot") is declared before the loop, and the
+first iteration that uses the value fills it. If a closure needs such a value, it gets a thunk instead.
 """
 
 from __future__ import annotations
@@ -40,20 +40,23 @@ from .unit_base import UnitBase
 from .writer import unnamed
 
 SHARED_SIZE = 12
-"""From this number of IR nodes on, a thunk compiles faster than a second copy of the expression."""
+"""For an expression with at least this many IR nodes, one shared thunk compiles faster than two copies of its code."""
 
 
 class CppEmitter(Emitter):
-    """The emitter that `Unit` instantiates."""
+    """The concrete emitter, which translates the TLA+ expressions of one C++ function."""
 
     def __init__(self, unit: UnitBase, *, current_state: State = None, next_state: State = None) -> None:
         super().__init__(unit, current_state=current_state, next_state=next_state)
         self._kinds: dict[Expr, Kind] = {}
-        """The kinds of the values that the writer remembers."""
+        """The C++ representation of each lazy value that has already been evaluated."""
         self._layouts: dict[Name, Layout] = {}
-        """The layouts of the slots and thunks that hold packed values."""
+        """For each variable or thunk that caches a lazy value in packed form, the layout of that value."""
         self._wide_values: dict[Name, Name] = {}
-        """For a slot whose value has several words, the name that holds it. The slot only marks it as evaluated."""
+        """The extra variables for lazy values that take several words.
+
+        Each key is the value's one-word cache variable, which then only records that the value has been evaluated.
+        """
 
     # --- dispatch -----------------------------------------------------------------------------------------------------
 
@@ -114,7 +117,7 @@ class CppEmitter(Emitter):
         return cpp
 
     def _layout_of_shared(self, key: object) -> Layout | None:
-        """Return the layout in which a slot or thunk holds the value remembered under `key`."""
+        """Return the packed layout in which the lazy value `key` is cached, or None if it is cached unpacked."""
         if not isinstance(key, tuple):
             return None
         shared, primed = key
@@ -133,7 +136,7 @@ class CppEmitter(Emitter):
             self._wide_values[name] = self.writer.let(self.name("v", type_of(layout), is_mutable=True))
 
     def _from_slot(self, slot: Name, emit: Callable[[], Cpp]) -> Cpp:
-        """Fill a slot if it is empty, and return its value."""
+        """Emit code that returns the lazy value cached in the variable `slot`, evaluating it first if it is unset."""
         layout, wide = self._layouts.get(slot), self._wide_values.get(slot)
         with self.writer.if_(call("is_unset", slot)):
             cpp = emit()
@@ -184,7 +187,8 @@ class CppEmitter(Emitter):
     def share_long_values(self, node: ir.Expr, context: Context) -> None:
         for needed in reversed(list(self._needed([node], context))):
             is_long = self.analysis.facts(needed.expr).size >= SHARED_SIZE
-            # Keep a slot that is outside a loop: a thunk inside the loop would be evaluated in each iteration.
+            # If the value already has a cache variable outside a loop, keep using that. A thunk declared inside the
+            # loop would be evaluated again in each iteration.
             if is_long and self.analysis.uses(needed.name) >= 2 and self.writer.find(needed.key) is None:
                 self._prepare_thunk(needed)
 
@@ -228,7 +232,8 @@ class CppEmitter(Emitter):
         assert isinstance(target, (ir.Definition, ir.Constant))
         resolved = self.program.resolve(target)
         if not isinstance(resolved, ir.Definition):
-            return self.unit.embed(resolved)  # the configuration gives it one value for all arguments
+            # The configuration file replaces the operator with one value, whatever its arguments are.
+            return self.unit.embed(resolved)
         return self._call_function(resolved, args, context)
 
     def _call_function(self, definition: ir.Definition, args: Sequence[ir.Argument], context: Context) -> Cpp:
@@ -249,7 +254,7 @@ class CppEmitter(Emitter):
         return self.in_order(Cpp(call(function.name, *arguments), function.kind))
 
     def parameters(self, definition: ir.Definition) -> tuple[list[Name], dict[object, Binding]]:
-        """Return the parameters of the C++ function of a definition, and the bindings of the definition's own."""
+        """Return the C++ parameters for a TLA+ definition, and the bindings of its TLA+ parameters to them."""
         names: list[Name] = []
         env: dict[object, Binding] = {}
         for index, param in enumerate(definition.params):
@@ -272,7 +277,7 @@ class CppEmitter(Emitter):
         return ThunkParameter(name)
 
     def passed_argument(self, definition: ir.Definition, index: int, arg: ir.Argument, context: Context) -> Expr:
-        """Return an argument of the type that `parameter_type` gives."""
+        """Emit an argument of a call, in the C++ type that `parameter_type` chooses for it."""
         self.require_value(definition, index, arg, context)
         if definition.params[index].arity:
             return self.passed_operator(definition.params[index], arg, context)
@@ -374,5 +379,5 @@ class CppEmitter(Emitter):
 
 
 def _as_word(cpp: Cpp, layout: Layout | None) -> Expr:
-    """Return a value as the V that a slot or thunk holds: packed if there is a layout, and boxed otherwise."""
+    """Return a value as the single word in which lazy values are cached: packed if `layout` is given, else boxed."""
     return cpp.boxed if layout is None else component(layout, encoded(layout, cpp))

@@ -30,7 +30,7 @@ MAX_FIELD_LOOPS = 8
 
 
 def loop_domain(emitter: Emitter, node: ir.Expr, context: Context, prefilter: Prefilter | None = None) -> LoopDomain:
-    """Evaluate the set `node` here as the domain of a loop, without the elements that the prefilter rejects."""
+    """Evaluate the set `node` as the domain of a loop, leaving out the elements that `prefilter` rejects."""
     match prefilter:
         case SubsetPruning():
             return Elements(pruned_subsets(emitter, prefilter, context))
@@ -46,14 +46,14 @@ def loop_domain(emitter: Emitter, node: ir.Expr, context: Context, prefilter: Pr
 
 
 def prefiltered_bits(emitter: Emitter, node: ir.Expr, context: Context, prefilter: BitSetPrefilter) -> Bits:
-    """Emit the bit set of those elements of `node` that pass a prefilter."""
+    """Emit the bit set of those elements of `node` that pass the tests made before the loop (`prefilter`)."""
     bits = _bits_of(emitter, node, context)
     assert bits is not None
     return filtered_bits(emitter, prefilter, bits, context)
 
 
 def _whole_domain(emitter: Emitter, node: ir.Expr, context: Context, *, may_memoise: bool) -> LoopDomain:
-    """Evaluate an unfiltered domain. With `may_memoise`, it may be a memoised list of elements instead of a set."""
+    """Evaluate all of a loop's domain. With `may_memoise`, the result may be a cached list instead of a set."""
     if is_interval(node):
         low, high = (emitter.number(arg, context) for arg in node.args)
         return Range(*(emitter.keep(Cpp(end, "int", isinstance(end, Integer))).expr for end in (low, high)))
@@ -74,7 +74,7 @@ def _whole_domain(emitter: Emitter, node: ir.Expr, context: Context, *, may_memo
 
 
 def _interval_bounds(value: Value | None) -> tuple[int, int] | None:
-    """Return the bounds of a set of consecutive integers that C++ can hold, or None for any other value."""
+    """Return the bounds of a set of consecutive integers. Return None for other values, or if a bound is too large."""
     if isinstance(value, Interval):
         bounds = value.low, value.high
     elif type(value) is frozenset and value and all(type(element) is int for element in value):
@@ -137,7 +137,7 @@ def bit_loop(emitter: Emitter, domain: Bits, hint: str) -> Iterator[Cpp]:
 def element_loop(
     emitter: Emitter, bound: ir.Bound, prefilter: Prefilter | None, context: Context, body: ir.Node
 ) -> Iterator[tuple[Cpp, Context]]:
-    """Open a loop over one bound. Yield the element, and the context in which the bound's names refer to it."""
+    """Open a loop over one `x \\in S`. Yield the element, and a context in which the bound names refer to it."""
     emitter.prepare_loop([body], context)
     domain = loop_domain(emitter, bound.set, context, prefilter)
     env: dict[object, Binding] = dict(context.env)
@@ -150,7 +150,7 @@ def element_loop(
 
 
 def explicit_filter(emitter: Emitter, node: ir.SetFilter, context: Context) -> Cpp:
-    """Emit `{x \\in S : p}` as a boxed set, by testing every element here."""
+    """Emit `{x \\in S : p}` as an explicit set, by testing every element of S at once instead of lazily."""
     result = emitter.writer.let(emitter.name("l", "Collector", is_mutable=True))
     prefilter, predicate = choose_prefilter(emitter, node.bound, node.predicate, context)
     with element_loop(emitter, node.bound, prefilter, context, node.predicate) as (element, inner):
@@ -160,7 +160,10 @@ def explicit_filter(emitter: Emitter, node: ir.SetFilter, context: Context) -> C
 
 
 def field_domains(emitter: Emitter, node: ir.Expr, layout: Layout, context: Context) -> list[LoopDomain] | None:
-    """Return the domain of each field, if nested loops can enumerate a set of records or functions in packed form."""
+    """Return the set of values of each field, for a set of records or functions such as `[a : S, b : T]`.
+
+    Return None unless nested loops over these sets can enumerate the records or functions in packed form.
+    """
     if not isinstance(layout, Array) or not 0 < len(layout.parts) <= MAX_FIELD_LOOPS:
         return None
     inlined = emitter.inlined(node, context) if isinstance(node, ir.Call) else None

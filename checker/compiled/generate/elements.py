@@ -1,7 +1,7 @@
-"""Finds the index of a record or tuple in an enumeration without building the record or tuple.
+"""Finds the index of a record or tuple in a fixed list of values (an enumeration), without building the value.
 
 Each field that is not constant is mapped to a digit: its position among the values that this field can have. The digits
-form one number, which indexes a constant table of the enumeration's indices.
+form one mixed-radix number. A constant table maps that number to the index in the enumeration.
 """
 
 from __future__ import annotations
@@ -21,14 +21,15 @@ from .emitter import Emitter
 from .enumerations import table_entry
 
 MAX_INTEGER_RANGE = 256
-"""The maximum size of the table that maps an integer field to its digit."""
+"""The widest range of integers for which a table maps a field's value to its position among the possible values."""
 
 
 def index_of(emitter: Emitter, constructor: Constructor, *, is_compared: bool) -> Expr | None:
-    """Write the lookup of a record or tuple, and return the name of its index, which is NO_INDEX if it is absent.
+    """Emit code that finds a record or tuple in an enumeration, and return the variable that holds its index.
 
-    Return None if a field has no table. `is_compared` means that TLC would compare the value with the enumerated
-    values; then also return None if that comparison might fail.
+    At run time, the index is NO_INDEX if the value is absent. Return None if some field cannot be looked up in a table.
+    `is_compared` means that TLC would compare the value with the enumerated values. In that case, also return None if
+    the comparison might fail with an error.
     """
     if is_compared and not _are_constants_comparable(constructor):
         return None
@@ -52,7 +53,10 @@ def index_of(emitter: Emitter, constructor: Constructor, *, is_compared: bool) -
 def _digit(
     emitter: Emitter, field: Cpp, choices: Sequence[Value], size: int, weight: int, *, is_compared: bool
 ) -> Expr | None:
-    """Return the position of `field` in `choices` times `weight`. The result is at least `size` if it is absent."""
+    """Emit the position of `field` in `choices`, multiplied by `weight`.
+
+    If the field's value is not in `choices`, the result is at least `size`.
+    """
     weighted: dict[Value, int] = {value: position * weight for position, value in enumerate(choices)}
     if isinstance(field.kind, Enumeration):
         values, index = field.kind.values, field.expr
@@ -82,7 +86,7 @@ def _integer_range(values: Sequence[Value]) -> range:
 
 
 def _are_constants_comparable(constructor: Constructor) -> bool:
-    """Return True if TLC can compare the keys and constant fields of a constructor with every enumerated value."""
+    """Return True if TLC can compare a record's or tuple's keys and constant fields with every enumerated value."""
     keys = {type(key) for key, _ in constructor.fields}
     domain = domain_of(frozenset(key for key, _ in constructor.fields))
     for value in constructor.enumeration.values:
@@ -104,9 +108,10 @@ def _are_comparable(values: Sequence[Value]) -> bool:
 
 
 def try_index_of(emitter: Emitter, node: ir.Argument, element: Layout, context: Context) -> Expr | None:
-    """Write the lookup of a record or tuple for a membership test, as `index_of` does.
+    """Emit code that finds a record or tuple in an enumeration, for a membership test. See `index_of`.
 
-    Write nothing and return None if `node` is no record or tuple, or if the lookup could hide an error of TLC.
+    Write nothing and return None if `node` is not a record or tuple, or if the lookup could hide an error that TLC
+    would report.
     """
     constructor = constructor_of(emitter, node, element, context)
     if constructor is None:

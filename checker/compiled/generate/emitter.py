@@ -2,11 +2,11 @@
 
 `value` returns the operand for a TLA+ value, `test` returns a C++ condition, and `guard` writes a check that leaves the
 enclosing block if a formula is FALSE. Loops and shared values do not fit into an expression, so they are written as
-statements before it. Code that runs only under a condition is therefore captured first (`Binder.captured`). If it
-needed statements, they are replayed inside an `if`.
+statements before it. Code that runs only under a condition is therefore generated into a buffer first
+(`Binder.captured`). If it needed statements, they are then placed inside an `if`.
 
-The modules for the nodes register their functions with `emits_value` and `emits_test`. `cpp_emitter.CppEmitter` sits
-above them and implements the abstract methods.
+The modules that translate IR nodes register their functions with `emits_value` and `emits_test`.
+`cpp_emitter.CppEmitter` imports those modules and implements the abstract methods.
 """
 
 from __future__ import annotations
@@ -30,9 +30,9 @@ from .unit_base import NotCompilable, UnitBase
 from .writer import Writer
 
 HITS = global_name("hits", "u64[]")
-"""The coverage counters: two for each point, for TRUE and for FALSE."""
+"""The C++ array of coverage counters. Each covered expression has two counters, one for TRUE and one for FALSE."""
 UNASSIGNED = failure("unassigned")
-"""Raises the error that a variable has no value yet."""
+"""A C++ expression that raises the error for reading a variable that has no value yet."""
 
 
 class Emitter(Binder[Cpp]):
@@ -60,11 +60,14 @@ class Emitter(Binder[Cpp]):
         self.memoises = False
         """True if expressions are looked up in memo tables before they are evaluated (see `memo`)."""
         self.enclosing_key: frozenset[Expr] | None = None
-        """The key of the innermost enclosing lookup. Code inside it gains nothing from a key that contains this one."""
+        """The memo key of the innermost memoised expression being translated.
+
+        A subexpression whose key includes all of this key would gain nothing from its own memo table.
+        """
         self.applications: set[Expr] = set()
-        """The function applications that are evaluated only once on each path."""
+        """The function applications `f[x]` whose values are stored on first use and then reused."""
         self.shared_names: set[Expr] = set()
-        """The names that `shared` has declared."""
+        """The C++ variables that the method `shared` has declared to hold reusable values."""
         self.span: Span | None = None
         """The place in the specification that is being translated."""
 
@@ -88,7 +91,7 @@ class Emitter(Binder[Cpp]):
 
     @abstractmethod
     def share_long_values(self, node: ir.Expr, context: Context) -> None:
-        """Before a conditional block, declare thunks for its long LET definitions, so that each is written once."""
+        """Declare thunks for the long LET definitions that a conditional block uses, so their code is not repeated."""
 
     @abstractmethod
     def loops(
@@ -99,10 +102,10 @@ class Emitter(Binder[Cpp]):
         after: Statement | None = None,
         prefilter: Prefilter | None = None,
     ) -> AbstractContextManager[Context]:
-        """Open nested loops over bounds, and yield the context of the body.
+        """Open nested loops over a quantifier's bounds, and yield the context of the body.
 
-        `needed` are the expressions that the body evaluates. `after` is written behind each inner loop. A `prefilter`
-        needs a single bound.
+        `needed` are the expressions that the body evaluates. The statement `after` is written after each inner loop. A
+        `prefilter` is allowed only if there is a single bound.
         """
 
     @abstractmethod
@@ -127,13 +130,13 @@ class Emitter(Binder[Cpp]):
         return self.unit.folding.value(node)
 
     def keep(self, cpp: Cpp, hint: str = "w") -> Cpp:
-        """Return an operand that can be repeated. Unless it is simple already, store the value under a new name."""
+        """Return an operand that costs nothing to use twice. Store the value in a new variable if necessary."""
         if cpp.simple:
             return cpp
         return Cpp(self.writer.let(self.name(hint, cpp.type), cpp.expr), cpp.kind, True)
 
     def in_order(self, cpp: Cpp) -> Cpp:
-        """Evaluate an operand at this point if order matters, because C++ evaluates operands in any order."""
+        """Store an operand in a variable now if evaluation order matters, since C++ evaluates operands in any order."""
         return self.keep(cpp) if self.unit.is_ordered else cpp
 
     @contextmanager
@@ -173,7 +176,11 @@ class Emitter(Binder[Cpp]):
     # --- conditions ---------------------------------------------------------------------------------------------------
 
     def chain(self, emitters: Sequence[Callable[[], Expr]], *, is_and: bool) -> Expr:
-        """Return the short-circuit conjunction or disjunction of tests. One that needs statements goes in an `if`."""
+        """Return the short-circuit conjunction or disjunction of tests.
+
+        A test that needs C++ statements is placed inside an `if`, so that it runs only when the earlier tests have not
+        decided the result.
+        """
         operator, writer = " && " if is_and else " || ", self.writer
         parts = [emit() for emit in emitters[:1]]
         result: Name | None = None
@@ -218,7 +225,7 @@ class Emitter(Binder[Cpp]):
     def guard(self, node: ir.Expr, context: Context, fail: Statement, action: str | None = None) -> None:
         """Write a check that executes `fail`, which must leave the block, if a formula is FALSE.
 
-        `action` names the action of Next of which the formula is a conjunct, if there is one.
+        If the formula is a conjunct of an action of Next, `action` is the name of that action, for coverage.
         """
         if isinstance(node, ir.Junction) and node.is_and:
             for item in node.items:
@@ -245,13 +252,13 @@ class Emitter(Binder[Cpp]):
             self.record(point, holds=True)
 
     def record(self, point: Point | None, *, holds: bool) -> None:
-        """Write code that records the outcome of a coverage point, if there is one."""
+        """Write code that updates the TRUE or FALSE coverage counter of `point`. Do nothing if `point` is None."""
         if point is not None:
             counter = 2 * self.unit.place_of(point) + (not holds)
             self.writer.do(prim("{}[{}] += 1" if point.is_counted else "{}[{}] = 1", HITS, counter))
 
     def branch(self, node: ir.Expr, context: Context) -> Expr:
-        """Return the condition for a branch of an expression. Full coverage counts its outcomes."""
+        """Return the C++ test for a condition inside an expression. With full coverage, also count its outcomes."""
         test = self.test(node, context)
         point = None if self.unit.coverage is None else self.unit.coverage.branch(node)
         return test if point is None else call("counted", self.unit.place_of(point), test)
@@ -259,16 +266,16 @@ class Emitter(Binder[Cpp]):
     # --- states -------------------------------------------------------------------------------------------------------
 
     def state(self, *, primed: bool) -> State:
-        """Return the state that a variable refers to. In Init, this is always the state being built."""
+        """Return the state from which a primed or unprimed variable is read. In Init, it is the state being built."""
         return self.next_state if primed or self.is_init else self.current_state
 
     def has_value(self, index: int, *, primed: bool) -> bool:
-        """Test whether a variable is assigned at this point."""
+        """Test whether a variable has been assigned by the code generated so far."""
         state = self.state(primed=primed)
         return isinstance(state, Name) or (state is not None and index in state)
 
     def has_both_values(self, index: int) -> bool:
-        """Test whether the current and the next value of a variable can both be read here without an error."""
+        """Test whether the code being generated can read both a variable and its primed form without an error."""
         if self.has_partial_states or self.is_init or self.current_state != CURRENT_STATE:
             return False
         return self.has_value(index, primed=True)
@@ -288,7 +295,7 @@ class Emitter(Binder[Cpp]):
         return self.unit.layout(index) if self.has_value(index, primed=primed) else None
 
     def words_of_state(self, index: int, component: Expr) -> list[Expr]:
-        """Split the component of a variable into the words that a state stores."""
+        """Split the stored form of a variable's value into the individual words that it occupies in a state."""
         count = word_count(self.unit.layout(index))
         if count == 1 or component == UNSET:
             return [component] * count
@@ -311,7 +318,7 @@ class Emitter(Binder[Cpp]):
         return self.writer.let(self.name("t", "const V*"), call("state_of", *words))
 
     def whole_next_state(self) -> Expr:
-        """Return the next state as an array, for an ENABLED that starts from it."""
+        """Return the next state as an array, for a primed ENABLED that uses it as its current state."""
         return self.state_array(primed=True)
 
 
@@ -330,7 +337,10 @@ def emits_value(*types: type) -> Callable[[Callable[..., Cpp]], Callable[..., Cp
 
 
 def emits_test(*types: type) -> Callable[[Callable[..., Expr]], Callable[..., Expr]]:
-    """Register a function that translates nodes of these types to conditions. By default it also gives their values."""
+    """Register a function that translates nodes of these types to C++ conditions.
+
+    Unless another function is registered with `emits_value`, it is also used where such a node is needed as a value.
+    """
 
     def register(function: Callable[..., Expr]) -> Callable[..., Expr]:
         TESTS.update(dict.fromkeys(types, function))

@@ -1,4 +1,7 @@
-"""Emits an expression in the layout of the variable or field that receives it, if possible without boxing it first."""
+"""Emits an expression directly in the packed (bit-level) form of the variable or field that receives it.
+
+Where possible, this avoids building the general boxed value first.
+"""
 
 from __future__ import annotations
 
@@ -21,7 +24,7 @@ LOOPS = (ir.Quantifier, ir.SetFilter, ir.SetMap, ir.Choose)
 
 
 def is_packed_directly(emitter: Emitter, node: ir.Expr, layout: Layout, context: Context) -> bool:
-    """Return True if the packed value is cheap to build without a boxed value, so that memoising it gains nothing."""
+    """Return True if an expression can be computed cheaply in packed form, so that memoising it gains nothing."""
     if known_value(emitter, node, context) is not None or layout_of(emitter, node, context) is layout:
         return True
     match node:
@@ -44,7 +47,7 @@ def _has_loops(emitter: Emitter, body: ir.Expr) -> bool:
 
 
 def _has_domain_of(emitter: Emitter, node: ir.FunctionConstructor, layout: Layout, context: Context) -> bool:
-    """Return True if `[x \\in S |-> e]` has the layout's domain, and all fields of the layout are alike."""
+    """Return True if `layout` stores functions with the domain of `[x \\in S |-> e]`, and stores all entries alike."""
     if not isinstance(layout, Array) or layout.common is None or node.this is not None or len(node.bounds) != 1:
         return False
     bound = node.bounds[0]

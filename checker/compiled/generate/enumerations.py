@@ -1,6 +1,6 @@
-"""Constant lookup tables that are indexed by a packed value of an enumeration.
+"""Constant lookup tables for values that are stored as an index into a fixed list (an enumeration).
 
-A table can apply a function to the value, convert it to another enumeration, or find its position among some keys.
+A table can apply a function to such a value, convert it to another enumeration, or find its position among some keys.
 """
 
 from __future__ import annotations
@@ -27,9 +27,10 @@ def table_entry(emitter: Emitter, type_: str, entries: Iterable[Expr | int], ind
 
 
 def _look_up(emitter: Emitter, entries: Sequence[Value | None], index: Expr, fallback: Expr | None) -> Cpp | None:
-    """Return `entries[index]`, or None unless the entries are all Booleans, all integers, or strings and model values.
+    """Emit a table lookup `entries[index]`.
 
-    If the entry is missing, the generated code evaluates `fallback`, which normally raises TLC's error.
+    Return None unless the entries are all Booleans, all integers, or all strings and model values. If the selected
+    entry is None, the generated code evaluates `fallback`, which normally raises TLC's error.
     """
     kinds, missing = {type(entry) for entry in entries if entry is not None}, Const(NO_INDEX)
     is_partial = None in entries
@@ -60,7 +61,10 @@ def _index_in(emitter: Emitter, layout: Layout, entries: Sequence[Value | None],
 
 
 def converted(emitter: Emitter, item: Cpp, layout: Layout) -> Expr | None:
-    """Convert a value from one enumeration to another, with NO_INDEX if it is missing. Return None if no table fits."""
+    """Emit a table lookup that converts an index in one enumeration to the same value's index in `layout`.
+
+    The lookup gives NO_INDEX if `layout` lacks the value. Return None if the conversion cannot be done by a table.
+    """
     own = item.kind
     if not isinstance(own, Enumeration) or not isinstance(layout, Enumeration) or layout.count > NO_INDEX:
         return None
@@ -68,7 +72,7 @@ def converted(emitter: Emitter, item: Cpp, layout: Layout) -> Expr | None:
 
 
 def unchecked_position(emitter: Emitter, layout: Array, key: Cpp) -> Expr | None:
-    """Return the position of a key that is provably in the domain of a packed function, or None if it may not be."""
+    """Return a key's position in a packed function without a bounds check. Return None if the check is needed."""
     own = key.kind
     if not emitter.optimisations.dropped_bounds_checks:
         return None
@@ -90,7 +94,10 @@ def apply_constant_function(emitter: Emitter, function: Value, key: Cpp) -> Cpp 
 
 
 def apply_enumerated_function(emitter: Emitter, function: Cpp, key: Value) -> Cpp | None:
-    """Apply a function from an enumeration to a constant key. Return None if the results cannot be tabulated."""
+    """Emit `function[key]` as a table lookup, where `key` is constant and `function` is one of a fixed list.
+
+    Return None if the results cannot be tabulated.
+    """
     layout = function.kind
     assert isinstance(layout, Enumeration)
     entries = layout.entries_at(key)

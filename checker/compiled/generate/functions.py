@@ -39,7 +39,10 @@ def function_constructor(emitter: Emitter, node: ir.FunctionConstructor, context
 
 
 def _enumeration_of_keys(emitter: Emitter, node: ir.FunctionConstructor, context: Context) -> Enumeration | None:
-    """Return the enumeration of a constant domain. The index of each key is then its position in the function."""
+    """Return a function's domain as an enumeration, if the domain is constant.
+
+    A key's index in that enumeration equals its position in the function.
+    """
     bound = node.bounds[0]
     if len(node.bounds) != 1 or bound.is_tuple or len(bound.locals) != 1:
         return None
@@ -48,7 +51,7 @@ def _enumeration_of_keys(emitter: Emitter, node: ir.FunctionConstructor, context
 
 
 def _domain(emitter: Emitter, sets: Sequence[ir.Expr], context: Context) -> Expr:
-    """Emit the domain of a function with one set for each argument."""
+    """Emit the domain of a function, given the set that each of its arguments ranges over."""
     if len(sets) == 1:
         return emitter.value(sets[0], context).boxed
     return call("product", value_array(emitter, sets, context), len(sets))
@@ -107,7 +110,11 @@ def tuple_(emitter: Emitter, node: ir.Tuple, context: Context) -> Cpp:
 
 
 def searched_item(emitter: Emitter, node: ir.Argument, context: Context) -> Cpp:
-    """Emit the left side of `\\in`. A short tuple is memoised by its elements, so that sets can find it by address."""
+    """Emit the left operand of `\\in`.
+
+    A short tuple is memoised by its elements, so that equal tuples have the same address and a set can find them by
+    that address.
+    """
     if not isinstance(node, ir.Tuple) or not _is_memoised(emitter, node, context):
         return emitter.value(node, context)
     items, size = value_array(emitter, node.elements, context), len(node.elements)
@@ -147,7 +154,7 @@ def function_application(emitter: Emitter, node: ir.FunctionApplication, context
 
 
 def _apply_boxed(emitter: Emitter, function: Expr, argument: Expr) -> Cpp:
-    """Emit `function[argument]`. If neither operand can change, each path evaluates it only once."""
+    """Emit `function[argument]`. If neither operand can change, later uses of the application reuse its value."""
     application = call("apply", function, argument)
     if not (emitter.optimisations.application_reuse and _is_stable(function) and _is_stable(argument)):
         return Cpp(application)
@@ -158,8 +165,8 @@ def _apply_boxed(emitter: Emitter, function: Expr, argument: Expr) -> Cpp:
 def _is_stable(operand: Expr) -> bool:
     """Return True if an operand has the same value wherever it occurs in a function.
 
-    This holds for constants, for words of the current state, and for local names, which are unique. The name of a next
-    value is the exception: it may be declared again.
+    This holds for constants, for words of the current state, and for local names, which are unique. The exception is a
+    local name that holds a primed variable, because it may be declared again.
     """
     if isinstance(operand, Prim) and operand.op in ("given", "enumerated"):
         operand = operand.operands[-1]

@@ -127,5 +127,8 @@ def composition(emitter: Emitter, node: ir.TemporalOperator, context: Context) -
 
 @emits_value(ir.UnboundedQuantifier, ir.Box, ir.Diamond, ir.LeadsTo, ir.Fairness)
 def unsupported(_emitter: Emitter, _node: ir.Node, _context: Context) -> Cpp:
-    """Fail at run time on a node that no engine evaluates. The replay in the interpreter produces the message."""
+    """Emit code that fails at run time, for a node that no engine can evaluate.
+
+    The error message is produced later, when the interpreter replays the failing step.
+    """
     return Cpp(failure("unsupported"))

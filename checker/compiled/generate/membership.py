@@ -1,4 +1,4 @@
-"""Emits `x \\in S`, without building the set S wherever its layout or its syntax allows a direct test."""
+"""Emits `x \\in S`. The set S is not built if its packed representation or its syntax allows a direct test."""
 
 from __future__ import annotations
 
@@ -28,7 +28,10 @@ def is_interval(node: ir.Node) -> TypeGuard[ir.Builtin]:
 
 
 def superset(emitter: Emitter, node: ir.Expr, context: Context) -> Expr:
-    """Emit a set that is only tested for membership. A UNION stays lazy: its members are checked when searched."""
+    """Emit a set that is only tested for membership.
+
+    A UNION is not computed. Instead, its member sets are checked when a membership test searches them.
+    """
     if isinstance(node, ir.Builtin) and node.operator.name == "UNION":
         return call("united", emitter.value(node.args[0], context).boxed)
     return emitter.value(node, context).boxed
@@ -92,10 +95,14 @@ def try_constructor_member(emitter: Emitter, item: ir.Argument, node: ir.Expr, c
 
 
 def _unboxed_member(emitter: Emitter, item: Cpp, node: ir.Expr, context: Context) -> Expr | None:
-    """Test an unboxed item against a constant set, or against `{a, b, ...}` in its layout. Return None otherwise."""
+    """Emit a membership test for an integer or packed value, without boxing it.
+
+    The set must be constant, or be `{a, b, ...}` with elements in the item's layout. Return None for other sets.
+    """
     layout, values = item.kind, known_value(emitter, node, context)
     if values is not None:
-        # A stored word was checked against its layout when it was encoded, and reading it cannot fail.
+        # A value that is read from a state was checked against its layout when it was stored, and reading it cannot
+        # fail. So the test is TRUE if the set contains every value of the layout.
         is_checked = emitter.optimisations.dropped_type_tests and source_word(item.expr) is not None
         if is_checked and isinstance(layout, Layout) and is_within(layout, values):
             return TRUE
@@ -117,7 +124,10 @@ def _unboxed_member(emitter: Emitter, item: Cpp, node: ir.Expr, context: Context
 
 
 def _in_constant(item: Cpp, values: Value) -> Expr | None:
-    """Test an unboxed item against a constant set, field by field. Return None if some field cannot be tested so."""
+    """Emit the test that an integer or packed value is in a constant set, testing records field by field.
+
+    Return None if the value or one of its fields cannot be tested without boxing it.
+    """
     layout = item.kind
     match layout, values:
         case "int", _:
@@ -157,14 +167,18 @@ def _integer_in_constant(number: Expr, values: Value) -> Expr | None:
 
 
 def _by_set_operator(emitter: Emitter, item: Cpp, node: ir.Expr, context: Context) -> Expr | None:
-    """Test membership in an interval, a union or a lazy filter through its operands. Return None for other sets."""
+    """Emit a membership test for `a..b`, `S \\cup T` or a lazy `{x \\in S : p}`, without building the set.
+
+    Return None for any other set.
+    """
     if isinstance(node, ir.Call):
         inlined = emitter.inlined(node, context)
         if inlined is not None and not emitter.analysis.facts(inlined[0]).primed:
             return _by_set_operator(emitter, item, *inlined)
         return None
     if isinstance(node, ir.SetFilter):
-        is_lazy = emitter.is_lazy_set(node.bound.set, context)  # otherwise TLC tests all elements, and any may fail
+        # If the set is not lazy, TLC evaluates the predicate on every element, and any of these evaluations may fail.
+        is_lazy = emitter.is_lazy_set(node.bound.set, context)
         return _in_filter(emitter, item, node, context) if is_lazy else None
     if not isinstance(node, ir.Builtin):
         return None

@@ -1,7 +1,8 @@
 """Memoises definitions, and expressions in actions and invariants, that are costly and depend on few values.
 
-The components of states are interned, so such a result is a function of a few words: the variables that it reads, its
-arguments, and the values of bound names. These words are the key of a memo table in the runtime.
+The values of state variables are interned, so each is identified by a machine word. A result is therefore a function of
+a few words: the variables that it reads, its arguments, and the values of bound names. These words are the key of a
+memo table in the runtime.
 """
 
 from __future__ import annotations
@@ -27,9 +28,12 @@ MAX_SITE_WORDS = 4
 """The most words in the key of a memoised expression."""
 LOOPS = (ir.Quantifier, ir.SetFilter, ir.SetMap, ir.FunctionConstructor, ir.Choose)
 COSTLY_NODES = (*LOOPS, ir.Except, ir.Record, ir.Tuple, ir.SetEnumeration)
-"""The nodes that loop or allocate. Arithmetic and comparisons are faster to recompute than to look up."""
+"""The IR nodes that loop or allocate, and so are worth memoising.
+
+Arithmetic and comparisons are faster to recompute than to look up.
+"""
 INNER: Final = Evaluated(Cpp(UNSET))
-"""The placeholder for a name that is bound inside an expression. It is not part of the key."""
+"""The placeholder for a name that is bound inside the memoised expression. Such a name is not part of the memo key."""
 
 # --- definitions -----------------------------------------------------------------------------------------------------
 
@@ -59,10 +63,10 @@ def has_loop(program: Program, body: ir.Node) -> bool:
 
 
 def has_complete_facts(unit: UnitBase, body: ir.Node) -> bool:
-    """Test whether the `Facts` of an expression list everything that its value depends on.
+    """Test whether the static analysis of an expression (`Facts`) lists everything that its value depends on.
 
-    They do not for ENABLED, which walks an action. The facts of a call of a recursive LET operator may lack the names
-    around its definition, while those of the whole LET are complete.
+    The list is incomplete for ENABLED, which searches for a step of an action. For a call of a recursive LET operator,
+    the list may lack names that are bound outside the operator's definition. The list for the whole LET is complete.
     """
     if body in unit.with_complete_facts:
         return True
@@ -71,14 +75,16 @@ def has_complete_facts(unit: UnitBase, body: ir.Node) -> bool:
         return False
     recursive = {node for node in nodes if isinstance(node, ir.Definition) and node.is_recursive}
     if any(map(unit.program.analysis.is_let_bound, recursive)):
-        # Any other recursive operator could lead from inside the LET back to the whole LET.
+        # Accept only if every recursive operator is defined by a LET within `body`. One that is defined outside could
+        # lead from inside the LET back to the whole LET.
         return recursive <= {one for node in nodes if isinstance(node, ir.Let) for one in node.definitions}
     unit.with_complete_facts.update(nodes)
     return True
 
 
 CONVERSIONS = {"bool": ("bool_of", "boolean"), "u64": ("code_of", "packed")}
-"""For each result type other than V, the functions that convert from the V in a memo table and back to it."""
+"""For each C++ result type other than V, the runtime functions that convert from V and to V. Memo tables store only V.
+"""
 
 
 def write_memoised(
@@ -130,29 +136,33 @@ def is_worth_memoising(unit: UnitBase, node: ir.Argument) -> bool:
 
 
 class KeyBuilder:
-    """Collects the words that the value of an expression depends on, in the order in which they occur.
+    """Collects the memo key of an expression: the words that its value depends on, in order of occurrence.
 
-    If x is a variable and i a name or constant, `x[i]` is one word: its value recurs more often than that of x.
+    If x is a state variable and i a name or constant, the key holds the value of `x[i]` instead of x, because that
+    value recurs more often.
     """
 
     def __init__(self, emitter: Emitter) -> None:
         self.emitter = emitter
         self.whole: dict[Expr, None] = {}
-        """The words of variables, and the values of bound names."""
+        """The words of the key that stand for whole state variables and for bound names."""
         self.parts: dict[Expr, tuple[Expr, ...]] = {}
-        """For each part of a variable, such as `x[i]`, the words that determine it. The variable comes first."""
+        """For each entry of a variable, such as `x[i]`, the words that determine it: first x, then its indices."""
         self._added: set[tuple[Deferred, bool]] = set()
         """The arguments and LET definitions whose words are in the key already, with or without a prime."""
 
     def words(self) -> list[Expr]:
-        """Return the key. If it has a whole variable, each part of that variable is replaced by its arguments."""
+        """Return the memo key. If it contains all of a variable x, an entry `x[i]` is represented by just i."""
         words = dict(self.whole)
         for part, (component, *arguments) in self.parts.items():
             words.update(dict.fromkeys(arguments if component in self.whole else (part,)))
         return list(words)
 
     def add(self, node: ir.Expr, within: Context) -> bool:
-        """Add the words that `node` depends on. Return False if there are too many, or they do not determine it."""
+        """Add the words that `node` depends on to the key.
+
+        Return False if the key gets too long, or if the value of `node` depends on more than such words.
+        """
         if self.emitter.analysis.facts(node).impure:
             return False
         return has_complete_facts(self.emitter.unit, node) and self._add_node(node, within)
@@ -191,7 +201,8 @@ class KeyBuilder:
                 if binding is not INNER:
                     self.whole[binding.value.boxed] = None
             case ThunkParameter():
-                self.whole[prim("{}->value", binding.name)] = None  # the runtime stores nothing while this is unset
+                # While the thunk is unevaluated, this word is unset, and the runtime stores no result for the key.
+                self.whole[prim("{}->value", binding.name)] = None
             case Deferred():
                 if (binding, within.primed) in self._added:
                     return True
@@ -205,7 +216,7 @@ class KeyBuilder:
         return len(self.whole) <= MAX_SITE_WORDS
 
     def _add_facts(self, node: ir.Node, within: Context) -> bool:
-        """Add the variables and names that the facts of `node` list, without looking into it."""
+        """Add the variables and outer names that `node` reads according to static analysis, without traversing it."""
         facts = self.emitter.analysis.facts(node)
         if facts.primed or (within.primed and facts.reads):
             return False
@@ -214,18 +225,20 @@ class KeyBuilder:
         )
 
     def _component(self, index: int, *, primed: bool) -> Expr | None:
-        """Return the component of a variable, or None if it is unassigned or does not belong in a key."""
+        """Return the stored form of a variable, or None if it is unassigned or should not be part of a memo key."""
         emitter = self.emitter
         if not emitter.has_value(index, primed=primed):
             return None
         if primed and emitter.unit.layout(index) is not None:
             return None  # computing with a packed next value is faster than a lookup
         if primed and isinstance(emitter.next_state, Name):
-            return None  # in a test of a step, only results that depend on the first state recur for all its steps
+            # In a predicate on a step, memoise only what depends on the first state alone. Such a result recurs for all
+            # steps from that state.
+            return None
         return emitter.component(index, primed=primed)
 
     def _part(self, node: ir.Expr, within: Context) -> tuple[Expr, tuple[Expr, ...]] | None:
-        """If `node` is a part of a variable, return its expression and the words that determine it."""
+        """If `node` is a state variable or an entry like `x[i]`, return its C++ and the words that determine it."""
         if isinstance(node, ir.Prime):
             return self._part(node.expr, within.under_prime())
         if isinstance(node, ir.VariableRef):
@@ -243,7 +256,7 @@ class KeyBuilder:
         return call("part_of", function[0], word), function[1] if is_constant else (*function[1], word)
 
     def _argument(self, node: ir.Expr, within: Context) -> tuple[Expr, bool] | None:
-        """If `node` is a bound name or a constant, return its value, and True for a constant."""
+        """Return the value of a bound name or constant, paired with True if it is a constant. Otherwise return None."""
         if isinstance(node, ir.LocalRef):
             binding = within.env.get(node.local)
             return (binding.value.boxed, False) if isinstance(binding, Evaluated) and binding is not INNER else None
@@ -263,7 +276,10 @@ def _key_of(emitter: Emitter, node: ir.Expr, context: Context) -> list[Expr] | N
 
 
 def _is_stateless_loop(emitter: Emitter, node: ir.Expr) -> bool:
-    """Test whether a loop builds a value from arguments alone, such as the neighbours of a cell. Few of these occur."""
+    """Test whether a loop builds a set or function without reading the state, like the neighbours of a grid cell.
+
+    Such a loop has few distinct results, so it is worth memoising.
+    """
     return isinstance(node, (ir.SetMap, ir.FunctionConstructor)) and _is_stateless(emitter, node)
 
 
@@ -274,7 +290,10 @@ def _is_stateless(emitter: Emitter, node: ir.Expr) -> bool:
 
 
 def memoised(emitter: Emitter, node: ir.Expr, context: Context, emit: Callable[[], Expr]) -> Name | None:
-    """Look up the value of an expression, with the code of `emit` for a miss. Return None if it is not memoised."""
+    """Emit a memo table lookup for an expression.
+
+    `emit` writes the code that computes the value on a miss. Return None if the expression is not memoised.
+    """
     if not (emitter.memoises or _is_stateless_loop(emitter, node)):
         return None
     words = _key_of(emitter, node, context)
@@ -287,9 +306,10 @@ def memoised(emitter: Emitter, node: ir.Expr, context: Context, emit: Callable[[
 def memoised_entry(
     emitter: Emitter, item: Expr, updates: Sequence[ir.Update], step: int, context: Context, emit: Callable[[], Expr]
 ) -> Name | None:
-    """Like `memoised`, for the result of EXCEPT on `item`, which the paths of the updates reach before `step`.
+    """Emit a memo table lookup for the result of EXCEPT on one entry of a function, or return None.
 
-    One process's record recurs far more often than the function of all records does.
+    `item` is the entry that the first `step` keys of the updates select. Memoising the entry pays off because, for
+    example, one process's record recurs far more often than the function that holds the records of all processes.
     """
     if not emitter.memoises:
         return None

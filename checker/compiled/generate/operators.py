@@ -1,4 +1,7 @@
-"""Emits the built-in operators: as a C++ test, as inline code, or as a call to the runtime function in their row."""
+"""Emits the built-in operators as C++ tests, as inline code, or as calls to runtime functions.
+
+The operator table names the runtime function for each operator.
+"""
 
 from __future__ import annotations
 
@@ -40,7 +43,7 @@ def builtin_test(emitter: Emitter, node: ir.Builtin, context: Context) -> Expr:
 
 
 def operator_value(emitter: Emitter, operator: Operator, args: Args, context: Context) -> Cpp:
-    """Emit the value of a built-in operator. An operator without a C++ implementation becomes a host callback."""
+    """Emit the value of a built-in operator. If it has no C++ implementation, emit a call back to Python."""
     key = (operator.module, operator.name)
     if key in TESTS:
         return Cpp(TESTS[key](emitter, args, context), "bool")
@@ -56,7 +59,10 @@ def operator_value(emitter: Emitter, operator: Operator, args: Args, context: Co
 
 
 def native_call(emitter: Emitter, row: Row, args: Args, arities: Sequence[int], context: Context) -> Cpp:
-    """Emit a call to the runtime function of a row. `arities` has the arity of each parameter, or 0 for a value."""
+    """Emit a call to the runtime function that an operator table row names.
+
+    `arities` has the arity of each parameter, which is 0 for an ordinary value.
+    """
     assert row.cpp is not None
     if row.cpp == "cardinality":
         counted = try_cardinality(emitter, args[0], context)
@@ -168,7 +174,7 @@ def _interval(emitter: Emitter, args: Args, context: Context) -> Cpp:
 
 
 def _filtering(function: str) -> Callable[[Emitter, Args, Context], Cpp]:
-    """Return the emitter of a set operator that only tests the elements of its left operand against its right one."""
+    """Return the translator for intersection or difference, which only test membership in their right operand."""
 
     def emit(emitter: Emitter, args: Args, context: Context) -> Cpp:
         left, right = args

@@ -1,6 +1,7 @@
-"""Moves long paths of Init and Next into top-level functions, whose parameters are the free names of the path.
+"""Moves long disjuncts of Init and Next into C++ functions of their own (outlining).
 
-A compiler takes longer for one huge function than for its parts, and the parts can be compiled in parallel.
+The parameters of such a function are the outer names that the disjunct's code uses. A compiler takes longer for one
+huge function than for its parts, and the parts can be compiled in parallel.
 """
 
 from __future__ import annotations
@@ -15,17 +16,24 @@ from .unit_base import UnitBase
 from .writer import Writer
 
 SHORTEST_LINES = 25
-"""A path with fewer lines is not outlined."""
+"""The minimum number of C++ lines for which a disjunct is moved into its own function."""
 COPYABLE = frozenset({"V", "i64", "u64", "u32", "bool", "const V*", "V*", "Op*", "Thunk*"}) | {
     f"Bits<{words}>" for words in range(2, MAX_BIT_SET_WORDS + 1)
 }
-"""The types that can be passed by value. A path may fill its copy of a slot: the caller then evaluates it again."""
+"""The C++ types that can be passed by value to an outlined function.
+
+That includes a variable that caches a lazy value. If the function fills only its own copy, the caller just evaluates
+the value again.
+"""
 INITIAL_STATE_CALLS = frozenset({"skips", "holds_on_stack"})
-"""The primitives by which Init enumerates and filters its candidates. A path that has one stays in Init."""
+"""The runtime functions with which Init enumerates and filters candidate states.
+
+Code that calls one of them is not moved out of Init.
+"""
 
 
 def outline(unit: UnitBase, hint: str, path: Statement, *, is_init: bool) -> Expr | None:
-    """Move a finished path into a new function, and return the call. Return None if the path stays where it is."""
+    """Move the code of a disjunct into a new function, and return a call to it. Return None if it is not moved."""
     if not unit.optimisations.outlining or (is_init and _enumerates_initial_states(path)):
         return None
     parameters = parameters_of([path])
@@ -39,7 +47,11 @@ def outline(unit: UnitBase, hint: str, path: Statement, *, is_init: bool) -> Exp
 
 
 def parameters_of(statements: Sequence[Statement]) -> list[Name] | None:
-    """Return the parameters of a function with this body, or None if it is short or a free name is not copyable."""
+    """Return the parameters that a function with this body needs.
+
+    Return None if the body is too short to move into a function, or if it uses an outer name that cannot be passed by
+    value.
+    """
     if line_count(statements) < SHORTEST_LINES:
         return None
     names = free_names(statements)

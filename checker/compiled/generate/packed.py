@@ -1,7 +1,7 @@
 """Encodes, decodes and compares packed values (see `optimise/layouts.py`), and reads the fields of packed functions.
 
-The kind of a packed operand is its layout. Booleans and integers are decoded as soon as they are read. Any operation
-that has no packed form works on the boxed value, `Cpp.boxed`.
+For a packed operand, `Cpp.kind` is the layout that says how its bits are to be read. Booleans and integers are decoded
+as soon as they are read. Any operation that has no packed form works on the boxed value, `Cpp.boxed`.
 """
 
 from __future__ import annotations
@@ -43,7 +43,7 @@ def encoded(layout: Layout, value: Cpp) -> Expr:
 
 
 def source_word(packed: Expr) -> Expr | None:
-    """Return the word of the current state, or the local name, from which a packed value is read unchanged."""
+    """If a packed value is simply read from a word of the current state or a local variable, return that source."""
     if not isinstance(packed, Prim) or packed.op not in ("code_of", "bits_at"):
         return None
     (word,) = packed.operands
@@ -51,7 +51,11 @@ def source_word(packed: Expr) -> Expr | None:
 
 
 def component(layout: Layout, packed: Expr) -> Expr:
-    """Return a packed value as a state stores it. A bit set of several words is its first word, or stays a `Bits`."""
+    """Return a packed value in the form in which a state stores it.
+
+    A bit set of several words is represented by its first word if it comes from the current state, and by a `Bits`
+    value otherwise.
+    """
     return source_word(packed) or (packed if word_count(layout) > 1 else call("packed", packed))
 
 
@@ -100,7 +104,7 @@ def field_at(function: Cpp, position: int) -> Cpp:
 
 
 def shift_of(layout: Array, position: Expr) -> Expr:
-    """Return the bit offset of a field, for a function whose fields share one layout."""
+    """Return the bit offset of a field in a packed function whose fields all have the same layout."""
     return prim("{} * {}", position, layout.parts[0].bits)
 
 

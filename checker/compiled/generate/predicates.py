@@ -1,7 +1,8 @@
 """Translates invariants, constraints and action properties, and caches their results.
 
-Each predicate is split into conjuncts, as in the interpreter. The components of states are interned, so a conjunct is a
-function of the words of the few variables that it reads. Those words are the key of its cache.
+Each predicate is split into conjuncts, as in the interpreter. The values of state variables are interned, so the result
+of a conjunct depends only on the machine words of the few variables that it reads. Those words are the key of its
+cache.
 """
 
 from __future__ import annotations
@@ -23,20 +24,20 @@ from .unit_base import UnitBase
 from .writer import Writer
 
 SKIPPED = Name("skipped", "const u8*")
-"""For each predicate, a flag that tells the function not to check it."""
+"""The parameter of a generated checking function that flags the predicates that it must not check."""
 CHEAP = frozenset(
     {"code_of", "i64", "u64", "bool", "equal", "place_in_range_or_fault", "count_of", "has_bit", "code_or_none"}
     | {"__builtin_ctzll", "UNLIKELY", "LIKELY", "bits_at"}
 )
 """The runtime functions that only do arithmetic on packed values. Calling them is no slower than a cache lookup."""
 CHEAP_LINES = 11
-"""The longest body that counts as cheap."""
+"""The most lines that a generated test may have and still count as too cheap to cache."""
 LAST_BIT = 63
-"""In the runtime's `unchanged_words`, this bit stands for all words from here on."""
+"""The last bit of the runtime's mask `unchanged_words`. It stands for word 63 of a state and all later words."""
 
 
 def state_parameters(*, is_action: bool) -> list[Name]:
-    """Return the parameters of a test of a state or of a step."""
+    """Return the C++ parameters of a predicate: the current state, and for an action also the next state."""
     return [CURRENT_STATE, NEXT_STATE] if is_action else [CURRENT_STATE]
 
 
@@ -46,7 +47,8 @@ def emit_predicates(unit: UnitBase, name: Name, predicates: Sequence[NamedExpr],
     seen: dict[ir.Expr, tuple[Expr, int]] = {}
     for index, predicate in enumerate(predicates):
         for part in conjuncts(unit.program, predicate.expr):
-            if part in seen:  # it has just held, unless the earlier predicate is skipped
+            # An earlier predicate has the same conjunct. Test it again only if that predicate is skipped.
+            if part in seen:
                 test, first = seen[part]
                 tests.append((prim("!{}[{}] || {}", SKIPPED, first, test), index))
                 continue
@@ -72,7 +74,10 @@ def _may_cache(unit: UnitBase, conjunct: ir.Expr) -> bool:
 
 
 def _unless_unchanged(unit: UnitBase, conjunct: ir.Expr, test: Expr) -> Expr:
-    """Skip the test if the step changed no variable that the conjunct reads: it held in the previous state."""
+    """Wrap the test of a conjunct, so that it is skipped if the step changed no variable that the conjunct reads.
+
+    The conjunct held in the previous state, so it still holds.
+    """
     reads = unit.program.analysis.facts(conjunct).reads
     if not reads or not _may_cache(unit, conjunct):
         return test
@@ -81,13 +86,13 @@ def _unless_unchanged(unit: UnitBase, conjunct: ir.Expr, test: Expr) -> Expr:
 
 
 def _conjunct(unit: UnitBase, conjunct: ir.Expr, title: str, *, is_action: bool) -> Expr | None:
-    """Return a call that tests a conjunct, or None if it holds in every state that the layouts can represent."""
+    """Return a call that tests a conjunct, or None if the packed representation of states guarantees that it holds."""
     states = state_parameters(is_action=is_action)
     # For [A]_v, cache A alone: it reads few variables, while v is often all of them.
     square = conjunct if isinstance(conjunct, ir.ActionSubscript) and not conjunct.is_angle else None
     mapping = None if square is None else mapping_of(unit, square)
     if mapping is not None:
-        square = None  # the mapped values also decide if v is unchanged
+        square = None  # cache all of [A]_v: the values of the refinement mapping also determine whether v is unchanged
     cached = conjunct if square is None else square.action
     reads = _key(unit, cached)
     if reads is None and mapping is None:
@@ -123,7 +128,7 @@ def _key(unit: UnitBase, conjunct: ir.Expr) -> list[int] | None:
 
 
 def _is_cheap(test: Func) -> bool:
-    """Test whether a function is as fast as a cache lookup: short, without inner loops, and only arithmetic."""
+    """Test whether a generated function is as fast as a cache lookup: short, only arithmetic, and no nested loops."""
     if line_count(test.body) > CHEAP_LINES:
         return False
     if any(isinstance(inner, Loop) for outer in test.body for inner in statements_in(outer.body)):
@@ -135,9 +140,11 @@ def _is_cheap(test: Func) -> bool:
 
 
 def _is_costly(node: Expr) -> bool:
-    """Test whether a node calls a function that is not CHEAP. Templates count as cheap: they work on bit sets."""
+    """Test whether a node calls a function that is not in CHEAP. C++ templates count as cheap, because they only work
+    on bit sets.
+    """
     if isinstance(node, Const):
-        return isinstance(node.value, (str, ModelValue))  # these are looked up at run time
+        return isinstance(node.value, (str, ModelValue))  # strings and model values are looked up at run time
     return isinstance(node, Prim) and node.op.isidentifier() and node.op not in CHEAP
 
 
@@ -163,11 +170,12 @@ def emit_general_test(unit: UnitBase, node: ir.Expr, title: str, *, is_action: b
 
 
 def _test(unit: UnitBase, node: ir.Expr, title: str, *, is_action: bool, values: Values = NO_VALUES) -> Writer:
-    """Write a function that tests a formula, without adding it to the unit."""
+    """Write a C++ function that tests a formula, without adding it to the translation unit."""
     unit.program.verify(node, values)
     emitter = _emitter(unit, is_action=is_action)
     reads = unit.program.analysis.facts(node).reads
-    # Memoise the parts that read less than the whole formula, unless everything is arithmetic on packed values.
+    # Memoise subexpressions that read fewer variables than the whole formula. Skip this if all variables read are
+    # packed, because the formula is then just arithmetic.
     emitter.memoises = unit.optimisations.memoisation and any(unit.layout(index) is None for index in reads)
     emitter.enclosing_key = None if is_action else frozenset(unit.current_words(reads))
     with emitter.writer.func(unit.function_name(f"holds_{title}"), "bool", state_parameters(is_action=is_action)):

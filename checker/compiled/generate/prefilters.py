@@ -1,4 +1,7 @@
-"""Writes the code of the loop prefilters that `optimise/prefilters.py` has chosen."""
+"""Writes the code that removes elements from a loop's domain before the loop starts (prefilters).
+
+`optimise/prefilters.py` chooses the prefilters.
+"""
 
 from __future__ import annotations
 
@@ -25,7 +28,10 @@ def _coverage_point(emitter: Emitter, conjunct: ir.Expr, action: str | None) -> 
 
 
 def filtered_bits(emitter: Emitter, prefilter: BitSetPrefilter, domain: Bits, context: Context) -> Bits:
-    """Intersect a bit set with each test in turn, and record the coverage of the conjuncts behind the tests."""
+    """Intersect a loop's bit set with the elements that pass each test of a prefilter.
+
+    Also record coverage for the conjuncts that these tests replace.
+    """
     element, before = domain
     for test in prefilter.tests:
         passing = _passing(emitter, element, test, context)
@@ -54,7 +60,7 @@ def _passing(emitter: Emitter, element: Layout, test: BitTest, context: Context)
 
 
 def filtered_by_field(emitter: Emitter, prefilter: FieldPrefilter, elements: Expr, context: Context) -> Expr:
-    """Emit the part of the set `elements` that passes a field prefilter."""
+    """Emit the elements of a set of records that remain after a test of one field, such as `m.type = "1b"`."""
     name = emitter.name("sieve", "FieldPrefilter")
     key, wanted = (emitter.value(one, context).boxed for one in (prefilter.key, prefilter.wanted))
     point = _coverage_point(emitter, prefilter.conjunct, prefilter.action)
@@ -64,7 +70,7 @@ def filtered_by_field(emitter: Emitter, prefilter: FieldPrefilter, elements: Exp
 
 
 def pruned_subsets(emitter: Emitter, pruning: SubsetPruning, context: Context) -> Expr:
-    """Declare the generator of the subsets that satisfy the conditions, and return its address."""
+    """Declare a C++ generator of the subsets that satisfy the conditions of `pruning`, and return its address."""
     base = emitter.keep(emitter.value(pruning.base, context), "s")
     identifier, cache = emitter.unit.fresh("subsets"), NULLPTR
     if emitter.unit.constant(pruning.base) is not None:

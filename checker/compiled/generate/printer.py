@@ -62,7 +62,7 @@ class Path(Block):
 
 
 class Closure(Func):
-    """A lambda that initialises a local name. If it `is_argument`, the header ends inside a call."""
+    """A C++ lambda that initialises a local name. With `is_argument`, the lambda is the last argument of a call."""
 
     __slots__ = ("is_argument",)
 

@@ -28,14 +28,18 @@ MAX_MAPPED = 16
 
 
 class RefinementMapping(Struct):
-    """The inputs of an action: the state functions that it reads, and the variables that it reads directly."""
+    """The inputs of an action: the state functions of a refinement mapping, and the variables that it reads directly.
+    """
 
     functions: list[ir.Expr]
     variables: set[int]
 
 
 def mapping_of(unit: UnitBase, square: ir.ActionSubscript) -> RefinementMapping | None:
-    """Return the mapping through which `[A]_v` reads states, or None if a cache would be unsound or useless."""
+    """Return the refinement mapping through which `[A]_v` reads states.
+
+    Return None if caching by the mapped values would be unsound or useless.
+    """
     program, facts = unit.program, unit.program.analysis.facts(square)
     if not unit.optimisations.refinement_cache or facts.impure or facts.free:
         return None
@@ -49,7 +53,7 @@ def mapping_of(unit: UnitBase, square: ir.ActionSubscript) -> RefinementMapping 
 
 
 def _state_functions(program: Program, subscript: ir.Expr) -> Iterator[ir.Expr]:
-    """Yield the elements of a nested tuple that are computed from variables."""
+    """Yield the computed state functions in a subscript such as `<<x, <<f, g>>>>`, leaving out plain variables."""
     body = innermost(program, subscript)
     facts = program.analysis.facts(body)
     if isinstance(body, ir.Tuple):
@@ -82,7 +86,10 @@ def _read_by(program: Program, action: ir.Expr, functions: list[ir.Expr]) -> Ref
 
 
 def emit_mapped_test(unit: UnitBase, mapping: RefinementMapping, test: Name) -> Name:
-    """Write a function that caches the step predicate `test` by the mapped values of both states. Return its name."""
+    """Write a function that caches the results of the step predicate `test`, and return its name.
+
+    The cache key is the value of the refinement mapping in both states of the step.
+    """
     emitter, mapper = CppEmitter(unit, current_state=CURRENT_STATE), unit.function_name("mapping")
     emitter.memoises = unit.optimisations.memoisation
     key = Name("key", "V*")

@@ -21,7 +21,7 @@ from .packed import encoded
 from .printer import BREAK, CONTINUE, Group, When
 
 NOT_CHOSEN = prim("~{}", call("u64", 0))
-"""The initial result of a CHOOSE over packed values. No packed value equals it."""
+"""Marks that a CHOOSE over packed values has not found an element yet. No packed value equals this marker."""
 
 
 @emits_test(ir.Quantifier)
@@ -69,7 +69,7 @@ def set_filter(emitter: Emitter, node: ir.SetFilter, context: Context) -> Cpp:
 
 
 def _bit_set_filter(emitter: Emitter, node: ir.SetFilter, layout: BitSet, context: Context) -> Cpp:
-    """Emit `{x \\in S : p}` as a bit set, where S is one."""
+    """Emit `{x \\in S : p}` as a bit set. S must be a bit set too."""
     prefilter, predicate = choose_prefilter(emitter, node.bound, node.predicate, context)
     if isinstance(prefilter, BitSetPrefilter) and is_empty_conjunction(predicate):
         return Cpp(prefiltered_bits(emitter, node.bound.set, context, prefilter).bit_set, layout, True)

@@ -1,7 +1,8 @@
 """Translates the state and step predicates of temporal properties, which are evaluated on the recorded graph.
 
-Each atom of a property is split into parts, as in the interpreter, and each part becomes a function. A part that cannot
-be compiled, or that needs a host callback, is left to the interpreter.
+Each such predicate (an "atom") is split into subformulas, as in the interpreter, and each subformula becomes a C++
+function. A subformula that cannot be compiled, or that uses an operator implemented only in Python, is left to the
+interpreter.
 """
 
 from __future__ import annotations
@@ -22,21 +23,25 @@ from .unit_base import UnitBase
 from .writer import Writer, parameter_list
 
 SHARED_FROM = 3
-"""A part that is needed with this many sets of values is compiled once, and takes the values as arguments."""
+"""The threshold for sharing one C++ function among the instances of a subformula.
+
+A subformula that is needed for at least this many values of its bound variables is compiled once, and takes the values
+as arguments.
+"""
 NUMBER = Name("number", "u32")
-"""The parameter that tells a function of the tables under which index it was called."""
+"""The parameter that tells a function in `state_tests` or `step_tests` which table index it was called through."""
 
 Key = tuple[object, ...]
 
 
 def key_of(expr: ir.Expr, values: Values, *, on_steps: bool) -> Key:
-    """Return the key under which the driver finds the compiled function of a part."""
+    """Return the key that identifies the compiled function for a subformula of a temporal property."""
     is_unchanged = isinstance(expr, ir.Unchanged)
     return (id(expr.expr if is_unchanged else expr), is_unchanged, on_steps, tuple(values.items()))
 
 
 class _Question(Struct):
-    """A part of an atom, with the values of its bound variables."""
+    """A subformula of a state or step predicate in a temporal property, with the values of its bound variables."""
 
     key: Key
     part: ir.Expr
@@ -45,7 +50,10 @@ class _Question(Struct):
 
 
 def emit_questions(unit: UnitBase, atoms: Iterable[Atom]) -> dict[Key, int]:
-    """Write the functions and the tables `state_tests` and `step_tests`. Return the index of each part in its table."""
+    """Write a C++ function for each subformula of the given predicates, and the tables of these functions.
+
+    The tables are `state_tests` and `step_tests`. Return the index of each subformula in its table.
+    """
     tables: dict[bool, list[Name]] = {False: [], True: []}
     numbers: dict[Key, int] = {}
     for on_steps, questions in _by_part(unit, atoms):
@@ -61,7 +69,10 @@ def emit_questions(unit: UnitBase, atoms: Iterable[Atom]) -> dict[Key, int]:
 
 
 def _by_part(unit: UnitBase, atoms: Iterable[Atom]) -> Iterator[tuple[bool, list[_Question]]]:
-    """Group the questions that differ only in their values. Yield each group, after True if it is about steps."""
+    """Group the subformulas that differ only in the values of their bound variables.
+
+    Yield pairs (on_steps, group), where `on_steps` is True for predicates on steps.
+    """
     found: dict[Key, dict[Key, _Question]] = {}
     for atom in atoms:
         for part, on_steps in _leaves(unit, atom):
@@ -75,7 +86,11 @@ def _by_part(unit: UnitBase, atoms: Iterable[Atom]) -> Iterator[tuple[bool, list
 
 
 def _emit(unit: UnitBase, questions: list[_Question], start: int, *, on_steps: bool) -> list[Name]:
-    """Return the table entries from index `start` on: a function each, or one that finds the values by its index."""
+    """Write the functions for one group of subformulas, and return their table entries, which begin at index `start`.
+
+    A small group gets one function for each member. A larger group shares one function, which looks up the values of
+    the bound variables by its table index.
+    """
     first, states = questions[0], state_parameters(is_action=on_steps)
 
     def entry(test: Expr) -> Name:
@@ -95,7 +110,7 @@ def _emit(unit: UnitBase, questions: list[_Question], start: int, *, on_steps: b
 
 
 def _leaves(unit: UnitBase, atom: Atom) -> Iterator[tuple[ir.Expr, bool]]:
-    """Yield the parts of an atom, each with True if it is about a step."""
+    """Yield the subformulas of a state or step predicate, each paired with True if it is evaluated on steps."""
     on_steps = atom.kind is not Kind.STATE
     expr = ir.Unchanged(atom.expr.span, atom.expr) if atom.kind is Kind.CHANGE else atom.expr
     yield from ((leaf, on_steps) for leaf in leaves(unit.program, expr, on_steps=on_steps))

@@ -1,4 +1,4 @@
-"""Translates a problem into one C++ translation unit.
+"""Translates a specification and its configuration (a `Problem`) into one C++ translation unit.
 
 The unit has the constants, a function for each definition that is called, Init, Next, the predicates, and the table
 `SPECIFICATION` through which the runtime finds them.
@@ -39,11 +39,17 @@ from .unit_base import Function, NotCompilable, UnitBase
 
 Permutation = Mapping[Value, Value]
 MAX_WRITTEN_ELEMENTS = 5_000
-"""The search computes a larger constant set faster than it can be written into the code and parsed again."""
+"""The largest constant set that is written into the generated code.
+
+The search computes a larger set itself, which is faster than writing and parsing its elements.
+"""
 
 
 class Unit(UnitBase):
-    """The translation of one problem. `translation` generates it; the other attributes then describe the result."""
+    """The C++ translation of one model.
+
+    Call `translation` to generate the code. Afterwards, the attributes describe the generated code.
+    """
 
     def __init__(
         self,
@@ -66,11 +72,11 @@ class Unit(UnitBase):
         self.group = group
         self.obligations = obligations
         self.questions: dict[Key, int] = {}
-        """The numbers of the compiled parts of temporal properties (see `temporal`)."""
+        """For each compiled subformula of a temporal property, its index in the generated tables (see `temporal`)."""
         self.labelled: dict[Atom, Labelled] = {}
-        """The atoms of fairness conditions that step labels decide (see `fair_actions`)."""
+        """The predicates of fairness conditions that are decided by the action labels of steps (see `fair_actions`)."""
         self.names: list[str] = []
-        """The strings and model values, by their rank in the generated code."""
+        """The strings and model values, indexed by the numbers that the generated code uses for them."""
         self._view: Expr = NULLPTR
         self._viewed: Expr = NULLPTR
         self._memoised: dict[ir.Definition, bool] = {}
@@ -99,7 +105,10 @@ class Unit(UnitBase):
         return not any(callback_uses(self.program, [node], in_constants=True))
 
     def _evaluated_once(self, node: ir.Expr) -> Cpp | None:
-        """Return a call of a function that evaluates a closed expression once per worker. Inside it, return None."""
+        """Return a call of a generated function that evaluates a constant expression once per worker.
+
+        Return None while that function's own body is being translated.
+        """
         if id(node) not in self._once:
             self._once[id(node)] = (node, None)
             self._once[id(node)] = (node, self._write_once(node))
@@ -135,7 +144,8 @@ class Unit(UnitBase):
         current_state = CURRENT_STATE if facts.state or facts.primed else None
         next_state = NEXT_STATE if facts.primed else None
         emitter = CppEmitter(self, current_state=current_state, next_state=next_state)
-        emitter.has_partial_states = True  # Init and Next may call it before they have assigned all variables
+        # The function may be called from Init or Next before all variables are assigned.
+        emitter.has_partial_states = True
         arguments, env = emitter.parameters(definition)
         parameters = [state for state in (current_state, next_state) if state is not None] + arguments
         is_memoised = self.is_memoised(definition)
@@ -215,7 +225,8 @@ class Unit(UnitBase):
         if problem.view is not None:
             view = problem.view.expr
         elif self.group and must_permute:
-            # The runtime applies a view to the least permutation of a state. Without a view it permutes nothing.
+            # The runtime computes the least permutation of a state only in order to apply a view to it. To make it
+            # permute states, use the tuple of all variables as the view.
             assert problem.next is not None
             span = problem.next.span
             view = ir.Tuple(span, tuple(ir.VariableRef(span, variable) for variable in problem.module.variables))
@@ -242,7 +253,7 @@ class Unit(UnitBase):
             "",
             *(f"static const {type_} {printed(name)}[] = {{{text}}};" for (type_, text), name in self._tables.items()),
         ]
-        tail = self._tail(len(variables))  # first, because it adds the domains to the constants
+        tail = self._tail(len(variables))  # must come before `tables`, because it adds record domains to the constants
         tables = [
             f"V C[{len(self._constants) + 1}];",
             f"const Domain* D[{len(self._domains) + 1}];",
@@ -333,7 +344,8 @@ class Unit(UnitBase):
     def _permutations(self) -> list[int]:
         """Return the symmetry group as a flat table with a row for each permutation, starting with the identity.
 
-        A row maps the rank of each model value to that of its image, up to the last rank that any permutation moves.
+        A row maps the number of each model value to the number of its image. Rows end at the last model value that any
+        permutation moves.
         """
         moved = [{rank_of(a.name): rank_of(b.name) for a, b in mapping.items()} for mapping in self.group]
         width = max((place + 1 for row in moved for place in row), default=0)
@@ -341,7 +353,7 @@ class Unit(UnitBase):
 
 
 def _predicates(problem: Problem) -> list[tuple[str, Sequence[NamedExpr], bool]]:
-    """Return, in the runtime's order, each kind of predicate: its name, its formulas, and True if about steps."""
+    """Return (name, formulas, is_action) for each kind of predicate, in the order that the runtime expects."""
     return [
         ("invariants", problem.invariants, False),
         ("initial", problem.initial_properties, False),

@@ -1,6 +1,6 @@
 """The part of a translation unit that emitters use: names, constants, tables, layouts and finished functions.
 
-`unit.Unit` sits above the emitters. It implements the abstract methods and assembles the whole unit.
+The subclass `unit.Unit` uses the emitters. It implements the abstract methods and assembles the whole unit.
 """
 
 from __future__ import annotations
@@ -38,12 +38,12 @@ from .printer import prototype_of, source_of
 from .writer import Writer
 
 Conditions = frozenset[Atom]
-"""A set of fairness conditions, each identified by its atom `ENABLED <<A>>_v`."""
+"""A set of fairness conditions. WF_v(A) or SF_v(A) is identified by its predicate `ENABLED <<A>>_v`."""
 NO_CONDITIONS: Conditions = frozenset()
 
 
 class NotCompilable(Exception):
-    """The compiled engine does not support this problem. The message gives the reason, and `span` the place."""
+    """The compiled engine does not support this model. The message says why, and `span` is the source location."""
 
     def __init__(self, message: str, span: Span | None = None) -> None:
         super().__init__(message)
@@ -51,7 +51,7 @@ class NotCompilable(Exception):
 
 
 class Function(Struct, eq=True):
-    """The C++ function of a definition: its name, and the kind of its result."""
+    """The C++ function of a definition: its name, and the representation of its result."""
 
     name: Name
     kind: Kind
@@ -85,21 +85,27 @@ class UnitBase(ABC):
         self.is_ordered = creates_strings or dependence is Dependence.ORDER
         """True if one worker evaluates in the order of the interpreter. Only such a search may create strings."""
         self.counts_all = self.is_ordered or (coverage is not None and coverage.everything)
-        """True if every evaluation is observable, so that none may be skipped or repeated."""
+        """True if skipping or repeating an evaluation would be noticed, through full coverage or side effects."""
         self.optimisations = optimisations.keeping_all_evaluations() if self.counts_all else optimisations
         self.folding = Folding(program, leaves_large=not self.counts_all)
         self.points: dict[int, int] = {}
-        """The number of each coverage point in the generated code, by its index. Numbers follow the code's order."""
+        """Maps the index of each expression that coverage tracks to its number in the generated code.
+
+        The numbers are assigned in the order in which the code is generated.
+        """
         self.sites: list[CallbackSite] = []
-        """The host callbacks, by their number in the generated code."""
+        """The places where generated code calls back into the Python interpreter, indexed by callback number."""
         self.labels: list[Label] = []
-        """The step labels, by their number in the search. An action has several if fairness tells its steps apart."""
+        """The action labels of steps, indexed by their number in the search.
+
+        An action has several labels if its steps count for different fairness conditions.
+        """
         self.label_conditions: list[Conditions] = []
-        """For each of `labels`, the fairness conditions that its steps belong to."""
+        """For each entry of `labels`, the fairness conditions whose actions the steps with that label satisfy."""
         self.ranges: dict[Expr, range] = {}
         """The range of each loop counter whose bounds are constant."""
         self.with_complete_facts: set[object] = set()
-        """The nodes that `memo.has_complete_facts` has accepted."""
+        """The IR nodes for which `memo.has_complete_facts` is already known to be True."""
         self._label_numbers: dict[tuple[Label, Conditions], int] = {}
         self._counter = 0
         self._starts = [0]
@@ -117,7 +123,7 @@ class UnitBase(ABC):
 
     @abstractmethod
     def constant(self, node: ir.Expr) -> Cpp | None:
-        """Return the operand for a closed expression, or None if it has to be translated like any other."""
+        """Return the operand for a constant expression, or None if it has to be translated like any other."""
 
     @abstractmethod
     def function(self, definition: ir.Definition) -> Function:
@@ -125,7 +131,10 @@ class UnitBase(ABC):
 
     @abstractmethod
     def layout_of_definition(self, definition: ir.Definition) -> Layout | None:
-        """Return the layout of a definition's result, if it has its own function and depends only on the state."""
+        """Return the packed layout of a definition's result, or None if the result is not packed.
+
+        Only a definition that has its own C++ function and depends on nothing but the state can have one.
+        """
 
     @abstractmethod
     def is_memoised(self, definition: ir.Definition) -> bool:
@@ -151,7 +160,7 @@ class UnitBase(ABC):
         self._declarations.append(Declaration(text, is_variable=True))
 
     def define(self, text: str) -> None:
-        """Add a definition that follows all functions."""
+        """Add a C++ definition, to be placed after all functions."""
         self._definitions.append(text)
 
     def add_function(self, writer: Writer) -> None:
@@ -179,7 +188,7 @@ class UnitBase(ABC):
         raise NotCompilable(f"the compiled engine does not evaluate {what}", span)
 
     def native_of(self, definition: ir.Definition) -> Row | None:
-        """Return the row of the operator table if a runtime function replaces the definition."""
+        """Return a definition's entry in the operator table if a C++ runtime function replaces it, else None."""
         row = native_of(definition)
         return row if row is not None and row.cpp else None
 
@@ -190,7 +199,10 @@ class UnitBase(ABC):
         return self.layouts.variables.get(index)
 
     def start_of(self, index: int) -> int:
-        """Return the position of a variable's first word in a state. Past the last variable, this is the size."""
+        """Return the position of a variable's first word in a state.
+
+        If `index` is the number of variables, return the number of words in a state.
+        """
         starts = self._starts
         while len(starts) <= index:
             starts.append(starts[-1] + word_count(self.layout(len(starts) - 1)))
@@ -263,7 +275,7 @@ class UnitBase(ABC):
     def by_element(
         self, element: Enumeration, local: ir.Local, node: ir.Expr, others: Mapping[ir.Local, Value]
     ) -> Sequence[Value | None]:
-        """Evaluate `node` with `local` bound to each value of an enumeration. Caches `Program.tabulated`."""
+        """Evaluate `node` with `local` bound to each value of an enumeration. The results are cached."""
         key = (id(node), element.number, *others.values())
         found = self._by_element.get(key)
         if found is None:
@@ -283,23 +295,23 @@ class UnitBase(ABC):
         return global_name(f"sites[{self._site_count - 1}]")
 
     def callback_number(self, site: CallbackSite) -> int:
-        """Return the number by which generated code refers to a host callback."""
+        """Return the number that identifies a call from generated code back into the Python interpreter."""
         if site not in self.sites:
             self.sites.append(site)
         return self.sites.index(site)
 
     def place_of(self, point: Point) -> int:
-        """Return the number of a coverage point in the generated code."""
+        """Return the number that generated code uses for an expression that coverage tracks."""
         return self.points.setdefault(point.index, len(self.points))
 
     def hit(self, point: Point | None) -> Expr:
-        """Return the index of the counter that records that a coverage point was TRUE."""
+        """Return the index of the coverage counter for the outcome TRUE of `point`, or NO_HIT if `point` is None."""
         return Const(None, "NO_HIT") if point is None else Const(2 * self.place_of(point))
 
     def label_number(
         self, action: ir.Definition | None, conditions: Conditions = NO_CONDITIONS, *, is_step: bool
     ) -> int:
-        """Return the number of the label for the steps of an action that belong to these fairness conditions.
+        """Return the label number for those steps of an action that count for the given fairness conditions.
 
         The label is also added to those of `program`, so that both engines know the same labels.
         """

@@ -22,7 +22,7 @@ def except_(emitter: Emitter, node: ir.Except, context: Context) -> Cpp:
 
 
 def _apply_updates(emitter: Emitter, value: Cpp, updates: Sequence[ir.Update], step: int, context: Context) -> Cpp:
-    """Apply the updates to `value` in turn. The first `step` keys of their paths have already been followed.
+    """Apply the updates of an EXCEPT in turn to `value`, the entry that the first `step` keys of each update select.
 
     Adjacent updates with the same key, as in `![p].a = 1, ![p].b = 2`, copy the outer function only once.
     """
@@ -42,7 +42,7 @@ def _apply_updates(emitter: Emitter, value: Cpp, updates: Sequence[ir.Update], s
 
 
 def _share_key(one: ir.Update, other: ir.Update, step: int) -> bool:
-    """Return True if both paths have the same key at `step` and continue after it."""
+    """Return True if two EXCEPT updates have the same key at position `step`, and both have more keys after it."""
     return step + 1 < min(len(one.path), len(other.path)) and _is_same_key(one.path[step], other.path[step])
 
 
@@ -57,7 +57,7 @@ def _is_same_key(one: ir.Expr, other: ir.Expr) -> bool:
 
 
 def _update_boxed(emitter: Emitter, function: Cpp, updates: Sequence[ir.Update], step: int, context: Context) -> Cpp:
-    """Apply updates that share their key at `step` to a boxed function."""
+    """Apply EXCEPT updates to a function that is not packed. All updates have the same key at position `step`."""
     writer, coverage, first = emitter.writer, emitter.unit.coverage, updates[0]
     old = emitter.keep(function if function.type == "V" else Cpp(function.boxed)).expr
     key = emitter.keep(emitter.value(first.path[step], context)).boxed
@@ -121,7 +121,7 @@ def _update_packed(emitter: Emitter, function: Cpp, update: ir.Update, step: int
 
 
 def _position_or_negative(layout: Array, key: Cpp) -> Expr:
-    """Return the position of a key, which is -1 if the key is outside the domain."""
+    """Emit the position of a key in a packed function. At run time it is -1 if the key is outside the domain."""
     if layout.low is not None and key.kind == "int":
         return call("place_in_range", key.expr, layout.low, len(layout.parts))
     return call("place_of_key", layout_name(layout), key.boxed)

@@ -25,7 +25,10 @@ from ...codegen.tree import (
 from .printer import Closure, Construct, LetArray, Path, When
 
 CLOSURE = "closure"
-"""The key that marks the scope of a lambda that captures by copy, and so may outlive the function that creates it."""
+"""The entry in `Writer.scopes` that marks the body of a lambda that captures by copy.
+
+Such a lambda may outlive the function that creates it.
+"""
 
 
 class Writer:
@@ -34,7 +37,7 @@ class Writer:
     def __init__(self) -> None:
         self.statements: list[Statement] = []
         self.loops = 0
-        """The number of open loops and paths within the innermost function."""
+        """The number of open loops and `do { } while (0)` blocks within the innermost function."""
         self.scopes: list[dict[object, Expr]] = [{}]
         """For each open block, the lazy values that it has evaluated, and the expressions that hold them."""
 
@@ -89,7 +92,7 @@ class Writer:
         return self.loop(prim(index.type + " {0} = 0; {0} < {1}; {0}++", index, limit), index)
 
     def path(self) -> AbstractContextManager[None]:
-        """Open a block that `continue` leaves."""
+        """Open a `do { } while (0)` block, which `continue` leaves."""
         return self._open(Path(), self.loops + 1)
 
     def func(
@@ -133,19 +136,20 @@ class Writer:
 
     @contextmanager
     def capture(self) -> Iterator[list[Statement]]:
-        """Collect the statements that are written meanwhile, so that the caller can replay or discard them."""
+        """Collect the statements written inside the `with` block, so that the caller can append or discard them."""
         outside, self.statements = self.statements, []
         yield self.statements
         self.statements = outside
 
     def replay(self, statements: Iterable[Statement]) -> None:
-        """Append captured statements."""
+        """Append statements that `capture` has collected."""
         self.statements.extend(statements)
 
     def find(self, key: object) -> Expr | None:
-        """Return the expression that holds a lazy value, if the path to this point has evaluated or prepared it.
+        """Return the C++ expression that holds a lazy value, if an open block has evaluated or declared it.
 
-        A slot outside a closure is not returned, because the closure only has a copy and cannot fill it.
+        Inside a closure, a cache variable from outside the closure is not returned. The closure has only a copy of that
+        variable and cannot fill it.
         """
         is_captured = False
         for scope in reversed(self.scopes):

@@ -41,7 +41,10 @@ MAX_INTEGER_KEYS = 64
 def bit_set_prefilter(
     emitter: Emitter, bound: ir.Bound, body: ir.Expr, context: Context, action: str | None
 ) -> tuple[BitSetPrefilter, ir.Expr] | None:
-    """Return the prefilter of a loop over a bit set and the rest of its body, or None if the loop has none."""
+    """Return the tests that filter a loop's bit set before the loop, and the rest of the loop body.
+
+    Return None if there are no such tests.
+    """
     if not emitter.optimisations.bit_set_prefilter or not emitter.optimisations.constant_folding:
         return None
     layout = layout_of(emitter, bound.set, context)
@@ -63,8 +66,9 @@ def bit_set_prefilter(
 def _bit_test(
     emitter: Emitter, element: Enumeration, local: ir.Local, conjunct: ir.Expr, remaining: int, context: Context
 ) -> tuple[BitTest, bool] | None:
-    """Tabulate a conjunct. Return the test and whether it is exact, or None if the conjunct cannot be tabulated.
+    """Precompute a conjunct for every possible element of a loop. Return None if that is not possible.
 
+    Return the resulting test, paired with True if it is exact, so that the loop need not evaluate the conjunct again.
     `remaining` is the bit set of the elements that the earlier conjuncts let through.
     """
     values = _tabulate(emitter, element, local, conjunct, context)
@@ -102,7 +106,7 @@ def _tabulate(
 
 
 def _has_coverage_point(emitter: Emitter, node: ir.Expr) -> bool:
-    """Return True if coverage must watch the expression at run time, because it contains the left side of a `=>`."""
+    """Return True if an expression contains `=>` and coverage is on, so it must be evaluated at run time."""
     if emitter.unit.coverage is None:
         return False
     parts = nodes_of(emitter.program, node)
@@ -118,7 +122,9 @@ def _orientations(conjunct: ir.Expr) -> Iterator[tuple[str, ir.Expr, ir.Expr]]:
 
 
 def _key_kind(emitter: Emitter, node: ir.Expr, context: Context) -> Layout | Literal["int"] | None:
-    """Return the enumeration of a table key, or "int". Return None if `node` cannot index a table before the loop."""
+    """Return the type that `node` has as a table index: an enumeration, or "int". Return None if `node` cannot be used
+    to index a table before the loop.
+    """
     if not _is_safe(emitter, node, context):
         return None
     layout = layout_of(emitter, node, context)
@@ -159,7 +165,8 @@ def _keyed_test(
 ) -> tuple[BitTest, bool] | None:
     """Tabulate `known[element] <relation> key` for each value of the key.
 
-    The test is exact if `known` has a value for every element. Return None if TLC might fail to compare the operands.
+    Return the test, paired with True if it can replace the conjunct. It can if `known` has a value for every element.
+    Return None if TLC might fail to compare the operands.
     """
     present = {value for value in known.values() if value is not None}
     holds = RELATIONS[relation][0]

@@ -1,8 +1,8 @@
-"""Finds the operators that need a host callback, and what their results depend on besides the state.
+"""Finds the operators that C++ must call back into Python for, and what their results depend on besides the state.
 
 Most of these operators are pure functions of their arguments. Some depend on the depth of the state, which the search
-knows. The rest depend on earlier evaluations. Then a single worker visits the states in the interpreter's order, and
-evaluates exactly what the interpreter would, each time once.
+knows. The rest depend on earlier evaluations. If a model uses one of those, a single worker visits the states in the
+interpreter's order, and evaluates exactly what the interpreter would, without skipping or repeating any evaluation.
 """
 
 from __future__ import annotations
@@ -28,7 +28,10 @@ CONSTANT_REGISTERS: Final = frozenset({"config", "revision", "spec"})
 
 
 class Dependence(IntEnum):
-    """What evaluations depend on, from least to most. The runtime has an enum with the same names."""
+    """The inputs of an evaluation, in increasing order: just the state, also its depth, or also earlier evaluations.
+
+    The C++ runtime has an enum with the same names.
+    """
 
     STATE = 0
     LEVEL = 1
@@ -93,7 +96,7 @@ def callback_uses(program: Program, roots: Iterable[ir.Node], *, in_constants: b
 
 
 def furthest(program: Program) -> CallbackUse:
-    """Return the use with the strongest dependence among the expressions that the search evaluates."""
+    """Among the operators that the search calls back into Python for, return the use with the highest `Dependence`."""
     nothing = CallbackUse(Dependence.STATE, "", None)
     found = callback_uses(program, searched(program.problem))
     return max(found, key=lambda place: place.dependence, default=nothing)

@@ -1,6 +1,7 @@
-"""Predicts the layout that an expression will have in the generated code, without writing any code.
+"""Predicts the packed layout (bit-level representation) of an expression's value, without writing any code.
 
-The generator asks before it emits an operand, because it chooses between packed and boxed operations up front.
+The generator must choose between packed and boxed operations before it emits their operands, so it needs the layouts in
+advance.
 """
 
 from __future__ import annotations
@@ -95,7 +96,7 @@ def _layout_of_application(emitter: Emitter, node: ir.FunctionApplication, conte
 
 
 def _layout_of_state_function(emitter: Emitter, node: ir.Call, context: Context) -> Layout | None:
-    """Return the layout of a call to a top-level definition without parameters."""
+    """Return the packed layout of the result of a top-level definition without parameters, or None."""
     if node.args or node.target in context.env:
         return None
     target = emitter.program.resolve(node.target)
@@ -140,7 +141,7 @@ def _layout_of_constant_difference(emitter: Emitter, node: ir.Builtin, context: 
 
 
 def layout_of_enumerated_sets(emitter: Emitter, layout: Layout | None) -> BitSet | None:
-    """Return a bit set layout that holds every value of an enumeration of sets, or None if there is none."""
+    """Return a bit set layout that can hold every set in a fixed list of sets (`layout`), or None if there is none."""
     if not isinstance(layout, Enumeration) or not all(type(value) is frozenset for value in layout.values):
         return None
     element = emitter.unit.layouts.of_set(frozenset[Value]().union(*layout.values))
@@ -165,7 +166,8 @@ def is_set_operation(emitter: Emitter, node: ir.Builtin, layout: BitSet, context
 def is_bit_set(emitter: Emitter, node: ir.Argument, layout: BitSet, context: Context, *, is_whole: bool) -> bool:
     """Return True if the set `node` can be emitted in the given layout.
 
-    With `is_whole`, every element needs a bit. Otherwise elements without one may be dropped, as in an intersection.
+    With `is_whole`, the layout must have a bit for every element of the set. Otherwise, elements without a bit may be
+    dropped, as in an intersection.
     """
     if layout_of(emitter, node, context) is layout:
         return True
@@ -181,7 +183,7 @@ def is_bit_set(emitter: Emitter, node: ir.Argument, layout: BitSet, context: Con
 
 
 def is_bit(emitter: Emitter, node: ir.Expr, layout: BitSet, context: Context, *, is_whole: bool) -> bool:
-    """Return True if the element `node` can be emitted as a bit of the layout. See `is_bit_set` for `is_whole`."""
+    """Return True if the set `{node}` can be emitted as a bit set of this layout. `is_whole` is as in `is_bit_set`."""
     value = known_value(emitter, node, context)
     if value is not None:
         is_comparable = is_comparable_with(layout.element, frozenset({value}))
@@ -195,7 +197,7 @@ def is_bit(emitter: Emitter, node: ir.Expr, layout: BitSet, context: Context, *,
 
 
 class Constructor(Struct):
-    """A record or tuple expression whose value can be looked up in an enumeration without building it."""
+    """A record or tuple expression whose index in a fixed list of values can be found without building the value."""
 
     enumeration: Enumeration
     fields: tuple[tuple[Value, ir.Expr], ...]
@@ -211,16 +213,19 @@ class Constructor(Struct):
 
     @property
     def combinations(self) -> int:
-        """The number of ways to combine the candidates' values for the unknown fields."""
+        """The number of combinations of values that the non-constant fields can have, according to `candidates`."""
         return prod(len(self.choices(key)) for key, _ in self.unknown())
 
     def choices(self, key: Value) -> list[Value]:
-        """Return the distinct values that the candidates have in one field."""
+        """Return the distinct values of the field `key` among the records or tuples in `candidates`."""
         return list(dict.fromkeys(value[value[0][key]] for value in self.candidates.values()))
 
 
 def constructor_of(emitter: Emitter, node: ir.Argument, element: Layout, context: Context) -> Constructor | None:
-    """Match a record or tuple expression, or a name of one, against an enumeration. Return None if it does not fit."""
+    """Prepare to look up a record or tuple expression in the enumeration `element`.
+
+    `node` may also be a name for such an expression. Return None if the lookup is not possible.
+    """
     deferred = deferred_of(node, context)
     if deferred is not None:
         return constructor_of(emitter, deferred.expr, element, deferred.context)

@@ -4,9 +4,9 @@ Most actions under WF and SF are disjuncts of Next, such as `Send(p)`. The searc
 gives these steps their own labels. A step is then an A step if it has one of A's labels, and `<<A>>_v` is enabled where
 such a step changes v.
 
-This is exact only if Next enumerates all of A in every state. So the walk of Next records the calls that it reaches
-through nothing but disjunctions and quantifiers over constant sets. An action that these calls do not cover is compiled
-as a predicate, like any other.
+This is exact only if Next enumerates all of A in every state. So the translation of Next records the calls that it
+reaches through nothing but disjunctions and quantifiers over constant sets. An action that these calls do not cover is
+compiled as a predicate, like any other.
 """
 
 from __future__ import annotations
@@ -33,18 +33,27 @@ from ..generate.unit_base import NO_CONDITIONS, Conditions, UnitBase
 from ..notation import NotEncodable, encode
 
 MOST_CONDITIONS = 128
-"""The most fairness conditions that get labels. Each may add labels, and the search keeps a counter per label."""
+"""The most fairness conditions that are decided by labelling steps.
+
+Each condition may add labels, and the search keeps a counter for each label.
+"""
 MOST_INSTANCES = 2_000
-"""The most calls that one action may expand to, and the most values of the quantifiers around one call in Next."""
+"""The limit on expanding quantifiers when fair actions are matched with Next.
+
+It bounds the number of calls that one action expands to, and the number of value combinations of the quantifiers around
+one call in Next.
+"""
 
 Instance = tuple[ir.Definition, tuple[Value, ...]]
 """A definition with the values of its arguments."""
 
 
 class Labelled(Struct):
-    """An atom that labels decide. Without `variables`, it holds for a step that has one of `labels`.
+    """A predicate of a fairness condition that can be decided from the action labels of recorded steps.
 
-    With `variables`, it holds in a state where `guard` holds and such a step changes one of these variables.
+    Without `variables`, it is a step predicate, which holds for a step that has one of `labels`. With `variables`, it
+    is an ENABLED predicate. It then holds in a state if `guard` holds and a step with one of `labels` changes one of
+    these variables.
     """
 
     labels: Sequence[int]
@@ -53,7 +62,10 @@ class Labelled(Struct):
 
 
 def to_compile(atoms: Iterable[Atom], labelled: Mapping[Atom, Labelled]) -> Iterator[Atom]:
-    """Yield the atoms, and the guards of labelled atoms, that still need compiled functions."""
+    """Yield the predicates that need a compiled function.
+
+    Of a predicate that step labels decide, only the guard needs one.
+    """
     for atom in atoms:
         needed = labelled[atom].guard if atom in labelled else atom
         if needed is not None:
@@ -61,7 +73,10 @@ def to_compile(atoms: Iterable[Atom], labelled: Mapping[Atom, Labelled]) -> Iter
 
 
 class _Condition(Struct):
-    """`ENABLED <<guard /\\ action>>_subscript`. PlusCal writes such guards for labels that are not fair."""
+    """The parts of `ENABLED <<guard /\\ action>>_subscript`.
+
+    The PlusCal translator writes such a guard to exclude the labels of a process that are not fair.
+    """
 
     guard: Atom | None
     action: ir.Expr
@@ -69,7 +84,11 @@ class _Condition(Struct):
 
 
 class _Disjunct(Struct):
-    """An action, split into the disjuncts `parts`, or None if it cannot be split. `instance` is set for a call."""
+    """A node in the tree of an action's disjuncts.
+
+    `parts` are its own disjuncts, or None if it cannot be split. If the node is an operator call, `instance` is the
+    definition with its arguments.
+    """
 
     instance: Instance | None
     parts: Sequence[_Disjunct] | None
@@ -97,7 +116,7 @@ class FairActions:
         self.conditions: dict[ir.Definition, dict[tuple[Value, ...], Conditions]] = {}
         """For each definition and its arguments, the conditions whose actions have that call as a disjunct."""
         self.enumerated: set[Instance] = set()
-        """The calls whose steps Next finds and labels in every state."""
+        """The operator calls, such as `Send(p)`, for which Next finds and labels all steps in every state."""
         self._atoms = list(atoms)
         self._actions: dict[Atom, _Disjunct] = {}
         self._budget = 0
@@ -160,7 +179,7 @@ class FairActions:
         return None if self.unit.native_of(target) is not None else target
 
     def constant(self, node: ir.Argument) -> Value | None:
-        """Return the value of a closed, pure expression, if it is small and the search can represent it."""
+        """Return the value of a constant expression without side effects, if it is small and C++ can represent it."""
         folding = self.unit.folding
         if isinstance(node, (ir.Lambda, ir.OperatorRef)) or not self.unit.program.analysis.is_closed(node):
             return None
@@ -188,10 +207,11 @@ class FairActions:
         return found if math.prod(map(len, found.values())) <= MOST_INSTANCES else None
 
     def labelled(self) -> dict[Atom, Labelled]:
-        """Return the atoms that labels decide. Call this after Next has been walked."""
+        """Return the fairness predicates that step labels decide. Call this after Next has been translated."""
         found: dict[Atom, Labelled] = {}
         for atom in self._atoms:
-            # The step of a fairness condition is evaluated only where it is enabled, so its guard holds.
+            # The step predicate `<<A>>_v` of a fairness condition is evaluated only in states where it is enabled. The
+            # guard of A holds in those states, so it need not be tested.
             enabled = atom.conditions[-1] if atom.on_cycles else atom
             labels = self._labels(enabled)
             if labels is not None and atom is not enabled:
@@ -201,7 +221,7 @@ class FairActions:
         return found
 
     def _labels(self, enabled: Atom) -> list[int] | None:
-        """Return the labels of the steps of a condition's action, or None if it may have unlabelled steps."""
+        """Return the labels of the steps of a fairness condition's action, or None if labels may miss some steps."""
         known = self.unit.label_conditions
         if enabled in self._enabled and is_next(self.unit.program, self._enabled[enabled].action):
             return list(range(len(known)))
@@ -212,8 +232,9 @@ class FairActions:
     def _subscript(self, enabled: Atom) -> list[int] | None:
         """Return the variables v of `ENABLED <<A>>_v`, or None if the recorded steps of A do not decide it.
 
-        The search expands some states again for this, and cannot make host callbacks meanwhile. The ENABLED of an
-        instanced module refers to other variables.
+        They do not decide it in two cases. If the model calls back into Python, the search cannot expand states a
+        second time, which this method of deciding ENABLED needs. If the ENABLED comes from an instantiated module, it
+        refers to other variables.
         """
         assert isinstance(enabled.expr, ir.Enabled)
         if self.unit.sites or enabled.expr.own:
@@ -253,7 +274,7 @@ def _witnesses_of(calls: Iterable[_Call]) -> list[_Witness]:
 
 
 class NextWalk(CppWalk):
-    """Writes Next, and labels the steps of the calls that fairness conditions are about."""
+    """Writes the C++ for Next, and gives the steps of actions under WF or SF their own labels."""
 
     def __init__(self, emitter: Emitter, fair: FairActions) -> None:
         super().__init__(emitter, NextWalk._finish, is_step=True)
@@ -268,7 +289,10 @@ class NextWalk(CppWalk):
         self.walk(node, context, self._whole)
 
     def _is_disjunct(self, then: Continuation) -> bool:
-        """Test whether Next reaches this point in every state, with no other conjunct before or after it."""
+        """Test whether the current subformula is a plain disjunct of Next, which is evaluated in every state.
+
+        There must be no other conjunct before or after it.
+        """
         return bool(self.fair.conditions) and self._is_certain and self.splitting and then is self._whole
 
     def witnessed(self, node: ir.Quantifier, body: ir.Expr, context: Context, then: Continuation) -> None:
@@ -329,12 +353,15 @@ class NextWalk(CppWalk):
         return NO_CONDITIONS.union(*(known[call.definition].get(call.values(chosen), ()) for call in self._calls))
 
     def _matters(self, witness: _Witness, used: Sequence[_Witness]) -> bool:
-        """Test whether the fairness conditions of a step depend on the value of a witness."""
+        """Test whether the value of a quantified variable affects which fairness conditions a step counts for."""
         choices = (dict(zip(used, values, strict=True)) for values in product(*(one.domain for one in used)))
         return any(self._conditions(one) != self._conditions({**one, witness: witness.domain[0]}) for one in choices)
 
     def _labels(self, witnesses: Sequence[_Witness], chosen: Chosen) -> Value:
-        """Return the label of a step as a nested TLA+ function of the witnesses, or as a number if there are none."""
+        """Return the label of a step, as a nested TLA+ function of the quantified variables `witnesses`.
+
+        If there are no such variables, return just the label's number.
+        """
         if not witnesses:
             return self.label_number(self._conditions(chosen))
         first, *rest = witnesses

@@ -1,7 +1,8 @@
 """Finds loops over sets of records whose bodies begin by comparing a field: `\\E m \\in msgs : m.type = "1b" /\\ ...`.
 
 For each interned set, the runtime caches the elements for which the comparison is FALSE without an error, and the loop
-skips them. The body stays whole, so the loop still meets every error that it would meet without the prefilter.
+skips them. The comparison also stays in the loop body, so the loop still meets every error that it would meet without
+this optimisation.
 """
 
 from __future__ import annotations
@@ -17,7 +18,10 @@ from .prefilter_plans import FieldPrefilter
 def field_prefilter(
     emitter: Emitter, bound: ir.Bound, condition: ir.Expr, context: Context, action: str | None
 ) -> FieldPrefilter | None:
-    """Return the field prefilter of a loop whose iterations do nothing unless `condition` holds, if it has one."""
+    """Return a test of a record field that lets a loop skip elements, or None if `condition` begins with none.
+
+    An iteration of the loop must do nothing unless `condition` holds.
+    """
     if not emitter.optimisations.field_prefilter or emitter.is_init:
         return None
 

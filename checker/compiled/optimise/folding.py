@@ -11,12 +11,18 @@ from ...operators import Trait, effect_of, has_trait
 from .effects import callback_uses
 
 MOST_ENUMERATED = 50_000
-"""The most elements that Python enumerates in one loop of a constant set. More would take longer than compiling."""
+"""The most elements that Python enumerates in one loop while it evaluates a constant set.
+
+Enumerating more would take longer than compiling the set's expression.
+"""
 SET_FORMS = (ir.SetMap, ir.SetFilter, ir.SetEnumeration, ir.RecordSet, ir.Times)
 
 
 class Folding:
-    """Evaluates the constants of a program. Small results of large sets, such as their sizes, are always evaluated."""
+    """Evaluates constant expressions during translation, but leaves large sets to the compiled search.
+
+    A small value that is computed from a large set, such as its size, is always evaluated during translation.
+    """
 
     def __init__(self, program: Program, *, leaves_large: bool = True) -> None:
         self.program = program
@@ -24,7 +30,10 @@ class Folding:
         self._large: dict[ir.Node, bool] = {}
 
     def value(self, node: ir.Node) -> Value | None:
-        """Return the value of a closed expression, or None if it is not closed, cannot be evaluated or is large."""
+        """Return the value of a constant expression.
+
+        Return None if the expression is not constant, cannot be evaluated, or is a large set.
+        """
         return None if self.is_large(node) else self.program.constant_value(node)
 
     def is_large(self, node: ir.Node) -> bool:

@@ -1,4 +1,4 @@
-"""Static facts about the values of a layout: whether TLC can compare them, and which constant sets contain them.
+"""Static facts about the values that a packed layout can hold: can TLC compare them, and which sets contain them?
 
 TLC reports an error when it compares values of different kinds, such as a string and an integer. An operation on packed
 values never fails, so the generator may use one only where TLC would not fail either.
@@ -12,7 +12,10 @@ from ...interpreted.runtime import EVALUATION_FAILURES
 from .layouts import MAX_BITS, Array, BitSet, Booleans, Enumeration, Integers, Layout, is_enumerable, is_untyped
 
 NO_INDEX = 255
-"""Marks a missing entry in a table of bytes. An enumeration whose indices such a table holds has fewer values."""
+"""Marks a missing entry in a table of one-byte indices.
+
+Such tables are used only for enumerations that are small enough that no value has this index.
+"""
 
 
 def is_comparable_with(layout: Layout, values: Value) -> bool:
@@ -36,7 +39,10 @@ def is_comparable_with(layout: Layout, values: Value) -> bool:
 
 
 def members_of(layout: Layout, values: Value) -> int | None:
-    """Return the bit set of a layout's values that are in a constant set, or None if a membership test may fail."""
+    """Return a bit set of those values of a layout that are in the constant set `values`.
+
+    Return None if testing one of them for membership might be an error in TLC.
+    """
     if layout.count > MAX_BITS:
         return None
     if is_comparable_with(layout, values):
@@ -83,7 +89,10 @@ def is_covered(inner: Layout | str | None, outer: Layout) -> bool:
 
 
 def entries_for(function: Value, keys: Layout | str | None) -> list[Value] | None:
-    """Apply a constant function to each value of the enumeration `keys`. Return None if one is outside its domain."""
+    """Return the result of a constant function for each value of the enumeration `keys`.
+
+    Return None if one of these values is outside the function's domain.
+    """
     if type(function) is not tuple or not isinstance(keys, Enumeration):
         return None
     domain = function[0]

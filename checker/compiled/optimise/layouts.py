@@ -62,7 +62,7 @@ def is_enumerable(value: Value) -> bool:
 
 
 class Layout(Struct, frozen=False):
-    """An encoding of the values of a type as numbers. `number` is its index in the generated table of layouts."""
+    """A way to pack the values of a type into bits. `number` is the layout's index in the generated table."""
 
     number: int
 
@@ -134,7 +134,10 @@ class Enumeration(Layout, frozen=False):
         return len(self.values)
 
     def entries_at(self, key: Value) -> list[Value | None] | None:
-        """Apply each value to `key`, with None where the key is missing. Return None unless all are functions."""
+        """Return `f[key]` for each value f of the enumeration, with None where `key` is outside the domain of f.
+
+        Return None instead of a list unless all values are functions.
+        """
         if any(type(value) is not tuple for value in self.values):
             return None
         return [value[value[0][key]] if key in value[0] else None for value in self.values]  # type: ignore[index]
@@ -197,7 +200,7 @@ class Array(Layout, frozen=False):
 
     @cached_property
     def shifts(self) -> tuple[int, ...]:
-        """The first bit of each part."""
+        """The offset of each field in the packed value, in bits."""
         return tuple(itertools.accumulate((part.bits for part in self.parts), initial=0))[:-1]
 
     @property
@@ -221,7 +224,7 @@ class Array(Layout, frozen=False):
         return self.parts[0] if self.parts and len(set(self.parts)) == 1 else None
 
     def is_over(self, domain: Value) -> bool:
-        """Return True if `domain` is the domain of these functions."""
+        """Return True if `domain` is the domain of the functions that this layout stores."""
         return is_enumerable(domain) and as_frozenset(domain) == self.domain.as_set
 
     def position(self, key: Value) -> int | None:
@@ -243,7 +246,7 @@ class Array(Layout, frozen=False):
 
 
 class Layouts(Struct, frozen=False):
-    """The layouts of one model. They are created on demand, and equal types share one layout."""
+    """The packed layouts (bit-level encodings) of one model. They are created on demand, and equal types share one."""
 
     all: list[Layout] = field(default_factory=list)
     variables: dict[int, Layout] = field(default_factory=dict)
@@ -268,7 +271,10 @@ class Layouts(Struct, frozen=False):
             self._forget(known)
 
     def of_state_function(self, expr: ir.Expr) -> Layout | None:
-        """Return the layout of a state function without free names, or None if its type does not fit in one word."""
+        """Return the packed layout for the value of a state function that uses no outer bound names.
+
+        Return None if its type does not fit in one word.
+        """
         if self.types is None:
             return None
         known, self._unbounded_width = len(self.all), 0
@@ -285,7 +291,10 @@ class Layouts(Struct, frozen=False):
         self._enumerations = {key: found for key, found in self._enumerations.items() if found.number < known}
 
     def covering(self, values: Value) -> tuple[Enumeration, int] | None:
-        """Return the smallest existing enumeration in TLC's order that covers a set, and the bit set of that set."""
+        """Find the smallest existing enumeration that is sorted in TLC's order and contains all elements of a set.
+
+        Return it together with the set as a bit set over that enumeration, or None if there is no such enumeration.
+        """
         if type(values) is not frozenset or not values:
             return None
         found = [layout for key, layout in self._enumerations.items() if values <= {*key} and _is_ordered(key)]
@@ -297,7 +306,8 @@ class Layouts(Struct, frozen=False):
     def of_set(self, values: Value) -> Enumeration | None:
         """Return the enumeration of exactly the elements of a set, in TLC's order, and create it if necessary.
 
-        Return None for large sets, and for sets with integers, Booleans or lazy sets, which gain nothing from it.
+        Return None for large sets, and for sets with integers, Booleans or lazy sets, which gain nothing from an
+        enumeration.
         """
         if type(values) is not frozenset or not values or len(values) > WORD_BITS:
             return None
@@ -307,7 +317,7 @@ class Layouts(Struct, frozen=False):
         return layout if layout is not None and _is_ordered(layout.values) else None
 
     def bit_set_of(self, element: Enumeration) -> BitSet:
-        """Return the layout of sets of the values of an enumeration."""
+        """Return the bit set layout for sets whose elements come from the given enumeration."""
         if element.number not in self._bit_sets:
             self._bit_sets[element.number] = BitSet(len(self.all), element)
             self.all.append(self._bit_sets[element.number])
@@ -345,7 +355,10 @@ class Layouts(Struct, frozen=False):
                 return self._of_universe(t)
 
     def _bounds(self, t: IntType) -> tuple[int, int]:
-        """Return the bounds of an integer type. A missing bound is guessed; integers beyond it overflow."""
+        """Return the bounds of an integer type, guessing any that is unknown.
+
+        An integer beyond a guessed bound causes an encoding overflow at run time.
+        """
         room = (1 << self._unbounded_width) - 1
         if t.low is not None:
             return t.low, t.low + room if t.high is None else t.high
@@ -381,7 +394,10 @@ class Layouts(Struct, frozen=False):
         return self._add(BitSet(len(self.all), element))
 
     def _parts(self, t: StructType) -> tuple[Layout | None, ...]:
-        """Return the layouts of a function's fields. Prefer a common one, which allows keys computed at run time."""
+        """Return the layout of each field of a function type.
+
+        Prefer one layout for all fields, because a field can then be selected by a key that is computed at run time.
+        """
         if not _is_record(t.domain) and len(set(t.pointwise)) > 1:
             common = self._of(functools.reduce(join, t.pointwise))
             if common is not None and common.bits * len(t.pointwise) <= WORD_BITS:
@@ -395,7 +411,7 @@ class Layouts(Struct, frozen=False):
         return self.array_of(t.domain, parts)  # type: ignore[arg-type]
 
     def array_of(self, domain: Domain, parts: tuple[Layout, ...]) -> Layout:
-        """Add the layout of functions over a domain, with one part for each key."""
+        """Add a layout for functions over `domain`. `parts` has the layout of the entry at each key."""
         layout = Array(len(self.all), domain, parts, None)
         if layout.low is None:
             layout.keys = self._enumeration(domain.keys_in_order)

@@ -1,4 +1,4 @@
-"""Matches the conjuncts at the start of a loop body, so that a prefilter can test them before the loop.
+"""Matches the conjuncts at the start of a loop body, so that they can be tested once, before the loop.
 
 Only leading conjuncts may move: an earlier conjunct can guard a later one against an evaluation error.
 """
@@ -45,7 +45,7 @@ def _conjuncts(body: ir.Expr) -> Iterator[ir.Expr]:
 
 
 def is_empty_conjunction(body: ir.Expr) -> bool:
-    """Return True if a prefilter has taken over every conjunct of a loop body."""
+    """Return True if no conjunct is left in a loop body, because all of them are tested before the loop."""
     return isinstance(body, ir.Junction) and body.is_and and not body.items
 
 

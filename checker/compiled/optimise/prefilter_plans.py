@@ -1,6 +1,7 @@
-"""The decisions of the prefilter analyses, from which `generate/prefilters.py` writes code.
+"""Descriptions of prefilters: tests that remove elements from a loop's domain before the loop starts.
 
-In each plan, `action` names the action of Next that the loop belongs to, if any. Coverage is counted under that name.
+`generate/prefilters.py` writes the code for them. In each class, `action` names the action of Next that the loop
+belongs to, if any. Coverage is counted under that name.
 """
 
 from __future__ import annotations
@@ -24,7 +25,7 @@ class BitTest(Struct):
 
 
 class BitSetPrefilter(Struct):
-    """Intersects the bit set of a loop with the bit set of each test."""
+    """A filter that intersects a loop's domain, a bit set, with the bit set of elements that pass each test."""
 
     tests: tuple[BitTest, ...]
     action: str | None
@@ -40,7 +41,10 @@ class FieldPrefilter(Struct):
 
 
 class SubsetCondition(Struct):
-    """A conjunct that restricts a subset. The runtime applies it by calling `Subsets::<method>(operand)`."""
+    """A conjunct that restricts the variable of a loop over `SUBSET S`.
+
+    The runtime applies it by calling `Subsets::<method>(operand)`.
+    """
 
     conjunct: ir.Expr
     method: str

@@ -15,7 +15,9 @@ from .subset_pruning import is_powerset, subset_pruning
 def choose_prefilter(
     emitter: Emitter, bound: ir.Bound, body: ir.Expr, context: Context, action: str | None = None
 ) -> tuple[Prefilter | None, ir.Expr]:
-    """Return the prefilter of a loop that looks for elements with a TRUE body, and the part of the body that remains.
+    """Choose a filter to run before a loop that looks for elements for which `body` is TRUE.
+
+    Return the filter or None, and the part of the body that the loop must still evaluate.
 
     `action` names the action of Next that the loop belongs to, for coverage.
     """
@@ -30,12 +32,16 @@ def choose_prefilter(
 def choose_forall_prefilter(
     emitter: Emitter, bound: ir.Bound, body: ir.Expr, context: Context
 ) -> tuple[Prefilter | None, ir.Expr]:
-    """Return the prefilter of `\\A x \\in S : p => q`, which comes from p, and the part of the body that remains."""
+    """Choose a filter to run before the loop of `\\A x \\in S : p => q`, from the conjuncts of p.
+
+    Return the filter or None, and the part of the body that the loop must still evaluate.
+    """
     operands = binary_operands(body)
     if operands is None or operands[0] != "=>" or not _has_one_variable(bound):
         return None, body
     _, antecedent, consequent = operands
-    if emitter.unit.coverage is not None:  # coverage records whether p is ever TRUE, so p must stay whole
+    # Coverage records whether p is ever TRUE, so no conjunct may be removed from p.
+    if emitter.unit.coverage is not None:
         return field_prefilter(emitter, bound, antecedent, context, None), body
     prefilter, rest = choose_prefilter(emitter, bound, antecedent, context)
     if prefilter is None:

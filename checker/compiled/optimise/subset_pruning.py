@@ -1,8 +1,8 @@
 """Finds loops over `r \\in SUBSET S` that first test `r \\subseteq X`, `Y \\subseteq r`, `x \\in r` or `r # {}`.
 
 If X, Y and x do not depend on r, the runtime enumerates only the subsets that satisfy these conjuncts, and the loop
-evaluates the rest of the body. It evaluates an operand only if some subset satisfies the conjuncts before it, so it
-meets the same errors as a loop that tests every subset.
+evaluates the rest of the body. X, Y or x is evaluated only if some subset satisfies the earlier conjuncts. The
+optimised loop therefore meets the same errors as a loop that tests every subset.
 """
 
 from __future__ import annotations
@@ -23,7 +23,10 @@ MAX_CONDITIONS = 8
 def subset_pruning(
     emitter: Emitter, bound: ir.Bound, body: ir.Expr, context: Context, action: str | None
 ) -> tuple[SubsetPruning, ir.Expr] | None:
-    """Return the pruning of a loop over `SUBSET S` and the rest of its body, or None if nothing can be pruned."""
+    """Return the conditions that restrict a loop over `SUBSET S`, and the rest of the loop body.
+
+    Return None if the body begins with no such condition.
+    """
     subsets, subset = bound.set, bound.locals[0]
     if not emitter.optimisations.subset_pruning or not is_powerset(subsets):
         return None

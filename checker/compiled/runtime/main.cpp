@@ -39,18 +39,19 @@ void write_step(Text& text, u64 ordinal, const V* state) {
     text.add("\"]");
 }
 
-// Write the path to a state from the stored states of an ordered search. Steps carry labels instead of ordinals.
+// Write the path to a state for a single-worker search with side effects (`is_ordered`), which stores all its states.
+// Each step is identified by its action label, instead of its position among the successors.
 static void write_kept_path(Text& text, u64 number) {
     std::vector<u64> way;
     for (u64 at = number; at != NO_STATE; at = links[at].parent) way.push_back(at);
     for (u64 i = way.size(); i-- > 0;) {
         const Link& link = links[way[i]];
-        u64 label = link.parent == NO_STATE ? 0 : link.ordinal;  // an initial state has an ordinal but no label
+        u64 label = link.parent == NO_STATE ? 0 : link.ordinal;  // an initial state has no action label
         write_step(text, label, &kept_states[way[i] * SPECIFICATION.words]);
     }
 }
 
-// Write the path to a state, regenerating each state from the initial one.
+// Write the path to a state. The states are not stored, so generate them again, starting with the initial state.
 static void write_found_path(Text& text, u64 number) {
     std::vector<u32> ordinals;
     for (u64 at = number; at != NO_STATE; at = links[at].parent) ordinals.push_back(links[at].ordinal);
@@ -194,7 +195,7 @@ static void print_progress() {
                 (unsigned long long)found_states,
                 (unsigned long long)__atomic_load_n(&progress_base.level, __ATOMIC_RELAXED),
                 (unsigned long long)(found_states > expanded ? found_states - expanded : 0));
-    if (std::fflush(stdout) != 0) _exit(1);  // the host has gone away
+    if (std::fflush(stdout) != 0) _exit(1);  // the parent Python process has exited
 }
 
 bool should_continue() {

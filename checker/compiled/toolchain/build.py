@@ -31,8 +31,9 @@ RUNTIME = Path(__file__).parent.parent / "runtime"
 RUNTIME_UNITS = tuple(sorted(RUNTIME.glob("unit_*.cpp")))
 """The runtime's unity-build files. They are the same for every specification and compile in parallel."""
 PREBUILT = Path(__file__).parent.parent / "prebuilt"
-"""Holds the runtime objects compiled when the package was built. They are used only with the same
-compiler and flags.
+"""The folder of runtime object files that were compiled when the package was built.
+
+They are used only with the same compiler and flags.
 """
 RUNTIME_OBJECT = ".runtime.o"
 FLAGS = ("-std=c++17", "-pthread", "-fno-strict-aliasing", "-ftls-model=local-exec", "-w", "-pipe")
@@ -40,8 +41,8 @@ RUNTIME_OPTIMISATION = "-O2"
 SPECIFICATION_OPTIMISATION = "-O1 -finline-limit=20"
 """Optimisation flags for generated code. With them, g++ takes a third of the time that it needs for -O2.
 
-The inline limit keeps small runtime functions as calls. Without it a search is about 15 % faster, but compiling takes
-almost a second longer.
+The inline limit keeps small runtime functions as calls. Without that limit, a search is about 15 % faster, but
+compiling takes almost a second longer.
 """
 DISABLED_PASSES = (
     "-fno-tree-pta",
@@ -97,7 +98,10 @@ def first_error_line(failure: Exception) -> str:
 
 
 class Jobs:
-    """A group of running compilers that can be stopped together. Each has its own session with its child processes."""
+    """A group of running compilers that can be stopped together.
+
+    Each compiler runs in its own POSIX session, so that a signal also reaches its child processes.
+    """
 
     def __init__(self) -> None:
         self._running: list[subprocess.Popen[str]] = []
@@ -314,7 +318,10 @@ def _runtime_key(compiler: Compiler, unit: Path) -> str:
 
 
 def prebuild() -> None:
-    """Compile the runtime into the package. Without a working compiler, the first large check does it instead."""
+    """Compile the C++ runtime and store it in the package.
+
+    If no compiler works, the runtime is compiled later, by the first check that needs it.
+    """
     shutil.rmtree(PREBUILT, ignore_errors=True)
     PREBUILT.mkdir()
     try:
@@ -355,8 +362,9 @@ def _digest(compiler: Compiler, optimisation: str, *texts: str) -> str:
 
 @cache
 def _machine() -> str:
-    """Identify the processor and C library. Machines may share a cache while their compilers report the
-    same version.
+    """Return a text that identifies the processor type and C library, for use in cache keys.
+
+    Different machines may share a cache folder, and their compilers may report the same version.
     """
     try:
         library = os.confstr("CS_GNU_LIBC_VERSION")

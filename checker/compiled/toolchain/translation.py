@@ -11,7 +11,8 @@ HEADERS = '#include "prelude.hpp"\n'
 PART_CHARACTERS = 1_500
 """The minimum code size, in characters, that justifies another compiler process."""
 TAIL_COST = 50
-"""The rough compile time of a unit's tail, relative to one call or branch."""
+"""The rough compile time of the start-up code and tables that end the generated file, relative to one call or branch.
+"""
 
 
 class Declaration(Struct):
@@ -26,7 +27,10 @@ class Definition(Struct):
 
     text: str
     cost: Callable[[], int]
-    """Estimates the compile time, relative to one call or branch. It is called only if the unit is split."""
+    """A function that estimates the compile time, relative to one call or branch.
+
+    It is called only if the code is split into several files.
+    """
 
 
 class Translation(Struct):

@@ -22,7 +22,7 @@ class BuildWithRuntime(build_py):
 
 
 class PlatformWheel(bdist_wheel):
-    """The wheel holds object files, so it gets a platform tag."""
+    """Gives the wheel a platform tag, because it contains object files."""
 
     def finalize_options(self) -> None:
         super().finalize_options()

@@ -33,7 +33,8 @@ static void find_components(EdgeFacts& facts) {
         visited = rank[root] - 1;
         rank[root] = component--;
     };
-    // Most edges lead to later states. Starting from the end, most successors are therefore already finished.
+    // Most edges lead to states with higher numbers. Start at the last state, so that most successors of a state are
+    // already finished when it is visited.
     for (u32 start = u32(state_count); start-- > 0;) {
         if (rank[start] != 0) continue;
         for (Visit visit = enter(start);;) {

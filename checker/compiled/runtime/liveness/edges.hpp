@@ -16,8 +16,9 @@ struct EdgeFacts {
     std::vector<u32> components;  // the strongly connected component of each state
     BitArray lasts;               // marks the last edge of each state
     BitArray cyclic;              // marks the edges within a component; only these can be taken infinitely often
-    BitArray on_cycle;            // marks the states on a cycle through another state
+    BitArray on_cycle;            // marks the states on a cycle that is not just a self-loop
 };
 
-const EdgeFacts& edge_facts();  // Return the facts. The first call completes the edges and computes them.
-void clear_edge_facts();        // call this before the graph grows
+// Return the facts about the graph's edges. The first call adds the missing stuttering edges and computes the facts.
+const EdgeFacts& edge_facts();
+void clear_edge_facts();  // Discard the cached facts. Call this before the graph grows.

@@ -1,10 +1,8 @@
-// Finds fair cycles among the strongly connected components of the product graph. It uses an iterative Tarjan's
-// algorithm with one number per node (Pearce, A Space-Efficient Algorithm for Finding Strongly Connected Components,
-// 2016).
-//
-// Each component is examined once it is complete. If none of its edges meets some recurrent condition, it has no fair
-// cycle. If it lacks the response of a Streett pair, a fair cycle must avoid that pair's requests. Those edges are then
-// removed, and the remaining components are examined in turn.
+// Finds fair cycles among the strongly connected components of the product of the state graph and a tableau. It uses an
+// iterative Tarjan's algorithm with one number per node (Pearce, A Space-Efficient Algorithm for Finding Strongly
+// Connected Components, 2016).  Each component is examined once it is complete. If none of its edges meets a condition
+// that must hold infinitely often, it has no fair cycle. If it lacks the response of a Streett pair, a fair cycle must
+// avoid that pair's requests. Those edges are then removed, and the remaining components are examined in turn.
 #include "fairness.hpp"
 
 #include <sys/mman.h>
@@ -103,8 +101,7 @@ bool BranchReader::branch(FairBranch& read) {
         read.recurrent.push_back(nullptr);
         if (!predicate(read.recurrent.back(), false)) return false;
     }
-    // A condition that must eventually always hold is a pair too: each edge that breaks it is a request without a
-    // response.
+    // Treat `<>[]P` as a Streett pair too: each edge on which P is false is a request that has no response.
     if (!next(persistent)) return false;
     for (u32 i = 0; i < persistent; i++) {
         read.pairs.push_back(Pair{nullptr, nullptr, true});
@@ -151,18 +148,18 @@ enum class Mark : u8 { NONE, REACHED, FAIR };
 
 // --- the product -----------------------------------------------------------------------------------------------------
 
-// The values of `part_of`. Parts that await a search count up from FIRST_PART, and fair components count down from
-// FAIR.
+// The values of `part_of`. Subgraphs that must be searched again are numbered upwards from FIRST_PART. Components that
+// contain a fair cycle are numbered downwards from FAIR.
 enum : u32 { WHOLE = 0, EXAMINED = 1, DONE = 2, FIRST_PART = 3, FAIR = ~u32(0) };
 
-// A component that must be searched again without the requests of some pairs.
+// A strongly connected component that must be searched again, without the request edges of some Streett pairs.
 struct Part {
     u32 number;
     std::vector<u64> members;
-    std::vector<u32> avoided;  // the indices of those pairs
+    std::vector<u32> avoided;  // the indices of the Streett pairs whose request edges are left out
 };
 
-// A depth-first search frame, which iterates over a product node's edges within the current part.
+// A stack frame of the depth-first search. It iterates over the edges of one node of the product graph.
 struct Frame {
     u32 state;
     u32 node;            // the tableau node
@@ -175,12 +172,13 @@ constexpr u64 FEW_NODES = 1024;
 constexpr u64 NO_PLACE = ~u64(0);
 constexpr const char* TOO_LARGE = "the product of the state graph and the temporal formula is too large";
 
-// The product of the graph and a branch's tableau. Searches over disjoint nodes may share it.
+// The product of the state graph and the tableau for one disjunct of the negated property. Several searches may share
+// this object if they visit disjoint nodes.
 struct FairProduct {
     const FairBranch& branch;
     const EdgeFacts& facts;
     NodeNumbers index;    // Tarjan's low-link of each visited node
-    NodeNumbers part_of;  // the part or component that each node belongs to
+    NodeNumbers part_of;  // the number of the subgraph or component that each node belongs to
     ByNode<Mark> marks;
 
     explicit FairProduct(const FairBranch& branch)
@@ -196,11 +194,11 @@ public:
     explicit FairSearch(FairProduct& of)
         : branch(of.branch), facts(of.facts), index(of.index), part_of(of.part_of), marks(of.marks) {}
 
-    // Return true if a fair cycle is reachable from an entry node.
+    // Return true if a fair cycle is reachable from an initial node of the product graph.
     bool finds() { return finds_from(entries()); }
 
-    // From now on, follow only the edges that a fair cycle can take: those that lie on a cycle of the graph and make no
-    // request that can never be answered. For `[]<>P`, these are the edges on which P is false.
+    // Restrict later searches to the edges that a fair cycle can take. Such an edge lies on a cycle of the graph, and
+    // is not a request of a Streett pair that has no response. When checking `[]<>P`, P is false on these edges.
     FairSearch& on_cycles() {
         stays_on_cycles = true;
         for (u32 i = 0; i < branch.pairs.size(); i++)
@@ -228,8 +226,8 @@ public:
         return last_fair != FAIR;
     }
 
-    // Return true if the entry nodes of states `first` to `end` reach a marked component through nodes that no worker
-    // has visited yet. Two workers may visit a node at the same time, which is harmless.
+    // Return true if a component marked as fair is reachable from the initial product nodes of states `first` to `end`.
+    // Nodes that any worker has visited are skipped. Two workers may visit a node at once, which is harmless.
     bool reaches_marked(u64 first, u64 end) {
         bool is_found = false;
         auto visit = [&](u32 node, u64 at) {
@@ -267,10 +265,10 @@ private:
     std::vector<Part> parts;
     Part part{WHOLE, {}, {}};
     u32 visited = 0;
-    u32 last_part = FIRST_PART, last_fair = FAIR;          // the next numbers to assign
-    std::unordered_map<u32, std::vector<u32>> avoided_in;  // the avoided pairs of each fair component that has any
+    u32 last_part = FIRST_PART, last_fair = FAIR;          // the next numbers for a subgraph and a fair component
+    std::unordered_map<u32, std::vector<u32>> avoided_in;  // per fair component, the Streett pairs it must not request
     std::vector<u32> missing, missing_eventualities;       // the conditions that the current component has not met yet
-    std::vector<u8> requested, request_line;               // indexed by pair
+    std::vector<u8> requested, request_line;               // per Streett pair: a request, a response was seen
 
     bool holds(u32 node, u64 state) const {
         const PredicateBits* predicate = branch.nodes[node].holds;
@@ -295,7 +293,7 @@ private:
         return from.leaves == nullptr || from.leaves->hold(state, edge);
     }
 
-    // Return true if the current part contains this graph edge when it leaves the tableau node `from`.
+    // Return true if the subgraph being searched may take this edge from the tableau node `from`.
     bool is_taken(const TableauNode& from, u64 state, u64 edge) const {
         if ((stays_on_cycles && !facts.cyclic[edge]) || !leaves(from, state, edge)) return false;
         for (u32 avoided : part.avoided)
@@ -310,8 +308,8 @@ private:
         return false;
     }
 
-    // Set `target` to the product node that an edge reaches with a tableau node. Return false if the state does not
-    // satisfy that node.
+    // Set `target` to the product node that pairs the edge's target state with the tableau node `next_node`. Return
+    // false if that state does not satisfy the tableau node's condition.
     bool leads_to(u64 edge, u32 next_node, u64& target) const {
         u64 state = edges.targets[edge];
         target = node_of(next_node, state);
@@ -387,7 +385,7 @@ private:
         path.resize(first);
     }
 
-    // Return true if a state's self-loops meet every recurrent condition.
+    // Return true if each condition that must hold infinitely often is met by some self-loop of the state.
     bool may_recur(u64 state) const {
         for (const PredicateBits* condition : branch.recurrent) {
             u64 edge = edges.first_loop(state), end = edges.starts[state + 1];
@@ -410,7 +408,7 @@ private:
             defer_component(first, lacking);
     }
 
-    // Record which conditions the edges within a component meet. Return true if the component has any edge.
+    // Record which fairness conditions the edges within a component meet. Return true if the component has any edge.
     bool scan_component(const u64* members, u64 count) {
         require_all();
         requested.assign(branch.pairs.size(), false);
@@ -420,7 +418,7 @@ private:
         return has_edges;
     }
 
-    // Record which conditions a node's edges within the component meet. Return true if it has any such edge.
+    // Record which fairness conditions a node's edges within its component meet. Return true if it has such an edge.
     bool scan_edges(u64 node, bool is_alone) {
         u64 state = state_of(node);
         const TableauNode& from = branch.nodes[tableau_node_of(node)];
@@ -510,7 +508,7 @@ private:
         throw Fault{FaultKind::CONTRADICTION, "a fair component has no fair cycle"};
     }
 
-    // Find a shortest path from an entry into a fair component. The last node of `way` lies in that component.
+    // Find a shortest path from an initial product node into a fair component, and append its nodes to `way`.
     void enter_component(std::vector<u64>& way) {
         std::vector<u64> first = entries();
         for (u64 entry : first) {
@@ -521,7 +519,7 @@ private:
         follow(std::move(first), false, [&](u64, u64, u64 target) { return part_of[target] > last_fair; }, way);
     }
 
-    // Collect and scan the fair component of a node again.
+    // Collect the nodes of the fair component that contains `start`, and record again which conditions it meets.
     void return_to(u64 start) {
         part = Part{part_of[start], {start}, {}};
         auto avoided = avoided_in.find(part.number);
@@ -542,7 +540,7 @@ private:
         scan_component(part.members.data(), part.members.size());
     }
 
-    // Cross off the conditions that this edge meets from those that the fair cycle still needs.
+    // Remove the conditions that this edge meets from the lists of conditions that the cycle must still meet.
     void meet(u64 node, u64 edge) {
         u64 state = state_of(node);
         auto holds = [&](u32 condition) { return branch.recurrent[condition]->hold(state, edge); };
@@ -601,16 +599,16 @@ public:
 
 // --- the parallel emptiness test -------------------------------------------------------------------------------------
 
-// A fair cycle lies within a strongly connected component of the graph, and in many models few states are on any cycle.
-// So the workers first divide those components and mark all fair cycles. Then they search for a path from an entry to
-// one.
+// A fair cycle lies within a strongly connected component of the state graph, and in many models few states are on any
+// cycle. So the workers first share out those components and mark all fair cycles in them. Then they search for a path
+// from an initial node to a marked cycle.
 class EmptinessTest {
 public:
     EmptinessTest(const FairBranch& branch, u32 workers)
         : product(branch), workers(workers), candidates(u64(workers) * GROUPS) {}
 
-    // Return true only if there is no fair behaviour. Also return false if so many nodes lie on cycles that a search
-    // from the entries, which skips the unreachable ones, is cheaper.
+    // Return true only if there is no fair behaviour. Give up and return false if so many nodes lie on cycles that it
+    // is cheaper to search from the initial nodes, which skips the unreachable ones.
     bool is_surely_empty() {
         if (any_worker(&EmptinessTest::collects_too_many)) return false;
         if (!any_worker(&EmptinessTest::marks_cycles)) return true;

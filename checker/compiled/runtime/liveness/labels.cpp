@@ -5,14 +5,16 @@
 
 #include "../search/answer.hpp"
 
-// The regenerated steps of a block's states that are unexpanded or have steps that violate a constraint. Each step is
-// stored as its label, followed by one bit for each state word that it changes.
+// The steps of a block of states, generated again because the graph lacks some of them. This concerns states that were
+// not expanded, and states with a step that violates a constraint. Each step is stored as its action label, followed by
+// one bit for each word of the state, which is set if the step changes that word.
 struct RegeneratedSteps {
     std::vector<u64> starts;  // each state's offset in `steps`, followed by the total size
     std::vector<u32> steps;
 };
 
-// Stands for the unknown steps after a fault, which the search reports when it gets there.
+// A label that matches every action. It stands for the steps that are unknown because evaluating Next failed. The
+// search reports that error when it expands the state.
 constexpr u32 ANY_LABEL = ~u32(0);
 static std::vector<RegeneratedSteps> regenerated_blocks;
 
@@ -26,7 +28,8 @@ static void add_successors(const V* state, std::vector<u32>& steps) {
     try {
         enumerate(state);
     } catch (const Fault& fault) {
-        // The search itself may never run out of memory here, and assuming further steps could hide a violation.
+        // Running out of memory is fatal. The search may not hit the same error when it expands this state, so assuming
+        // that further steps exist could hide a violation.
         if (fault.kind == FaultKind::MEMORY) exit_with_fault(fault);
         steps.insert(steps.end(), step_width(), ANY_LABEL);
     }
@@ -87,7 +90,8 @@ bool has_changing_step(u64 state, const LabelSet& wanted, const std::vector<u32>
         if (wanted.has[edges.labels[edge]] && differs_at(state, edges.end_of(state, edge), words)) return true;
     u64 lost = lost_labels(state) & wanted.bits;
     if (lost == 0) return false;
-    // Only an action constraint can exclude a step that changes nothing.
+    // An excluded step must have changed some variable, unless the model has action constraints: only those can exclude
+    // a step that changes nothing.
     bool changes_any = words.size() == SPECIFICATION.words && SPECIFICATION.predicate_counts[STEP_CONSTRAINTS] == 0;
     return (changes_any && lost != OTHER_LABELS) || finds_changing_step(state, wanted, words);
 }

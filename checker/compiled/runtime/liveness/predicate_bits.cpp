@@ -15,15 +15,15 @@
 // --- predicates ------------------------------------------------------------------------------------------------------
 
 enum class PredicateForm : u32 {
-    ALL,  // a conjunction; operands: a count and that many parts
+    ALL,  // a conjunction; operands: a count and that many predicates
     ANY,
-    NOT,      // operand: one part
+    NOT,      // operand: one predicate
     STORED,   // an earlier predicate; operand: its number
     CHANGES,  // one of the listed variables changes
     TEST,     // a compiled test; operands: its number, whether it reads the next state, and the variables it reads
     STEP,     // the edge is a real step, not just stuttering
     CYCLIC,   // the edge lies on a cycle
-    TAKEN,    // a step with one of the listed labels has the same source and end
+    TAKEN,    // a step with one of the listed action labels joins the same two states as this edge
     ENABLED,  // a step with one of the listed labels changes one of the listed variables
     FORMS,
 };
@@ -32,7 +32,7 @@ struct Predicate {
     PredicateForm form;
     u32 number;  // the number of the stored predicate or of the test
     bool reads_next_state;
-    std::vector<u32> words;  // the state words that it reads
+    std::vector<u32> words;  // the positions of the words in a state that the predicate reads
     LabelSet labels;
     std::vector<Predicate> parts;
     u32 memo;  // for a test, its index among a worker's memo tables
@@ -113,8 +113,8 @@ bool PredicateReader::predicate(Predicate& read, bool of_edges) {
     }
 }
 
-// A direct-mapped memo table of a test's results, keyed by the words that the test reads. It is bypassed for a while if
-// it seldom hits.
+// A direct-mapped cache of one compiled predicate's results, keyed by the words of the state that the predicate reads.
+// The cache is bypassed for a while if it seldom hits.
 class TestMemo {
 public:
     u64* find(const u64* key, u32 width) {
@@ -159,14 +159,14 @@ private:
     }
 };
 
-struct Evaluation {  // the shared state of one parallel evaluation
+struct Evaluation {  // the data that workers share while they evaluate one predicate
     const Predicate& predicate;
     const EdgeFacts& facts;
     PredicateBits& results;
     u64 size;  // the number of states or edges
     u32 tests;
     u64 next;
-    u64 failed;  // the first item on which the evaluation failed
+    u64 failed;  // the first state or edge on which the evaluation failed
     Fault fault;
     SpinLock lock;
 };
@@ -181,13 +181,14 @@ public:
           after(SPECIFICATION.words + 1, UNSET),
           key(2 * SPECIFICATION.words + 1) {}
 
-    // Move to the 64 states or edges that start at `item`.
+    // Select the next 64 states or edges to evaluate, starting with number `item`.
     void begin_word(u64 item) {
         first = item;
         knows_sources = false;
     }
 
-    // Return the bits of `wanted` whose items satisfy the predicate. It is not evaluated on any other item.
+    // Evaluate the predicate on those of the current 64 states or edges whose bit is set in `wanted`, and on no others.
+    // Return the bits of those that satisfy it.
     u64 holds(const Predicate& predicate, u64 wanted) {
         if (wanted == 0) return 0;
         switch (predicate.form) {
@@ -219,18 +220,19 @@ public:
         }
     }
 
-    u64 last_item() const { return edge; }  // the most recently evaluated item
+    u64 last_item() const { return edge; }  // the most recently evaluated state or edge
 
 private:
     const bool is_of_edges;
     const EdgeFacts& facts;
-    u64 state, edge;  // the item being evaluated
-    u64 first;        // the first item of the current word
-    u32 sources[64];  // the source state of each edge of the current word
+    u64 state, edge;  // the state or edge being evaluated
+    u64 first;        // the first of the 64 states or edges being evaluated
+    u32 sources[64];  // the source state of each of the 64 edges being evaluated
     bool knows_sources;
     std::vector<TestMemo> memos;
     std::vector<V> before, after;
-    u64 loaded = NO_STATE;  // the state in `before`; only the words that `loaded_for` reads are valid
+    // The state that is loaded into `before`. Only the words that the predicate `loaded_for` reads are valid.
+    u64 loaded = NO_STATE;
     const Predicate* loaded_for = nullptr;
     std::vector<u64> key;
 
@@ -241,7 +243,7 @@ private:
         knows_sources = true;
     }
 
-    // Return the bits of the current word whose edges start in one of `states`.
+    // Return a bit for each of the 64 edges being evaluated, set if the edge starts in one of `states`.
     u64 edges_from(const BitArray& states) const {
         u64 lasts = facts.lasts.words[first / 64], found = 0, done = 0;
         for (u64 source = facts.sources[first / 64]; done != ~u64(0) && source < state_count; source++) {
@@ -307,8 +309,8 @@ static void note_failure(Evaluation& evaluation, u64 item, const Fault& fault) {
     evaluation.fault = fault;
 }
 
-// Evaluate one word of items. After a fault, evaluate the earlier items again, because a later part of the predicate
-// may fail on one of them.
+// Evaluate the predicate on up to 64 states or edges. If that fails on one of them, evaluate those before it again. A
+// later subformula may fail on one of those, and the first failure is the one to report.
 static void evaluate_word(Evaluation& evaluation, Evaluator& evaluator, u64 first, u64 count) {
     try {
         u64 wanted = count >= 64 ? ~u64(0) : (u64(1) << count) - 1;

@@ -13,7 +13,8 @@ struct PredicateBits {
 constexpr u32 NO_PREDICATE = ~u32(0);  // a predicate number that means "always true"
 bool has_predicate(u32 number);        // Return true if a predicate with this number has been evaluated.
 const PredicateBits& predicate_bits(u32 number);
-void clear_predicate_bits();  // Drop all bit vectors and edge facts, because the graph is about to grow.
+// Drop all evaluated predicates and cached facts about edges. Call this before the graph grows.
+void clear_predicate_bits();
 
 // Handle the query `truths NUMBER COUNT`: evaluate the predicate that `asked` encodes, and store it under `number`.
 bool serve_predicate(u32 workers, u64 number, const std::vector<u32>& asked);

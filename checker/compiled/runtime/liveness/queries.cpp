@@ -1,7 +1,5 @@
-// Answers the Python host's queries about the behaviour graph.
-//
-// A query is a line `WHAT NUMBER COUNT`. The reply is a line `{"bytes":N}` followed by N bytes. Numbers are 32 bits
-// wide.
+// Answers the parent Python process's queries about the behaviour graph.  A query is a line `WHAT NUMBER COUNT`. The
+// reply is a line `{"bytes":N}` followed by N bytes. Numbers are 32 bits wide.
 #include "queries.hpp"
 
 #include <pthread.h>
@@ -16,7 +14,8 @@
 #include "fairness.hpp"
 
 bool answer_bytes(const void* bytes, u64 size) {
-    report_new_strings();  // the interpreter confirms the answer, so it needs the strings in the same order
+    // The interpreter checks this answer, so it must know any new strings and order them in the same way.
+    report_new_strings();
     std::printf("{\"bytes\":%llu}\n", (unsigned long long)size);
     std::fwrite(bytes, 1, size, stdout);
     return std::fflush(stdout) == 0;
@@ -26,7 +25,8 @@ bool answer_numbers(const std::vector<u32>& numbers) {
     return answer_bytes(numbers.data(), numbers.size() * sizeof(u32));
 }
 
-static std::vector<std::unique_ptr<Components>> numbered;  // indexed by variable; built on first use
+// The numbering of each variable's distinct values, indexed by variable and built on first use.
+static std::vector<std::unique_ptr<Components>> numbered;
 
 static u32 words_of_variable(u32 variable) {
     return SPECIFICATION.starts[variable + 1] - SPECIFICATION.starts[variable];
@@ -58,10 +58,10 @@ struct Question {
     u32 test;
     bool of_steps;
     std::vector<u32> states;  // for steps, the source states
-    std::vector<u32> ends;    // for steps, their ends as defined by `Edges::end_of`
+    std::vector<u32> ends;    // for steps, the successor states, numbered as by `Edges::end_of`
     std::vector<u8> results;
     u64 next;
-    u64 failed;  // the first item on which the evaluation failed
+    u64 failed;  // the first state or step on which the evaluation failed
     Fault fault;
     pthread_mutex_t lock;
 };
@@ -121,7 +121,8 @@ static bool read_numbers(std::vector<u32>& numbers, u64 count) {
     return std::fread(numbers.data(), sizeof(u32), count, stdin) == count;
 }
 
-// Evaluate a test on `count` states or steps. Standard input supplies the state numbers and, for steps, the ends.
+// Evaluate a compiled predicate on `count` states or steps. Standard input supplies the state numbers. For steps, it
+// then supplies the successors, numbered as by `Edges::end_of`.
 static bool serve_test(u32 workers, u32 test, u64 count, bool of_steps) {
     Question question{test, of_steps, {}, {}, std::vector<u8>(count), 0, ~u64(0), Fault{FaultKind::EVALUATION, ""},
                       PTHREAD_MUTEX_INITIALIZER};

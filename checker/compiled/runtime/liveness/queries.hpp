@@ -1,4 +1,4 @@
-// Answers the Python host's queries about the behaviour graph.
+// Answers the parent Python process's queries about the behaviour graph.
 #pragma once
 
 #include <vector>
@@ -8,7 +8,7 @@
 bool answer_bytes(const void* bytes, u64 size);
 bool answer_numbers(const std::vector<u32>& numbers);
 
-// Answer queries on standard input. Return 0 when the input ends. If the host tells a paused search to continue, return
-// the number of states at which to pause next.
+// Answer queries on standard input. Return 0 when the input ends. If the Python process tells a paused search to
+// continue, return the number of states at which to pause next.
 u64 serve_graph(u32 workers);
 void clear_query_caches();  // Drop everything computed for queries, because the graph is about to grow.

@@ -1,4 +1,5 @@
-// The kinds of findings, and helpers that write the search's result as one line of JSON for the Python host.
+// The kinds of violations and errors that end a search, and helpers that write the search's result as one line of JSON
+// for the parent Python process.
 #pragma once
 
 #include <new>
@@ -11,10 +12,10 @@ enum class Found : u8 { INVARIANT, INITIAL, ACTION, DEADLOCK, ENUMERATION_FAULT,
 const char* name_of_finding(Found what);
 void add_number_field(Text& text, const char* name, u64 statistic);
 void add_string_field(Text& text, const char* name, const char* word);
-void write_hits(Text& text);                               // Write the TRUE and FALSE counts of each coverage point.
+void write_hits(Text& text);                               // Write all coverage counters, for TRUE and for FALSE.
 void write_step(Text& text, u64 ordinal, const V* state);  // Append a step to a JSON path whose `[` is already written.
 
-// Run the body of a thread. An uncaught fault or allocation failure ends the process without a verdict.
+// Run the body of a thread. An uncaught `Fault` or allocation failure ends the process without a verdict.
 template <class F>
 void run_or_exit(F body) {
     try {

@@ -26,7 +26,7 @@ public:
         for (u64 state = 0; state < distinct; state += distinct / SAMPLED_STATES + 1) choose_path(distinct - 1 - state);
     }
 
-    // Derive the chosen states, and return the number of generated states.
+    // Generate the states chosen for checking again, starting from Init. Return the number of generated states.
     u64 run() {
         expand(NO_STATE, nullptr);
         std::vector<V> state(SPECIFICATION.words);
@@ -47,9 +47,9 @@ public:
 private:
     const bool is_full;
     std::vector<bool> is_chosen;  // indexed by state number
-    Numbering visited;            // in a full pass: the states derived so far
-    std::deque<V> queue;          // the words of the chosen states that are not expanded yet
-    u64 next = 0;                 // the first state whose link has not been followed
+    Numbering visited;            // when all states are checked: those generated so far
+    std::deque<V> queue;          // the states chosen for checking that are not expanded yet, concatenated
+    u64 next = 0;                 // the first stored state that has not been matched to its parent yet
     u64 generated = 0;
     std::vector<StateId> targets;  // the targets of the current state's steps that satisfy the constraints
     std::vector<u32> labels;
@@ -58,7 +58,8 @@ private:
         for (; state != NO_STATE && !is_chosen[state]; state = links[state].parent) is_chosen[state] = true;
     }
 
-    // Links are sorted by parent, with NO_STATE first.
+    // Generate a state's successors again and compare them with the stored ones. This relies on `links` being sorted by
+    // parent, with the initial states (parent NO_STATE) first.
     void expand(u32 parent, const V* before) {
         while (next < distinct && u32(links[next].parent + 1) < u32(parent + 1)) next++;
         auto has_child = [&] { return next < distinct && links[next].parent == parent; };
@@ -79,7 +80,8 @@ private:
         settle_violations(~u64(0), level_of_state, 0);
     }
 
-    // Check one successor. `number` is the stored state that was first found at this rank, or NO_STATE.
+    // Check one successor, which `rank` identifies by its parent and its position among the parent's successors.
+    // `number` is the stored state that was first found by this step, or NO_STATE.
     void examine(const V* before, u64 rank, u64 number) {
         const V* state = successors.states + ordinal_of_rank(rank) * SPECIFICATION.words;
         const u32 label = successors.labels[ordinal_of_rank(rank)];
@@ -136,6 +138,6 @@ void audit_search(u64 generated, bool is_full) {
         u64 derived = Audit(is_full).run();
         confirm(is_full ? derived == generated : violation_count() == violations);
     } catch (const Fault&) {
-        reject_checkpoint();  // the new search reports the fault
+        reject_checkpoint();  // the search then restarts from Init, and reports the error itself
     }
 }

@@ -18,7 +18,7 @@ constexpr u64 BUFFERED = 1 << 16;  // the buffer size in words
 constexpr u64 LANE_FACTOR = 0x9e3779b97f4a7c15u;
 constexpr u64 NO_MORE_OBJECTS = ~u64(0);
 
-// Every step is invertible, so a change to any single word always changes the checksum.
+// Every mixing operation is invertible, so a change to any single word always changes the checksum.
 void Checksum::add(const u64* words, u64 size) {
     for (u64 i = 0; i < size; i++) {
         u64& lane = lanes[count++ & 3];
@@ -71,7 +71,7 @@ void Saver::put_bytes(const void* bytes, u64 size) {
     }
 }
 
-// Return a value's word in a form that is valid in another process: an object's number replaces its address.
+// Return a value in a form that is valid in another process: a pointer is replaced by the object's number in the file.
 u64 Saver::portable(V v) {
     if (!is_pointer(v)) return u64(v);
     u32 number;
@@ -172,7 +172,8 @@ Loader::Loader(const char* name) : file(open(name, O_RDONLY | O_CLOEXEC)) {
 void Loader::fill() {
     read_words(file, buffer, BUFFERED);
     at = 0;
-    if (buffer.empty()) reject_checkpoint();  // the checksum was valid, so the file has a different structure
+    // The file ended early although its checksum is valid, so it must have a different format.
+    if (buffer.empty()) reject_checkpoint();
 }
 
 u64 Loader::get_count(u64 item_bytes) {
@@ -318,5 +319,5 @@ void save_checkpoint(void (*save)(Saver&), const char* refusal) {
     int error = *refusal == 0 ? replaced(save) : 0;
     last_saved = now();
     std::printf("{\"checkpoint\":\"%s\"}\n", error == 0 ? refusal : std::strerror(error));
-    if (std::fflush(stdout) != 0) _exit(1);  // the host has gone away
+    if (std::fflush(stdout) != 0) _exit(1);  // the parent Python process has exited
 }

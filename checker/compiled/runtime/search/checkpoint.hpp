@@ -1,11 +1,8 @@
-// Checkpoint files, from which another process can resume a search. The Python host manages their headers.
-//
-// A file has a header line that the host writes and reads, followed by 64-bit words: the elapsed time; the strings
-// created at run time; the objects that states refer to, children first; the data of each part of the search, with
-// object numbers in place of addresses; and a checksum.
-//
-// A checkpoint always describes the end of a level. States found since then are in separate tables, and are found again
-// after resuming.
+// Checkpoint files, from which another process can resume a search. The parent Python process manages their headers.  A
+// file has a header line that Python writes and reads, followed by 64-bit words: the elapsed time; the strings created
+// at run time; the objects that states refer to, children first; the data of each part of the search, with object
+// numbers in place of addresses; and a checksum.  A checkpoint always describes the end of a breadth-first level.
+// States found since then are in separate tables, and are found again after resuming.
 #pragma once
 
 #include <string>
@@ -23,8 +20,8 @@ struct Checksum {
     u64 value() const;
 };
 
-// Writes a checkpoint in two passes. Each part of the search is called twice: the first pass writes only the objects
-// that it refers to, and the second writes its data.
+// Writes a checkpoint in two passes, calling every save function twice. The first pass writes only the sets and
+// functions that the saved data points to. The second pass writes the data itself.
 class Saver {
 public:
     bool numbers_values = true;
@@ -82,18 +79,22 @@ private:
     V here(u64 word) const;
 };
 
-// End the process because the stored search does not match the current code. The host then starts the search afresh.
+// End the process because the stored search does not match the current code. The parent Python process then starts the
+// search afresh.
 [[noreturn]] COLD void reject_checkpoint();
 
-// Maps the label and coverage numbers in the file to those of the current code. The host derives it from their names.
+// Maps the numbers of action labels and coverage counters in a checkpoint to those of the current code. The parent
+// Python process computes this mapping by matching their names.
 struct Renumbering {
-    bool recomputes;  // a full audit replaces the stored labels, coverage, violations and run-time strings
-    bool has_hits;    // `points` is valid
+    // If true, the stored labels, coverage, violations and run-time strings are ignored. They are recomputed by
+    // generating all states again.
+    bool recomputes;
+    bool has_hits;  // true if the checkpoint has usable coverage counts, so that `points` is valid
     std::vector<u32> labels, points;
 };
 
 extern Renumbering renumbering;
-bool read_renumbering();  // Read it from standard input. Return false if the input ends early.
+bool read_renumbering();  // Read `renumbering` from standard input. Return false if the input ends early.
 inline u32 current_label(u64 stored) { return stored < renumbering.labels.size() ? renumbering.labels[stored] : 0; }
 
 // --- scheduling ------------------------------------------------------------------------------------------------------
@@ -106,9 +107,10 @@ void start_checkpoints(const char* folder, u64 milliseconds, const std::string& 
 extern volatile bool interrupted;
 inline bool is_interrupted() { return interrupted; }  // true after SIGINT: save a checkpoint and stop
 
-Loader* resumed_from();  // Open the file to resume and read it up to the objects. Return null for a new search.
+// Open the checkpoint to resume, and read its header, time and strings. Return null for a new search.
+Loader* resumed_from();
 bool is_checkpoint_due();
 
-// Write a checkpoint and report the outcome to the host. If `refusal` is not empty, only report it as the reason for
-// not writing one.
+// Write a checkpoint and report the outcome to the parent Python process. A non-empty `refusal` is a reason why no
+// checkpoint can be written. In that case, only report the reason.
 void save_checkpoint(void (*save)(Saver&), const char* refusal);

@@ -1,7 +1,6 @@
-// Compressed storage for millions of states, with random access by state number.
-//
-// States are stored in blocks. Within a block, each state word takes only the bytes needed for its distance from the
-// least value of that word (frame-of-reference encoding).
+// Compressed storage for millions of states, with random access by state number.  States are stored in blocks. Each
+// word of a state is stored as its difference from the least value that this word has in the block, in as few bytes as
+// the block needs (frame-of-reference encoding).
 #pragma once
 
 #include "../values/rows.hpp"
@@ -31,7 +30,7 @@ public:
         blocks.resize((count + BLOCK - 1) / BLOCK);
     }
 
-    // Store the new states. `state_at` takes an index among the new states.
+    // Store the states that `grow` made room for. `state_at(i)` must return the i-th new state.
     template <class StateAt>
     void fill(StateAt state_at) {
         const u32 words = SPECIFICATION.words;
@@ -49,16 +48,19 @@ public:
 
 private:
     static constexpr u64 BLOCK = 512;
-    static constexpr u64 STRIDE = BLOCK + 8;  // so that the columns of an open block fall into different cache sets
+    // The distance between the columns of an uncompressed block. It is padded so that the columns fall into different
+    // CPU cache sets.
+    static constexpr u64 STRIDE = BLOCK + 8;
     static constexpr u64 MASKS[] = {0,            0xff,           0xffff,           0xffffff, 0xffffffff,
                                     0xffffffffff, 0xffffffffffff, 0xffffffffffffff, ~u64(0)};
 
-    // Describes one state word across all states of a block. A block consists of its columns, followed by their data.
+    // Describes how a block stores one word position of all its states. A block consists of these descriptions,
+    // followed by the data of each column.
     struct Column {
         u64 least;
         u32 offset;  // the offset of the column's data in the block
         u8 bytes;    // bytes per state
-        u8 shift;    // the number of low bits that are 0 in all distances
+        u8 shift;    // the number of low bits that are 0 in every state's difference from `least`
     };
 
     std::vector<Column*> blocks;
@@ -75,7 +77,7 @@ private:
         return static_cast<Column*>(memory);
     }
 
-    // Allocate an open block, which holds uncompressed words until it is full.
+    // Allocate a block that holds its states uncompressed until it is full.
     static Column* open_block() {
         Column* block = new_block(header_bytes() + SPECIFICATION.words * STRIDE * sizeof(u64));
         for (u32 word = 0; word < SPECIFICATION.words; word++)
@@ -95,7 +97,7 @@ private:
         return Column{least, u32(offset), u8((bits + 7) / 8), u8(shift)};
     }
 
-    // Compress a full open block, and free it.
+    // Return a compressed copy of a full block, and free the uncompressed block.
     static Column* compressed(Column* open) {
         u64 size = header_bytes();
         for (u32 word = 0; word < SPECIFICATION.words; word++) {

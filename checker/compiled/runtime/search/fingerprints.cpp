@@ -64,8 +64,8 @@ static const u64* hashes_of(V v) {
 
 static bool is_moved(V v) { return hashes_of(v) != UNMOVED; }
 
-// Add one item's hash term to the object's sum under each permutation. A term that is the same for all goes to
-// `common`.
+// Add the hash contribution of one element to the object's hash sum under each permutation. If the contribution is the
+// same under all permutations, add it to `common` instead.
 static void add_item(const Object* object, u32 item, u64* __restrict sums, u64& common) {
     u32 count = SPECIFICATION.permutation_count;
     V value = object->items()[item];
@@ -120,8 +120,8 @@ static V permuted_object(const Object* object, u32 permutation) {
     return value_of(made.object);
 }
 
-// Return the interned image of an interned value under a permutation. States share most of their parts, so each worker
-// caches images.
+// Apply a symmetry permutation to an interned value, and return the interned result. States share most of their
+// subvalues, so each worker caches the results.
 static V permuted(V v, u32 permutation) {
     if (permutation == 0 || !is_moved(v)) return v;
     if (!is_pointer(v))
@@ -173,7 +173,8 @@ struct SortedImage {
     }
 };
 
-// Compares two permutations of one component. For a set or bag of messages, the first elements usually decide.
+// Compares one variable's value under two permutations. For a set or bag of messages, the first elements usually decide
+// the order.
 struct ImageOrder {
     SortedImage one, other;
 
@@ -192,7 +193,8 @@ struct ImageOrder {
     }
 };
 
-// Return the least permutation of a state in TLC's order. Each candidate is permuted only up to the first difference.
+// Return the least permutation of a state in TLC's order. Each permutation is applied only to the variables up to the
+// first one that decides the comparison.
 static const V* least_image(const V* state) {
     auto* orders = static_cast<ImageOrder*>(allocate(SPECIFICATION.words * sizeof(ImageOrder)));
     std::fill_n(orders, SPECIFICATION.words, ImageOrder{});
@@ -216,15 +218,16 @@ static V view_of(const V* state) {
 
 // --- hash sums -------------------------------------------------------------------------------------------------------
 
-// One sum of component hashes per permutation. The fingerprint adds up the mixed sums. Taking their minimum would also
-// identify the orbit, but minima cluster at the front of a table and have fewer effective bits.
+// The hash sums of a state: for each permutation, the sum of the hashes of its variables. The fingerprint scrambles
+// each sum and adds them up. Their minimum would identify the orbit too, but minima cluster at the front of a hash
+// table and have fewer effective bits.
 struct Sums {
     u64* of_state;      // the state's sum under each permutation
-    u64* terms;         // each component's term under each permutation
+    u64* terms;         // each variable's contribution to the sum under each permutation
     u64* of_successor;  // the current successor's sum under each permutation
-    u64* known_terms;   // SYMMETRY: a cache with rows of (variable, component, terms)
-    u64* components;    // SYMMETRY: the state words from which `terms` was computed
-    u64* recent;        // SYMMETRY: a cache with rows of (fingerprint, state words)
+    u64* known_terms;   // under SYMMETRY: a cache with rows of (variable, value, hash contributions)
+    u64* components;    // under SYMMETRY: the state from which `terms` was computed
+    u64* recent;        // under SYMMETRY: a cache with rows of (fingerprint, state)
     u64 known_rows;
 };
 
@@ -234,14 +237,15 @@ static __thread const V* before;  // the state that `sums` describes, or null
 constexpr u64 RECENT_ROWS = 1 << 12;
 constexpr u64 KNOWN_TERMS = 1 << 17;
 
-// A state word that a step assigns. Hashing has a long latency, so the words of a whole batch are hashed in one loop.
+// A word of the state that a step assigns. Hashing has a long latency, so these words are collected for a batch of
+// successors and hashed in one loop.
 struct Change {
-    u64 seed;  // the hash of the new value, before mixing
+    u64 seed;  // the input from which the new value's hash is computed
     u32 word, successor;
 };
 
 constexpr u32 MAX_CHANGES = 1024;
-static __thread Change* changes;  // has room for MAX_CHANGES entries plus one more step
+static __thread Change* changes;  // has room for MAX_CHANGES entries plus the changes of one more step
 static __thread u32 change_count;
 
 static void make_sums() {
@@ -255,7 +259,7 @@ static void make_sums() {
     sums.known_terms = row(sums.known_rows * (count + 2));
 }
 
-// Write a component's hash term under each permutation.
+// Write what a variable with the value `v` contributes to the state's hash sum under each permutation.
 static void write_terms(u32 variable, V v, u64* terms) {
     u32 count = SPECIFICATION.permutation_count;
     const u64* hashes = hashes_of(v);
@@ -265,8 +269,8 @@ static void write_terms(u32 variable, V v, u64* terms) {
         std::fill(terms, terms + count, variable_term(variable, hash_of(v)));
 }
 
-// Return a component's hash terms, valid until the next call. They are cached, because a few components recur in many
-// states.
+// Return what a variable's value contributes to the state's hash sum under each permutation. The result is valid until
+// the next call. Results are cached, because a few values recur in many states.
 static const u64* terms_of(u32 variable, V v) {
     u64 at = ((u64(v) + variable * VARIABLE_FACTOR) * SET_SALT >> 32) * sums.known_rows >> 32;
     u64* row = sums.known_terms + at * (SPECIFICATION.permutation_count + 2);
@@ -278,7 +282,8 @@ static const u64* terms_of(u32 variable, V v) {
     return row + 2;
 }
 
-// Replace one component's terms in the sums of all permutations. The two lines of the loop become one vector operation.
+// Replace one variable's contribution to the hash sums of all permutations. The compiler turns the two statements of
+// the loop into one vector operation.
 static void replace_terms(u64* __restrict total, const u64* __restrict removed, const u64* __restrict added) {
     u64 count = SPECIFICATION.permutation_count, i = 0;
     for (; i + 1 < count; i += 2) {
@@ -337,8 +342,8 @@ static void add_up(const V* state) {
     u32 count = SPECIFICATION.permutation_count;
     if (sums.terms == nullptr) make_sums();
     if (count == 1) return add_up_alone(state);
-    // Neighbouring states in a level share most components, so update only those that differ. Components are interned,
-    // and no value is the word 0.
+    // Consecutive states usually agree on most variables, so update the sums only for variables that differ. Values are
+    // interned, so comparing words is enough. No value is encoded as 0, so the zeroed initial cache matches nothing.
     for (u32 variable = 0; variable < SPECIFICATION.words; variable++) {
         if (sums.components[variable] == u64(state[variable])) continue;
         u64* terms = sums.terms + variable * u64(count);
@@ -389,8 +394,8 @@ u32 extra_words() {
     return SPECIFICATION.words;
 }
 
-// Write extra words that are the same for all permutations of a state: among the permutations with the least hash, take
-// the least words.
+// Write the words that identify a state in addition to its fingerprint. They must be the same for all permutations of
+// the state. So take the permutations with the least hash, and among them choose the lexicographically least words.
 static void write_least_words(const V* state, u64* words) {
     u32 width = extra_words();
     u64 least = ~u64(0);
@@ -454,8 +459,8 @@ bool are_extra_words_values() {
     return identity == Identity::EXACT || (identity == Identity::TWO_WORDS && SPECIFICATION.view != nullptr);
 }
 
-// Under SYMMETRY with exact identity, the extra words are one permutation of the state. The choice depends on object
-// addresses, so it must be made again in each process.
+// Under SYMMETRY with `--fingerprint exact`, the seen set stores one permutation of each state. Which one depends on
+// object addresses, so the choice must be made again in each process.
 void canonicalise_extra_words(u64* words) {
     if (identity != Identity::EXACT || SPECIFICATION.view != nullptr || SPECIFICATION.permutation_count == 1) return;
     reset(arena);
@@ -474,8 +479,8 @@ static const V* visible_part(const V* state) {
     return part;
 }
 
-// Return true if a hidden variable could decide which permutation is the least, and so affect the view. Permutations
-// are compared variable by variable.
+// Return true if a variable that the VIEW omits could decide which permutation of the state is the least, and so affect
+// the view. Permutations are compared variable by variable.
 static bool depends_on_hidden(const V* state) {
     bool is_hidden_moved = false;
     for (u32 place = 0; place < SPECIFICATION.words; place++) {
@@ -497,9 +502,11 @@ static void require_comparable_images(const V* state) {
     }
 }
 
-// Return the fingerprint of a state's view under SYMMETRY. The view of the least permutation is nearly always the least
-// permutation of the view. It then represents its whole orbit, which is hashed without permuting anything. Any other
-// view is identified by its own hash.
+// Return the fingerprint of a state's VIEW under SYMMETRY.
+//
+// The view is taken of the least permutation of the state. That view is nearly always also the least among its own
+// permutations. It then stands for its whole orbit, so use the orbit's hash, which needs no permuting. Otherwise, use
+// the plain hash of the view.
 static u64 fingerprint_of_orbit(const V* state) {
     if (!depends_on_hidden(state)) {
         require_comparable_images(state);

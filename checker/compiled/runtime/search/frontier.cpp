@@ -1,4 +1,4 @@
-// The state queue: per-worker logs, spilling to disk, and ordering a finished level.
+// The breadth-first state queue: each worker's list ("log") of new states, spilling to disk, and ordering a level.
 #include "frontier.hpp"
 
 #include <pthread.h>
@@ -21,14 +21,15 @@ constexpr u64 BLOCK_BYTES = 256 << 10;
 
 constexpr u64 IN_MEMORY = ~u64(0);
 
-// A block of a log, holding the states from index `first` on.
+// A block of one worker's list of new states. It holds the states from index `first` on.
 struct Block {
     u64 first;
     u64 size;
     u64 capacity;
     V* states;
-    u32* origins;  // packed by `put_origin`
-    u64 offset;    // the file offset of the states, which the origins follow; or IN_MEMORY
+    u32* origins;  // how each state was reached, in the format of `put_origin`
+    // The file offset of the states if the block is on disk, otherwise IN_MEMORY. In the file, `origins` follows them.
+    u64 offset;
 };
 
 struct Start {
@@ -38,15 +39,17 @@ struct Start {
 
 struct alignas(64) Log {  // only one worker writes to a log
     std::vector<Block> blocks;
-    std::vector<Start> starts;  // the start of each segment
+    std::vector<Start> starts;  // where each run of states found from consecutive parents begins
     bool is_at_start = true;
-    std::vector<u64> superseded;  // the ranks of superseded states, which may be in any worker's log
+    // The discoveries to drop, because the same state was also found earlier in the search order. Each is identified by
+    // its rank (see states.hpp), and may be in any worker's log.
+    std::vector<u64> superseded;
     u64 size = 0;
     int file = -1;
     u64 file_size = 0;
 };
 
-// The logs of the level being filled and of the level being expanded, indexed by worker.
+// Each worker's list of states, for the next breadth-first level and for the level being expanded.
 static std::vector<Log*> filling_logs, level_logs;
 static u64 most_bytes = ~u64(0), bytes_in_memory;
 
@@ -59,7 +62,7 @@ static u64 row_bytes() { return SPECIFICATION.words * sizeof(V); }
 
 void limit_queue(u64 bytes) { most_bytes = bytes; }
 
-// The size of a stored origin in 32-bit words: the rank, the label and, if requested, the id.
+// The size of a stored `Origin` in 32-bit words. It has the fields `rank` and `label`, and `id` if ids are kept.
 static u32 origin_words;
 
 static u64 bytes_of_origins(u64 count) { return count * origin_words * sizeof(u32); }
@@ -209,7 +212,7 @@ static u64 block_of(const Log& log, u64 index) {
 
 // --- the level being expanded ----------------------------------------------------------------------------------------
 
-// A run of states that are consecutive both in the level and in one log.
+// A run of states that are consecutive both in their breadth-first level and in one worker's list of states.
 struct Span {
     u64 position;  // the position of the first state in the level
     u32 log;
@@ -291,7 +294,8 @@ const V* state_at(u64 position) {
 
 // --- the end of a level ----------------------------------------------------------------------------------------------
 
-// Reads the origins of logged states. It caches one block per log, which may have been read from disk.
+// Reads how queued states were reached (their `Origin`). It caches one block of each worker's list, which may have been
+// read from disk.
 struct OriginReader {
     struct Held {
         u64 first = 0, end = 0;
@@ -318,11 +322,12 @@ struct OriginReader {
     }
 };
 
-// A sorted part of a log. No state of another segment has a rank between its first and its last.
+// A run of states in one worker's list, sorted by search order (rank). The rank ranges of different segments do not
+// overlap.
 struct LogSegment {
     u32 log;
     u64 start, end;
-    u64 rank;  // the rank of its first state
+    u64 rank;  // the position of its first state in the search order (see states.hpp)
     u64 position;
     u64 count;
     u64 superseded;  // the index of the first entry of `superseded` that can fall into this segment
@@ -342,7 +347,7 @@ static void add_segments(u32 number, u64 last_rank) {
     }
 }
 
-// Drop the states of a segment whose rank is greater than `last_rank`.
+// Drop the states of a queue segment that come after `last_rank` in the search order.
 static void shorten(LogSegment& segment, u64 last_rank) {
     OriginReader reader;
     while (reader.at(segment.log, segment.end - 1).rank > last_rank) segment.end--;
@@ -384,8 +389,9 @@ u64 begin_level(u64 last_rank) {
     return logged_count;
 }
 
-// Add a state to this worker's spans. Extend the last span only if the state is adjacent both in the log and in the
-// level. Neither implies the other, because other workers take segments in between and superseded states leave gaps.
+// Add a state to the runs of consecutive states in `found`. Extend the last run only if the state follows it both in
+// the worker's list and in the level. Neither condition implies the other: other workers process the segments in
+// between, and dropped duplicates leave gaps in a list.
 static void add_to_spans(std::vector<Span>& found, u64 position, u32 log, u64 index) {
     bool extends_last = !found.empty() && found.back().log == log && found.back().end() == position &&
                    found.back().start + found.back().count == index;
@@ -393,7 +399,8 @@ static void add_to_spans(std::vector<Span>& found, u64 position, u32 log, u64 in
     found.back().count++;
 }
 
-// Assign positions to the states of a segment and call `each` on them. All their ranks must be less than `behind`.
+// Give each state of a queue segment its position in the level, and call `each` on it. `behind` is an exclusive upper
+// bound on the ranks of these states.
 static void take_segment(const LogSegment& segment, u64 behind, OriginReader& reader, std::vector<Span>& found,
                          void (*each)(u64 position, const Origin& origin)) {
     u64 position = segment.position, end = position + segment.count, gone = segment.superseded, least = segment.rank;
@@ -426,7 +433,7 @@ void take_segments(void (*each)(u64 position, const Origin& origin)) {
     pthread_mutex_unlock(&spans_lock);
 }
 
-// Check that the spans cover every position exactly once.
+// Check that the runs in `spans` cover every position of the level exactly once.
 static void check_spans() {
     u64 position = 0;
     for (const Span& span : spans) {

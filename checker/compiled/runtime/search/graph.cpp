@@ -13,11 +13,13 @@ u64 state_count;
 CompressedStates recorded_states, images;
 Labels parent_labels;
 
-static Rows<u32> state_numbers;  // indexed by state id
-static Rows<StateId> level_ids;  // indexed by position in the level to expand
-static u64 level_start;          // the number of that level's first state
+static Rows<u32> state_numbers;  // maps each state's temporary id to its final number
+static Rows<StateId> level_ids;  // the ids of the states of the level to expand, by position
+static u64 level_start;          // the number of the first state of the level to expand
 static u64 expanded_count;       // the states with lower numbers have all their steps recorded
-static Rows<u64> lost;           // `lost_labels` by state, up to the last level with a step that violates a constraint
+// For each state, a bit mask of the labels of its steps that violate a constraint. The array ends with the last level
+// that has such a step.
+static Rows<u64> lost;
 
 void start_graph(bool wants_all_steps) {
     is_recorded = true;
@@ -53,26 +55,27 @@ void complete_edges() {
 
 // --- while a level is explored ---------------------------------------------------------------------------------------
 
-constexpr StateId END_OF_STEPS = RESERVED_ID;  // ends a state's steps in a log, and becomes its stuttering edge
+// Ends the steps of one state in a worker's list of steps. It later becomes that state's stuttering edge.
+constexpr StateId END_OF_STEPS = RESERVED_ID;
 constexpr u64 SEGMENT_CELLS = 1 << 12;
 
 struct StepLog;
 
-// The steps of consecutive states, as a range of cells in one worker's log.
+// The steps from a run of consecutive states, as a range of entries in one worker's list of steps.
 struct StepSegment {
     StepLog* log;
     u64 position, states;
     u64 start, end;
     u64 first_image;
-    u64 edge_count;  // the number of cells whose step satisfies the constraints
+    u64 edge_count;  // the number of entries whose step satisfies the constraints
     u64 first_edge;
 };
 
-// Detects most steps that repeat the source, target and label of an earlier one. Each source state gets its own range
-// of label numbers, so all three fit into one word.
+// Detects most steps that repeat the source, target and label of an earlier step. To fit all three into one word, the
+// source and label are combined into one number: each source state gets its own range of numbers, one for each label.
 class RecentSteps {
 public:
-    // Start a new source state, and return the first number of its range.
+    // Start on a new source state. Return the first of the numbers that are reserved for its labels.
     u32 next_origin() {
         if (UNLIKELY(taken > ~u32(0) - SPECIFICATION.labels)) *this = RecentSteps{};
         return std::exchange(taken, taken + SPECIFICATION.labels);
@@ -142,10 +145,11 @@ void record_steps(u64 position, u64 count, const StateId* targets, const u32* la
 
 // --- the end of a level ----------------------------------------------------------------------------------------------
 
-static std::vector<StepSegment> segments;   // the segments of the explored level, in order
-static std::vector<const V*> level_images;  // the image of each step of that level
+static std::vector<StepSegment> segments;  // the runs of steps found in the level just explored, in order
+// Under SYMMETRY or VIEW, the state that each step of the level just explored actually reached.
+static std::vector<const V*> level_images;
 static u64 next_segment;
-static bool has_lost_steps;  // true if a step of that level violates a constraint
+static bool has_lost_steps;  // true if a step of the level just explored violates a constraint
 
 void expect_states(u64 count) {
     state_numbers.resize(id_limit());
@@ -160,7 +164,7 @@ void record_state(u64 position, const Origin& origin) {
     parent_labels.set(state_count + position, origin.label);
 }
 
-// Truncate a segment after the first `steps` steps of the state at `position`.
+// Truncate a run of recorded steps after the first `steps` steps of the state at `position`.
 static void shorten(StepSegment& segment, u64 position, u64 steps) {
     StateId* cells = segment.log->targets.data();
     u64 end = segment.start;
@@ -182,8 +186,9 @@ static void plan_lost_labels(u64 end) {
     std::fill(lost.data() + known, lost.data() + level_start, 0);
 }
 
-// Sort the steps before a rank, and allocate their edges. A violation or an error may cut off one state's steps. Unless
-// all steps are kept, their ordinals are unknown, and that state counts as unexpanded.
+// Sort the recorded steps that come before `rank` in the search order, and allocate graph edges for them. A violation
+// or an error may end the search partway through one state's steps. If duplicate steps were dropped, the place of that
+// cut is unknown, so the state counts as unexpanded.
 static void plan_edges(u64 rank) {
     const u64 cut = parent_of_rank(rank);
     segments.clear();
@@ -253,7 +258,7 @@ static void add_level(u32) {
     recorded_states.fill(state_at);
 }
 
-// Empty a log. Free its memory if the next level is much smaller, so that other tables can use it.
+// Empty a worker's list of steps. Free its memory if the next level is much smaller, so that other tables can use it.
 static void clear(StepLog& log, bool is_too_large) {
     log.targets.resize(0);
     log.segments.clear();

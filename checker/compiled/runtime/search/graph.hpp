@@ -1,7 +1,6 @@
-// The behaviour graph: the states of a search and the steps between them, in single-worker order.
-//
-// While a level is explored, a step refers to its target by id (see states.hpp). Once the level is complete, every
-// state has its number, and the steps become edges.
+// The behaviour graph: the states of a search and the steps between them, in the order of a single-worker search.
+// While a level is explored, a step refers to its target by a temporary id (see states.hpp). Once the level is
+// complete, every state has its number, and the steps become edges.
 #pragma once
 
 #include "compressed.hpp"
@@ -47,26 +46,27 @@ inline u32 no_label() { return SPECIFICATION.labels; }
 
 // --- recording -------------------------------------------------------------------------------------------------------
 
-// Record all steps from the state at a position of the level. A target is NO_ID if the step violates a constraint.
+// Record all steps from the state at `position` in the current level. A target is NO_ID if the step violates a
+// constraint.
 void record_steps(u64 position, u64 count, const StateId* targets, const u32* labels, const V* images);
 StateId id_at(u64 position);
 
 // To finish a level, call `expect_states`, then `record_state` for each new state from any worker, and then
-// `record_level`, which turns the steps up to `last_rank` into edges.
+// `record_level`, which turns the steps up to `last_rank` in the search order into edges.
 void expect_states(u64 count);
 void record_state(u64 position, const Origin& origin);
 void record_level(u64 last_rank, u32 workers);
 
 void save_graph(Saver& saver);
 void restore_graph(Loader& loader);
-// Return true if a state's restored steps equal the given ones, in which NO_ID means the state itself. With `relabels`,
-// overwrite the restored labels instead of comparing them.
+// Return true if the steps of a state that were restored from a checkpoint equal the given ones. A target of NO_ID
+// means a self-loop. With `relabels`, overwrite the restored labels instead of comparing them.
 bool matches_steps(u64 state, const std::vector<StateId>& targets, const std::vector<u32>& labels, bool relabels);
 
 // --- the recorded graph ----------------------------------------------------------------------------------------------
 
 // The edges in compressed sparse row form. A state's edges are its steps, followed by one stuttering edge. Without
-// images, that last edge carries the label of the state's first self-loop, if it has one.
+// SYMMETRY or VIEW, the stuttering edge carries the label of the state's first self-loop, if it has one.
 struct Edges {
     Rows<u64> starts;  // the first edge of each state, followed by the total number of edges
     Rows<u32> targets;
@@ -75,7 +75,7 @@ struct Edges {
     u64 size() const { return targets.size(); }
     u64 stuttering(u64 state) const { return starts[state + 1] - 1; }
     bool is_step(u64 edge) const { return labels[edge] != no_label(); }
-    // The first edge that can be a self-loop.
+    // Return the first edge of a state that can be a self-loop.
     u64 first_loop(u64 state) const { return keeps_all_steps ? starts[state] : stuttering(state); }
     u64 state_of(u64 edge) const;
     u64 end_of(u64 state, u64 edge) const;
@@ -99,13 +99,15 @@ void for_steps(Take take) {
 // Return the graph as columns, with one row per step or per state.
 std::vector<u32> step_origins(), step_targets(), step_labels(), state_parents(), state_labels();
 
-// The shared bit for labels from 63 on, and for the unknown labels of an unexpanded state.
+// In a bit mask of action labels, the bit that all labels from 63 on share. It also stands for the unknown labels of a
+// state that was not expanded.
 constexpr u64 OTHER_LABELS = u64(1) << 63;
 inline u64 bit_of_label(u32 label) { return label < 63 ? u64(1) << label : OTHER_LABELS; }
 u64 lost_labels(u64 state);  // Return a bit set of the labels of a state's steps that are missing from the graph.
 
-// Return the "end" of an edge: its target's state number or, if the step has an image, `state_count` plus the step's
-// number.
+// Return a number for the state that an edge actually reaches (its "end"), for use with `word_at`. Normally this is the
+// target's state number. Under SYMMETRY or VIEW, a step's successor is stored separately, and the result is
+// `state_count` plus the step's number.
 inline u64 Edges::end_of(u64 state, u64 edge) const {
     return keeps_images && edge != stuttering(state) ? state_count + edge - state : targets[edge];
 }
@@ -114,7 +116,7 @@ inline V word_at(u64 end, u32 word) {
     return end < state_count ? recorded_states.at(end, word) : images.at(end - state_count, word);
 }
 
-// Return true if a state and an edge's end differ in any of the given words.
+// Return true if a state and its successor `end` (see `Edges::end_of`) differ in any of the given words.
 inline bool differs_at(u64 state, u64 end, const std::vector<u32>& words) {
     if (end == state) return false;
     if (!keeps_images && words.size() == SPECIFICATION.words) return true;
@@ -123,7 +125,8 @@ inline bool differs_at(u64 state, u64 end, const std::vector<u32>& words) {
     return false;
 }
 
-// Numbers the distinct values of a range of state words, and records that number for each state and each image.
+// Numbers the distinct values that a range of words, such as one variable, has in the graph. It records the value's
+// number for each state and, under SYMMETRY or VIEW, for the actual successor of each step.
 struct Components {
     Numbering values;
     std::vector<u32> of_states, of_images;

@@ -1,4 +1,4 @@
-// Sends requests to the Python host process and reads its replies.
+// Sends requests to the parent Python process and reads its replies.
 #include "host_callbacks.hpp"
 
 #include <pthread.h>
@@ -51,7 +51,7 @@ void report_new_strings() {
     std::fwrite(line.bytes, 1, line.size, stdout);
 }
 
-// Send a request and return the reply line. Exit if the host has gone away.
+// Send a request to the parent Python process and return the reply line. Exit if that process has ended.
 static const char* request_line(const Text& question) {
     static __thread char* line;
     static __thread size_t capacity;
@@ -104,6 +104,6 @@ V call_host(u32 site, const V* arguments, u32 count, bool sends_trace) {
     if (*answer == '!') failed(answer + 1);
     if (*answer == '*') is_exit_asked_for = true;
     const char* text = answer + 1;
-    read_value(text, false);  // first, the strings that the evaluation created, in order
+    read_value(text, false);  // the reply first lists the strings that the evaluation created
     return read_value(text, is_permanent);
 }

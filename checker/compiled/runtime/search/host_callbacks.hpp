@@ -1,7 +1,6 @@
-// Host callbacks: the parent Python process evaluates the operators that have no C++ implementation.
-//
-// A request is one line of JSON, which includes the search's position if the search is ordered. The reply is one line:
-// `=` and a value; `*` and a value if the run must end before the next state is expanded; or `!` and a fault kind.
+// Host callbacks: the parent Python process evaluates the operators that have no C++ implementation.  A request is one
+// line of JSON, which includes the search's depth and counts if evaluation order matters. The reply is one line: `=`
+// and a value; `*` and a value if the run must end before the next state is expanded; or `!` and the kind of error.
 #pragma once
 
 #include <string>
@@ -10,10 +9,10 @@
 #include "../values/text.hpp"
 #include "search.hpp"
 
-// Send the strings created since the last call to the host, which must order them in the same way.
+// Send the strings created since the last call to the parent Python process, which must order them in the same way.
 void report_new_strings();
 
-// The run statistics that TLCGet reports. They are exact in an ordered search.
+// The run statistics that TLCGet reports. They are exact if the search runs in the interpreter's order (`is_ordered`).
 struct Statistics {
     u64 generated, distinct, waiting;
     bool is_filling;
@@ -29,7 +28,7 @@ struct RunAccess {
 void start_host_callbacks(const RunAccess& run, bool is_ending);
 bool is_exiting();  // true once the specification has asked to end the run
 
-// The host's serialised TLCSet registers, which a checkpoint must save along with the states.
+// The TLCSet registers, as serialised by the parent Python process. A checkpoint must save them along with the states.
 struct Registers {
     std::vector<char> kept;
     std::string refusal;  // the reason why the registers cannot be saved, or ""

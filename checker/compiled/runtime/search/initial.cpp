@@ -14,13 +14,13 @@ __thread InitialPass initial_pass;
 
 struct StopEnumeration {};
 
-static u32 divided_nesting;  // 0 if Init is not split
+static u32 divided_nesting;  // the depth of nested loops at which Init is split among workers, or 0 if it is not split
 static u64 items_per_chunk;
 static __thread const InitialWork* current_work;
 
 constexpr u32 MAX_NESTING = 16;
 constexpr u64 CHUNKS_PER_WORKER = 16;
-constexpr u64 MAX_ITEMS = 64;  // per chunk
+constexpr u64 MAX_ITEMS = 64;  // the most loop iterations that a worker claims at once
 constexpr u64 FOUND_TOGETHER = 64;
 
 bool is_initial_divided() { return divided_nesting != 0; }
@@ -78,8 +78,8 @@ bool skips_state() {
         if (pass.items > pass.wanted) throw StopEnumeration{};
         return pass.items++ != pass.wanted;
     }
-    // A short chunk ends before it fills a batch, so the state limit may have been reached at the end of an earlier
-    // chunk.
+    // Ask about the state limit even if the batch of successors is not full. A worker's unit of work (chunk) can end
+    // before it fills a batch, so the limit may have been reached at the end of an earlier chunk.
     if (pass.mode == InitialMode::SHARED && !is_ordered() &&
         (successors.size >= FOUND_TOGETHER || current_work->is_enough())) {
         check_generated();
@@ -122,7 +122,7 @@ void divide_initial(u32 workers) {
             return;
         }
     } catch (const Fault&) {
-        initial_pass.mode = InitialMode::WHOLE;  // the real enumeration will throw this fault again
+        initial_pass.mode = InitialMode::WHOLE;  // ignore the error: the real enumeration will hit it again
     }
 }
 
@@ -142,7 +142,8 @@ bool share_initial(const InitialWork& work) {
         met = fault;
     }
     initial_pass.mode = InitialMode::WHOLE;
-    // The last states, and any fault, belong to the worker that claimed the last chunk.
+    // Every worker runs to the end of Init. Only the worker that claimed the last chunk of work reports the final
+    // states and any evaluation error.
     u64 last = initial_pass.items == 0 ? 0 : (initial_pass.items - 1) / items_per_chunk;
     if (initial_pass.chunk != last) return true;
     check_generated();
@@ -155,7 +156,7 @@ const V* initial_state(u64 number) {
     try {
         pass_through(InitialMode::SEEKING, 0, number);
     } catch (const Fault&) {
-        initial_pass.mode = InitialMode::WHOLE;  // the fault comes after the wanted state
+        initial_pass.mode = InitialMode::WHOLE;  // ignore the error: it occurred after the wanted state was found
     }
     return successors.states;
 }

@@ -5,17 +5,19 @@
 
 constexpr u64 NO_CHUNK = ~u64(0);
 
-// The callbacks through which a worker processes its share of Init. Chunks are numbered in enumeration order.
+// The callbacks through which a worker processes its share of Init. The work is divided into chunks, which are numbered
+// in the order in which Init enumerates them.
 struct InitialWork {
     u64 (*claim)();  // returns the next unclaimed chunk, or NO_CHUNK
-    void (*examine)(u64 chunk, u64 ordinal);  // checks `successors`; the first of them has this ordinal in the chunk
-    void (*fail)(u64 chunk, u64 ordinal, const Fault& fault);  // records a fault that ended the enumeration
+    // Checks the states in `successors`. `ordinal` is the position of the first of them within the chunk.
+    void (*examine)(u64 chunk, u64 ordinal);
+    void (*fail)(u64 chunk, u64 ordinal, const Fault& fault);  // records an error that ended the enumeration
     void (*finish)(u64 chunk, u64 found);
     bool (*is_enough)();  // called before each further state; true stops the enumeration
 };
 
 void divide_initial(u32 workers);
 bool is_initial_divided();
-// Enumerate this worker's share. Return true if it reached the end of Init.
+// Enumerate this worker's share of the initial states. Return true if the worker reached the end of Init.
 bool share_initial(const InitialWork& work);
 const V* initial_state(u64 number);  // Regenerate the initial state with this index in enumeration order.

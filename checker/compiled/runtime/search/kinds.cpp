@@ -1,6 +1,9 @@
-// Each variable has a tree with one node per group of parts that a comparison can bring together, such as the elements
-// of a set. A node takes the kind of the first part that it sees. A value fits if all its parts have the kinds of their
-// nodes. Then its permutations fit too, so comparing any two of them never mixes kinds.
+// Checks that the values of a variable all have a consistent structure, so that TLC can compare them.
+//
+// Each variable has a tree of expected kinds (integer, string, set and so on). A node stands for the subvalues that a
+// comparison may compare with each other, such as the elements of a set. It takes the kind of the first subvalue that
+// it sees. A value fits if all its subvalues have the kinds of their nodes. Then its permutations fit too, so comparing
+// any two of them never mixes kinds.
 #include "kinds.hpp"
 
 #include <unordered_map>
@@ -39,7 +42,8 @@ bool parts_fit(KindNode& node, const Object* object) {
     bool is_sequence = object->kind == SEQUENCE;
     KindNode& keys = group_of(node, KEYS_BY_SIZE, size);
     if (!(is_sequence ? fits(keys, integer(1)) : all_fit(keys, object->domain->keys, size))) return false;
-    // A permutation may exchange any two values of a function, but none of a sequence or a record.
+    // A symmetry permutation may exchange any two values of a function, so they must all have the same kind. It cannot
+    // exchange the elements of a sequence or the fields of a record.
     if (!is_sequence && tag_of(object->domain->keys[0]) != STRING)
         return all_fit(group_of(node, VALUES), object->items(), size);
     KindNode& items =

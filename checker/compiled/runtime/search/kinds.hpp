@@ -3,6 +3,6 @@
 
 #include "../values/value.hpp"
 
-// Return true if an interned value is certainly comparable with all its permutations. False means unknown. The state
-// behind this is per worker.
+// Return true if TLC can certainly compare an interned value with all its symmetry permutations. False means unknown.
+// Each worker keeps its own data for this test.
 bool compares_with_images(u32 variable, V value);

@@ -26,16 +26,21 @@ struct Link {
 extern u64 level_base;    // the number of the first state of the level being expanded
 extern u64 level_number;  // the level being expanded: 1 for the initial states, 0 before they exist
 extern u64 distinct;
-extern u64 initial;  // the number of distinct initial states
-extern std::vector<u64> generated_by, found_by;  // generated and new states, by action label
-extern Rows<Link> links;  // Indexed by state number. In an ordered search, `ordinal` holds the action label.
-extern std::vector<V> kept_states;  // ordered search only: all states, by number
-extern u64 current_position;  // ordered search only: the position of the state being expanded
+extern u64 initial;                              // the number of distinct initial states
+extern std::vector<u64> generated_by, found_by;  // per action label: the states generated, and the new ones
+// How each state was first reached, indexed by state number. If evaluation order matters (`is_ordered`), `ordinal`
+// holds the action label instead of the position among the parent's successors.
+extern Rows<Link> links;
+// All states, by number. They are kept only if evaluation order matters (`is_ordered`).
+extern std::vector<V> kept_states;
+// The position in its level of the state being expanded. It is set only if evaluation order matters (`is_ordered`).
+extern u64 current_position;
 
-u32 initial_ordinal(u64 rank);  // Return the index, in enumeration order, of the initial state with this rank.
+// Convert an initial state's rank (see states.hpp) to its index in the order in which Init generates states.
+u32 initial_ordinal(u64 rank);
 
-// Counters for the progress thread: the totals at the start of the level, and the work done before this process
-// resumed. WorkerProgress adds each worker's share.
+// Counters for the thread that reports progress: the totals at the start of the level, and the work that was done
+// before the search resumed from a checkpoint. WorkerProgress adds each worker's share.
 struct ProgressBase {
     u64 level, distinct;
     u64 generated_before, expanded_before;
@@ -57,8 +62,8 @@ struct Result {
     u64 queue;
 };
 
-// Called between levels. Pause if an early liveness check is due, answer the host's graph queries, and return true if
-// the search should continue.
+// Called between levels. Pause if an early liveness check is due, answer the Python process's graph queries, and return
+// true if the search should continue.
 bool should_continue();
 
 void restore_search(Loader& loader);

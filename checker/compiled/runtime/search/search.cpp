@@ -1,8 +1,7 @@
 // Level-synchronous, parallel breadth-first search. For any number of workers, it reports the same counts as the
-// interpreter, which expands states one by one in the order in which they were found.
-//
-// Workers claim the states of a level in chunks, in order. After a violation or an error, later states need not be
-// expanded. The earliest such finding is reported, once it is certain that its state was not also found earlier.
+// interpreter, which expands states one by one in the order in which they were found.  Workers claim the states of a
+// level in chunks, in order. After a violation or an error, later states need not be expanded. The earliest violation
+// or error is reported, once it is certain that its state was not also found earlier.
 #include "run.hpp"
 
 #include <algorithm>
@@ -60,12 +59,12 @@ u64 current_position;
 ProgressBase progress_base;
 WorkerProgress done[MAX_WORKERS];
 
-static u64 next_position;  // the first position of the level that no worker has claimed in this round
-static u64 taken_before;   // the positions before this one were claimed in earlier rounds
+static u64 next_position;  // the first state of the level not yet claimed in the current pass over it
+static u64 taken_before;   // the states before this position were claimed in earlier passes over the level
 static u64 level_count;    // the number of states in the level being expanded
 static u64 generated_before;
-static Rows<u32> generated_from;  // the number of successors of each position in the level
-static Rows<u32> chunk_labels;    // the number of successors per chunk and label
+static Rows<u32> generated_from;  // the number of successors of each state of the level
+static Rows<u32> chunk_labels;    // the successor counts, per chunk of states and action label
 static u64 chunk_size;
 constexpr u32 NOT_EXPANDED = ~u32(0);
 
@@ -86,7 +85,7 @@ void enumerate(const V* state) {
     enumerate_more(state);
 }
 
-// Add the successors of a state to the batch, and return how many states were generated.
+// Add the successors of a state to the batch that awaits checking, and return how many states were generated.
 static u32 expand(u64 position) {
     V* state = room_for_pending();
     copy_values(state, state_at(position), SPECIFICATION.words);
@@ -119,7 +118,7 @@ static void add_progress(u64 generated, u64 expanded) {
 static void expand_chunk(u64 start) {
     u64 end = std::min(start + chunk_size, level_count);
     u64 most = SPECIFICATION.counts_all ? 1 : BATCH;
-    static __thread u32* labels;  // the number of successors per label in this chunk
+    static __thread u32* labels;  // the number of successors per action label in this chunk
     if (labels == nullptr) labels = static_cast<u32*>(new_rows(nullptr, SPECIFICATION.labels, sizeof(u32)));
     u64 generated = 0, expanded = 0;
     for (u64 position = start; position < end; position++) {
@@ -143,13 +142,14 @@ static void expand_chunk(u64 start) {
     add_progress(generated, expanded);
 }
 
-// Workers claim large ranges, because neighbouring states often share successors and each worker filters recent ones.
+// Workers claim long runs of states. Neighbouring states often share successors, and a worker can drop such duplicates
+// cheaply with its own cache of recent fingerprints.
 constexpr u64 MAX_TOGETHER = 1 << 14, MIN_TOGETHER = 32;
 constexpr u64 PARTS_OF_REST = 4;  // a claim takes at most 1 / (PARTS_OF_REST * workers) of the remaining positions
 
-// Claim a range of whole chunks for this worker. Ranges shrink towards the end of the level, where workers wait for
-// each other. Every round uses the same ranges, so the part that an earlier round expanded is a prefix of a range, done
-// by one worker.
+// Claim a range of the level's states for this worker. Ranges shrink towards the end of the level, where workers wait
+// for each other. If the level needs another pass, that pass uses the same ranges. So the states that an earlier pass
+// expanded are a prefix of a range, and one worker expanded them.
 static std::pair<u64, u64> claimed() {
     u64 start = __atomic_load_n(&next_position, __ATOMIC_RELAXED), end;
     do {
@@ -171,7 +171,7 @@ static void expand_level() {
             return;
         begin_segment();
         for (; start < end && start < level_count; start += chunk_size) expand_chunk(start);
-        // Once the state limit is reached, positions that have never been claimed cannot contribute any state.
+        // Once the state limit is reached, the states that no worker has claimed yet need not be expanded.
         if (is_limit_reached()) stop_after(std::max(taken_before, __atomic_load_n(&next_position, __ATOMIC_RELAXED)));
         if (is_ordered() && (is_limit_reached() || is_exiting())) return;
     }
@@ -211,7 +211,7 @@ static void begin_exploring() {
     });
 }
 
-// Return the rank of the last state that `max_states` allows.
+// Return the search-order position (rank) of the last state that `max_states` allows.
 static u64 last_rank_wanted() {
     u64 wanted = options.max_states - distinct;
     std::vector<u64> ranks;
@@ -252,8 +252,8 @@ static bool are_expanded_before(u64 end) {
     return true;
 }
 
-// Return true if every state was expanded up to where the level ends: at a finding, at the state limit, or at its last
-// state. There can be gaps if workers stopped at an earlier finding that turned out not to count.
+// Return true if every state of the level was expanded up to the first violation or error, the state limit, or the end.
+// There can be gaps if workers stopped at a violation or error that was later discarded.
 static bool is_explored(const Finding& finding) {
     u64 end = is_limit_reached() ? std::min(limit_position(), level_count) : level_count;
     return are_expanded_before(finding.what == Found::NONE ? end : std::min(end, parent_of_rank(finding.rank)));
@@ -268,13 +268,13 @@ static Finding explore_level() {
         if (is_interrupted()) return NOTHING_FOUND;
         Finding finding = first_finding(false);
         if (is_exiting() || is_explored(finding)) return finding;
-        // The finding that stopped the workers does not count, so expand the remaining positions in another round.
+        // The violation or error that stopped the workers was discarded, so expand the remaining states.
     }
 }
 
 // --- the first level -------------------------------------------------------------------------------------------------
 
-// The chunks of initial states that one worker enumerates.
+// The units of work (chunks) of Init that one worker enumerates.
 struct alignas(64) InitialShare {
     u64 next, end;                              // the range of chunks that it has claimed but not started
     std::vector<std::pair<u64, u64>> finished;  // pairs of a chunk number and its count of generated states
@@ -286,11 +286,11 @@ static bool was_cut;                     // true if the enumeration may have sto
 
 constexpr u64 MAX_CHUNKS_TOGETHER = 256;
 constexpr u64 PARTS_OF_CLAIMED = 256;  // a claim is 1 / (PARTS_OF_CLAIMED * workers) of the chunks claimed so far
-constexpr u64 MAX_CHUNKS = ~u32(0);    // a chunk number must fit into the position bits of a rank
+constexpr u64 MAX_CHUNKS = ~u32(0);    // a chunk number must fit into the bits that a rank has for the parent
 static const Fault TOO_MANY_INITIAL{FaultKind::MEMORY, "too many initial states"};
 
-// Claim the next chunks. The total is unknown, so claims grow with the number already claimed. As with positions, every
-// round uses the same ranges.
+// Claim the next units of work (chunks) of Init. Their total is unknown, so a claim grows with the number already
+// claimed. Every pass over Init uses the same ranges.
 static void claim_chunks(InitialShare& own) {
     u64 start = __atomic_load_n(&next_position, __ATOMIC_RELAXED), size;
     do {
@@ -313,14 +313,15 @@ static u64 claim_initial() {
     }
 }
 
-// Check a batch of initial states. This uses a separate arena, because the running enumeration still needs its own.
+// Check a batch of initial states. Use a separate memory arena, because the enumeration of Init is still running and
+// needs the contents of the usual one.
 static void check_initial(u64 chunk, u64 ordinal) {
     if (ordinal + successors.size > ORDINALS) exit_with_fault(TOO_MANY_INITIAL);
     static __thread Arena scratch;
     std::swap(arena, scratch);
     reset(arena);
     add_pending(Expanded{nullptr, chunk, ordinal, 0, successors.size});
-    run_or_exit(check_pending);  // a fault from here must not be mistaken for a fault of Init
+    run_or_exit(check_pending);  // an error in these checks must not be mistaken for an error in Init
     std::swap(arena, scratch);
     epoch++;
 }
@@ -374,7 +375,7 @@ static Finding explore_initial() {
         bool is_complete = finding.what == Found::NONE ? !was_cut || is_limit_reached()
                                                        : are_expanded_before(parent_of_rank(finding.rank));
         if (is_complete) return finding;
-        // The finding that stopped the workers does not count, so enumerate the rest in another round.
+        // The violation or error that stopped the workers was discarded, so enumerate the remaining initial states.
     }
 }
 
@@ -382,7 +383,7 @@ u32 initial_ordinal(u64 rank) { return u32(initial_before[parent_of_rank(rank)] 
 
 // --- results ---------------------------------------------------------------------------------------------------------
 
-// Return the number of states generated up to a finding.
+// Return the number of states generated up to a violation or error.
 static u64 generated_until(const Finding& finding) {
     u64 total = generated_before + generated_before_position(parent_of_rank(finding.rank));
     bool is_of_parent = finding.what == Found::DEADLOCK || finding.what == Found::ENUMERATION_FAULT;
@@ -395,11 +396,12 @@ static void count_labels(u64 chunks) {
             generated_by[label] += chunk_labels[chunk * SPECIFICATION.labels + label];
 }
 
-// Count, per label, the states generated before a rank, for a level that ends early.
+// For a level that ends early, count the states that each action generated before `rank` in the search order.
 static void count_labels_until(u64 rank, bool is_inclusive) {
     u64 position = parent_of_rank(rank), first = position / chunk_size * chunk_size;
     count_labels(position / chunk_size);
-    if (is_ordered()) {  // an ordered search must not evaluate twice, and `successors` still holds the last expansion
+    // Evaluation has side effects, so it must not be repeated. `successors` still holds the last expansion.
+    if (is_ordered()) {
         for (u64 i = 0; i < ordinal_of_rank(rank) + is_inclusive; i++) generated_by[successors.labels[i]]++;
         return;
     }
@@ -414,7 +416,7 @@ static void count_labels_until(u64 rank, bool is_inclusive) {
 }
 
 static u64 first_taken;  // the number of the first state of the newly filled level
-static u64 last_taken;   // the rank of that level's last state
+static u64 last_taken;   // the search-order position (rank) of the last state of the newly filled level
 static __thread u64* found_labels;
 
 static void take_state(u64 position, const Origin& origin) {
@@ -430,7 +432,7 @@ static void take_state(u64 position, const Origin& origin) {
     if (is_recorded) record_state(position, origin);
 }
 
-// Do one worker's share of finishing a level: link the new states, and merge them into the seen set.
+// Do one worker's share of finishing a level: record the new states' parents, and merge the states into the seen set.
 static void take_states(u32) {
     if (found_labels == nullptr) found_labels = static_cast<u64*>(new_rows(nullptr, SPECIFICATION.labels, sizeof(u64)));
     take_segments(take_state);
@@ -448,7 +450,7 @@ static void keep_states(u64 count) {
     }
 }
 
-// Make the states of the filled level, up to `last_rank`, the next level to expand.
+// Make the newly found states the next level to expand, leaving out those after `last_rank` in the search order.
 static void advance(u64 last_rank) {
     settle_violations(last_rank, level_number, level_base);
     u64 size = level_size(), taken = begin_level(last_rank);
@@ -482,7 +484,7 @@ static Result result_of(const Finding& finding) {
     }
     advance(finding.rank);
     result.depth = std::max<u64>(result.generated > 0, level_number + (level_count > 0));
-    // A successor counts as queued only once its predicates hold.
+    // The offending state is not counted as queued: a successor joins the queue only after it passes its checks.
     bool is_held = level_number > 0 && is_enumerated_again(finding) && level_count > 0 && last_taken == finding.rank;
     result.queue = distinct - expanded - is_held;
     return result;
@@ -507,7 +509,7 @@ static Result cut_short(const char* verdict, u64 position) {
     return stopped(verdict, generated, expanded);
 }
 
-// Return true if `max_states` ends the search before Init is exhausted and before any finding.
+// Return true if `max_states` ends the search before Init is exhausted and before any violation or error.
 static bool is_initial_cut(const Finding& finding) {
     if (!is_limit_reached() || is_exiting()) return false;
     u64 generated = initial_ordinal(last_rank_wanted()) + 1;
@@ -521,7 +523,7 @@ static bool is_initial_cut(const Finding& finding) {
 struct Boundary {
     u64 level;
     std::vector<u64> hits;
-    Registers registers;  // used only in an ordered search
+    Registers registers;  // the TLCSet registers; used only if evaluation order matters
 };
 
 static Boundary boundary;
@@ -542,7 +544,7 @@ static void save(Saver& saver) {
     if (is_recorded) save_graph(saver);
 }
 
-// Map the stored counts to the current numbers of their labels, unless the audit recomputes them.
+// Map a checkpoint's per-action counts to the current label numbers, unless `audit_search` will recompute them.
 static void renumber_counts() {
     const bool lacks_points = renumbering.has_hits && boundary.hits.size() != SPECIFICATION.points * 2;
     renumbering.recomputes |= lacks_points || generated_by.size() != SPECIFICATION.labels;
@@ -571,7 +573,7 @@ void restore_search(Loader& loader) {
     in_order.generated = generated_before;
     loader.get_items(links);
     kept_states.resize(loader.get());
-    // An ordered search cannot be audited, because each evaluation has effects.
+    // If evaluation has side effects, the stored states cannot be checked by generating them again.
     if (is_ordered() ? renumbering.recomputes || kept_states.size() != distinct * SPECIFICATION.words
                      : !kept_states.empty())
         reject_checkpoint();
@@ -622,7 +624,7 @@ static Result interrupted_result() {
     return stopped("incomplete", generated_before, level_base);
 }
 
-// Stop at `max_states` within Init. The checkpoint then holds a search that has not started.
+// Stop because Init alone reaches `max_states`. The checkpoint that is saved holds a search that has not started.
 static Result initial_cut_short() {
     save_last();
     u64 last = last_rank_wanted(), generated = initial_ordinal(last) + 1;

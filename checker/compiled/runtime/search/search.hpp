@@ -1,4 +1,5 @@
-// The search services that generated code calls: successor buffers, host callbacks and the splitting of Init.
+// The search services that generated code calls: successor buffers, calls back into Python, and the splitting of Init
+// among workers.
 #pragma once
 
 #include "../values/interning.hpp"
@@ -21,7 +22,8 @@ struct Successors {
 };
 
 extern __thread Successors successors;
-extern __thread u32 composed;  // the intermediate states of composed actions, which count as generated
+// The number of intermediate states of actions composed with `\cdot`. They count as generated states.
+extern __thread u32 composed;
 
 // Add a successor: a copy of `state` (null in Init) with `values` stored in some of its words. `step` holds the action
 // label, the coverage counter to set if anything changes, the number of assigned words, and their indices.
@@ -31,12 +33,12 @@ inline void relabel(V label) { successors.labels[successors.size - 1] = u32(int_
 
 // --- search context and host callbacks -------------------------------------------------------------------------------
 
-extern __thread u64 level_of_state;  // the level of the state being expanded, or 0
+extern __thread u64 level_of_state;  // the breadth-first level of the state being expanded, or 0 during Init
 extern __thread bool is_checking_successor;  // true while predicates are evaluated on a successor
 extern __thread bool in_step;  // true while an action predicate is evaluated; TLCGet then refers to the source state
 inline i64 level_now() { return i64(level_of_state + (is_checking_successor && !in_step)); }
 
-// Evaluate an operator without a C++ implementation in the Python host process; see host_callbacks.hpp.
+// Ask the parent Python process to evaluate an operator that has no C++ implementation; see host_callbacks.hpp.
 V call_host(u32 site, const V* arguments, u32 count, bool sends_trace);
 
 template <class... Arguments>
@@ -62,15 +64,16 @@ void run_on(u32 workers, void (*body)(u32 worker));
 
 enum class InitialMode : u8 { WHOLE, COUNTING, SHARED, SEEKING };
 
-// The state of one worker's pass through Init; see initial.cpp.
+// Tracks one worker's progress through Init; see initial.cpp.
 struct InitialPass {
     InitialMode mode;
     u32 nesting;  // the current depth of loops that assign variables
     u32 divided;  // the loop depth at which work is split among workers, or 0
     u64 items;
-    u64 wanted;  // COUNTING: stop after this many items. SEEKING: the index of the wanted state.
-    u64 chunk;   // SHARED: the current chunk
-    u64 found;   // the number of states of this chunk that were checked
+    // In COUNTING mode, the number of work items after which to stop. In SEEKING mode, the index of the wanted state.
+    u64 wanted;
+    u64 chunk;  // in SHARED mode, the number of the unit of work (chunk) being enumerated
+    u64 found;  // the number of initial states that were checked in the current chunk
     u32 deepest;
 };
 extern __thread InitialPass initial_pass;
@@ -108,13 +111,14 @@ const char* name_of_fault(FaultKind kind);
 
 // --- predicates ------------------------------------------------------------------------------------------------------
 
-// Bit i is set if word i equals that of the predecessor state, which satisfies all invariants and constraints. A
-// conjunct that reads only unchanged words is skipped. The top bit represents all later words and is never set.
+// A bit mask of the words that the current step left unchanged. The predecessor state satisfies all invariants and
+// constraints, so a conjunct that reads only unchanged words is skipped. Bit 63 stands for all words from 63 on, and is
+// never set.
 extern __thread u64 unchanged_words;
 
 // --- helpers for generated code --------------------------------------------------------------------------------------
 
-// Copy the components into an arena-allocated state that outlives the calling function.
+// Copy the given words into a new state in the memory arena, so that the state outlives the calling function.
 template <class... Components>
 inline const V* state_of(Components... components) {
     V* state = static_cast<V*>(allocate(sizeof...(components) * sizeof(V)));
@@ -123,8 +127,8 @@ inline const V* state_of(Components... components) {
     return state;
 }
 
-// Evaluate a test on a state that lives on the caller's stack. Memoised lazy values may point into that state, so
-// expire them afterwards.
+// Evaluate a predicate on a state that lives on the caller's stack. Lazy values in memo tables may point into that
+// state, so invalidate the temporary memo entries afterwards.
 inline bool holds_on_stack(bool (*test)(const V*), const V* state) {
     struct Expiring {
         ~Expiring() { epoch++; }

@@ -1,10 +1,11 @@
 // Parallel random simulation.
 //
-// A behaviour's choices depend only on the seed and its number. Workers claim numbers in rounds. The lowest-numbered
-// behaviour with a finding is reported, and the statistics cover the behaviours up to it.
+// A behaviour's random choices depend only on the seed and the behaviour's number. Workers simulate the behaviours in
+// batches, called rounds. The lowest-numbered behaviour with a violation or error is reported, and the statistics cover
+// the behaviours up to it.
 //
-// Interned values are never freed. If they take too much memory, the simulation ends between two rounds and the host
-// continues it in a new process.
+// Interned values are never freed. If they take too much memory, the simulation ends between two rounds, and the parent
+// Python process continues it in a new process.
 #include "simulation.hpp"
 
 #include <unistd.h>
@@ -45,7 +46,7 @@ struct SplitMix64 {
 };
 
 struct Visit {
-    u64 ordinal;  // the index among the successors; in an ordered run, the action label
+    u64 ordinal;  // the index among the successors, or the action label if evaluation order matters
     std::vector<V> state;
 };
 
@@ -55,13 +56,13 @@ struct Behaviour {
     Found found;
     int index;
     Fault fault;
-    std::vector<Visit> path;  // kept only if the behaviour has a finding
+    std::vector<Visit> path;  // kept only if the behaviour ends in a violation or error
 };
 
 static u64 worker_count, first_behaviour, behaviour_count, most_steps, seed;
 static bool checks_deadlock;
 static std::vector<Visit> initial_states;
-static std::vector<Behaviour> behaviours;  // the behaviours of the current round
+static std::vector<Behaviour> behaviours;  // the batch of behaviours that the workers are simulating
 static u64 round_start, next_in_round, stop_in_round;
 static u64 kept_bytes;
 static Barrier barrier_of_rounds;
@@ -101,7 +102,7 @@ static Verdict examine(const V* before, const V* state, bool& is_inside) {
     return {broken >= 0 ? Found::ACTION : Found::NONE, broken};
 }
 
-// End a behaviour with a finding. With `has_state`, append the successor with this ordinal to its path.
+// End a behaviour with a violation or error. With `has_state`, append successor number `ordinal` to its path.
 static void end_with(Behaviour& behaviour, Verdict verdict, const Fault& fault, u64 ordinal, bool has_state) {
     behaviour.found = verdict.found;
     behaviour.index = verdict.index;
@@ -109,9 +110,9 @@ static void end_with(Behaviour& behaviour, Verdict verdict, const Fault& fault, 
     if (has_state) behaviour.path.push_back(visit_of(ordinal));
 }
 
-static u64 current_ordinal;  // ordered runs only: the ordinal of the successor being checked
+static u64 current_ordinal;  // the index of the successor being checked; set only if evaluation order matters
 
-// Marks a successor as being checked, for the lifetime of this object.
+// Sets `is_checking_successor` for the lifetime of this object.
 struct CheckingScope {
     explicit CheckingScope(u64 ordinal) {
         is_checking_successor = true;
@@ -120,8 +121,8 @@ struct CheckingScope {
     ~CheckingScope() { is_checking_successor = in_step = false; }
 };
 
-// Generate and check all successors of a state. Return true if there is no finding. `inside` receives the ordinals of
-// the successors that satisfy the constraints.
+// Generate and check all successors of a state. Return true if there is no violation or error. `inside` receives the
+// indices of the successors that satisfy the constraints.
 static bool check_found(Behaviour& behaviour, const V* before, std::vector<u64>& inside) {
     Fault met{FaultKind::EVALUATION, nullptr};
     level_of_state = behaviour.path.size();
@@ -155,7 +156,8 @@ static bool check_found(Behaviour& behaviour, const V* before, std::vector<u64>&
 
 // --- one behaviour ---------------------------------------------------------------------------------------------------
 
-// Draw an action uniformly, then one of its successors. Actions are ordered by their first successor.
+// Choose an action uniformly at random, and then one of its successors. For the draw, the actions are listed in the
+// order in which they generated their first successor.
 static u64 draw_successor(SplitMix64& generator, const std::vector<u64>& inside) {
     std::vector<u32> labels;
     for (u64 ordinal : inside) {
@@ -173,7 +175,7 @@ static Behaviour nothing_yet() {
     return Behaviour{0, 0, Found::NONE, 0, Fault{FaultKind::EVALUATION, ""}, {}};
 }
 
-static Behaviour* current_behaviour;  // used only in ordered runs
+static Behaviour* current_behaviour;  // used only if evaluation order matters (`is_ordered`)
 
 static Behaviour simulate(u64 number) {
     Behaviour behaviour = nothing_yet();
@@ -257,7 +259,7 @@ static void print_simulation_progress() {
     last = now;
     std::printf("{\"progress\":[%llu,%llu,%llu,0]}\n", (unsigned long long)statistics.generated,
                 (unsigned long long)statistics.begun, (unsigned long long)statistics.longest);
-    if (std::fflush(stdout) != 0) _exit(1);  // the host has gone away
+    if (std::fflush(stdout) != 0) _exit(1);  // the parent Python process has exited
 }
 
 static void take(const Behaviour& behaviour) {
@@ -265,7 +267,7 @@ static void take(const Behaviour& behaviour) {
     statistics.longest = std::max(statistics.longest, behaviour.length);
 }
 
-// Simulate until all behaviours are done, one has a finding, or the memory limit is reached.
+// Simulate until all behaviours are done, one has a violation or error, or the memory limit is reached.
 static Behaviour simulate_all() {
     Behaviour initial = find_initial_states();
     if (first_behaviour == 0) take(initial);
@@ -281,7 +283,8 @@ static Behaviour simulate_all() {
         }
         current_behaviour = nullptr;
         print_simulation_progress();
-        // An ordered run cannot restart, because that would repeat the side effects of Init.
+        // At the memory limit, stop so that a new process can continue. If evaluation has side effects, that is not
+        // possible, because the new process would repeat those of Init.
         if (kept_bytes > MAX_BYTES * worker_count && !is_ordered()) break;
     }
     return nothing_yet();

@@ -1,4 +1,4 @@
-// The seen set: the hash tables of earlier levels and of the level being filled.
+// The set of seen states. It has one hash table for earlier breadth-first levels, and one for the level being filled.
 #include "states.hpp"
 
 #include <algorithm>
@@ -19,13 +19,14 @@ static u64 part_count() { return u64(1) << part_bits; }
 
 constexpr u64 FIRST_SLOTS = 64, SOME_SLOTS = 1 << 14;
 
-// A table slot starts with the fingerprint, followed by this many extra words (see `write_extra_words`).
+// A table slot starts with the 64-bit fingerprint. This many further words follow, for 128-bit or exact comparison.
 static u32 extra;
-static u32 payload_words;  // the words after the fingerprint: the extra words, plus the id if states have one
+// The number of words after the fingerprint in a slot: `extra`, plus one for the state's id if states have ids.
+static u32 payload_words;
 
 static StateId id_in(const u64* slot) { return payload_words == extra ? RESERVED_ID : StateId(slot[payload_words]); }
 
-// Each worker takes a range of ids at a time.
+// A range of temporary state ids that one worker has reserved.
 struct IdRange {
     u64 next, end;
 };
@@ -55,7 +56,8 @@ static bool is_equal(const u64* a, const u64* b, u32 words) {
 
 static u64 next_part;
 
-// Claim parts one at a time and call `body` on each. Several workers can call this together to share the parts.
+// Claim partitions of the hash table one at a time, and call `body` on each. Several workers can call this together to
+// share the work.
 template <class F>
 static void for_parts(F body) {
     u64 part;
@@ -88,7 +90,8 @@ static u64 capacity_for(u64 size, u64 capacity) {
     return capacity;
 }
 
-// Return the next capacity of a level table. It grows in large steps, because other workers wait while it grows.
+// Return the next capacity for the hash table of the level being filled. The table grows in large steps, because other
+// workers wait while it grows.
 static u64 next_level_capacity(u64 capacity) {
     return capacity == 0 ? FIRST_SLOTS : capacity < SOME_SLOTS ? capacity * 4 : capacity * 2;
 }
@@ -181,7 +184,8 @@ void for_earlier_states(const std::function<void(const u64* known, StateId id)>&
     for_seen([&](const u64* known) { take(known, id_in(known)); });
 }
 
-// The resuming process may use a different number of parts, so save the state counts for the finest partition.
+// The resuming process may split the hash table into a different number of partitions. So save the number of states in
+// each partition of the finest possible split.
 void save_seen(Saver& saver) {
     if (saver.numbers_values && !are_extra_words_values()) return;
     std::vector<u64> counts(MAX_PARTS);
@@ -190,7 +194,8 @@ void save_seen(Saver& saver) {
     for_seen([&](const u64* known) { save_key(saver, known); });
 }
 
-// Size each part fully before inserting. The states arrive sorted, so they would pile up at one end of a small table.
+// Grow each partition of the hash table to its final size before inserting. The states arrive sorted by fingerprint, so
+// they would pile up at one end of a small table.
 void restore_seen(Loader& loader) {
     std::vector<u64> counts, known(seen_width(), RESERVED_ID);  // `give_id` assigns the real ids later
     loader.get_items(counts);
@@ -207,7 +212,7 @@ void restore_seen(Loader& loader) {
     }
 }
 
-// Tracks the smallest gap in an ascending sequence of fingerprints. 0 means that none was added yet.
+// Tracks the smallest gap in an ascending sequence of fingerprints. `last` is 0 until a fingerprint is added.
 struct Distances {
     u64 first, last, least;  // `least` is the smallest gap between neighbours
 
@@ -233,7 +238,8 @@ static Distances distances_of(const Seen& part) {
         for (; at > 0 && run[at - 1] > fingerprint; at--) run[at] = run[at - 1];
         run[at] = fingerprint;
     };
-    // Sorting each run of occupied slots sorts the whole part, except for entries that wrapped around to the front.
+    // Slots are in fingerprint order except for collisions, so it is enough to sort each run of occupied slots. The
+    // exception is entries whose probing wrapped around to the front of the table.
     u64 wrapped = 0;
     while (wrapped < part.capacity && part.slots[wrapped * seen_width()] != 0 &&
            slot_in(part.capacity, part.slots[wrapped * seen_width()]) > wrapped + part.capacity / 2)
@@ -272,22 +278,20 @@ u64 table_bytes() {
 
 // --- the level being filled ------------------------------------------------------------------------------------------
 
-// A lock-free hash table for one part of the level being filled.
-//
-// A slot is laid out as in the table of earlier levels, followed by the rank plus one (0 if empty). A worker claims a
-// slot by writing the rank, and writes the fingerprint last. The rank can only decrease afterwards.
-//
-// When a table is outgrown, its slots are marked MOVED one by one. A worker that meets such a slot retries in the
-// larger table. The old table stays allocated for threads that may still be reading it.
+// A lock-free hash table for the states of the level being filled, in one range of fingerprints.  A slot is laid out as
+// in the table of earlier levels, followed by the state's rank (its place in the search order) plus one. That word is 0
+// in an empty slot. A worker claims a slot by writing the rank, and writes the fingerprint last. The rank can only
+// decrease afterwards.  When a table is outgrown, its slots are marked MOVED one by one. A worker that meets such a
+// slot retries in the larger table. The old table stays allocated for threads that may still be reading it.
 struct LevelTable {
     u64 capacity;
-    u64 serial;  // identifies this table and level, to invalidate old allowances
+    u64 serial;  // unique for each table and level, so that workers notice when their slot reservations are stale
     LevelTable* smaller;
     alignas(64) u64 reserved;  // the number of slots promised to workers
     alignas(64) u64 slots[8];
 };
 
-constexpr u64 MOVED = u64(1) << 63;  // a flag in the rank word of a slot
+constexpr u64 MOVED = u64(1) << 63;  // set in a slot's rank word once the slot has moved to a larger table
 
 // A per-worker counter on its own cache line.
 struct alignas(64) Added {
@@ -366,7 +370,8 @@ static bool is_almost_full(const LevelTable* table) {
     return table->capacity >= SOME_SLOTS && is_full(reserved + table->capacity / 32, table->capacity);
 }
 
-// Grow some other nearly full part instead of waiting for part `than`, since all parts fill up at about the same time.
+// Partition `than` of the hash table is being grown by another worker. Instead of waiting, grow another nearly full
+// partition, since all fill up at about the same time. Return true if one was grown.
 static bool grow_another(u64 than) {
     for (u64 i = 1; i < part_count(); i++) {
         u64 part = (than + i) % part_count();
@@ -419,7 +424,8 @@ static bool has_allowance(LevelTable* table, u64 part) {
     return true;
 }
 
-// Lower the stored rank of a known state if `rank` is earlier. Set `is_moved` if the slot has moved to a larger table.
+// Update the stored search-order position of a known state if `rank` is earlier. Set `is_moved` if the slot has moved
+// to a larger table.
 static Novelty lower_rank(u64* slot, u64 rank, bool& is_moved) {
     u64 known = __atomic_load_n(rank_in(slot), __ATOMIC_RELAXED);
     do {
@@ -448,7 +454,8 @@ static bool claim_slot(u64* slot, const StateKey& known, Origin& origin) {
     return true;
 }
 
-// Insert a state or lower its rank. If `is_moved` is set, nothing was changed and the caller must use the larger table.
+// Insert a state, or update its search-order position (rank) if the new one is earlier. If `is_moved` is set
+// afterwards, nothing was changed, and the caller must retry in the larger table.
 static Novelty put_in(LevelTable* table, const StateKey& known, Origin& origin, bool& is_moved) {
     is_moved = false;
     for (;;) {
@@ -510,7 +517,7 @@ u64 level_size() {
     return size;
 }
 
-// Call `body` on each occupied slot. `expect` receives the fingerprint a few slots earlier, so that it can prefetch.
+// Call `body` on each occupied slot. Call `expect` with the fingerprint a few slots ahead, so that it can prefetch.
 template <class E, class F>
 static void for_level_slots(u64 part, E expect, F body) {
     constexpr u64 AHEAD = 16;
@@ -534,7 +541,8 @@ void collect_ranks(std::vector<u64>& found) {
 static u64 last_merged_rank;
 constexpr u64 MUCH_LARGER = 8;
 
-// Prepare a part's table for the next level. Reuse the emptied table, unless it was far too large for `size` states.
+// Prepare one partition of the hash table for the next level. Reuse the emptied table, unless it was far too large for
+// the `size` states that it held.
 static void renew_level_table(u64 part, u64 size) {
     LevelTable* table = level_tables[part];
     while (LevelTable* smaller = table->smaller) {

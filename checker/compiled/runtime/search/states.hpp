@@ -1,7 +1,6 @@
 // The seen set. It consists of a table of earlier levels, which is read-only while a level is explored, and a table of
-// the level being filled, which also stores the least rank at which each state was found.
-//
-// A rank packs the parent's position in its level and the successor's ordinal into one word. Ranks give the order in
+// the level being filled, which also stores the least rank at which each state was found.  A rank packs the parent's
+// position in its level and the state's position among the parent's successors into one word. Ranks give the order in
 // which a single worker would generate states. The discovery with the least rank wins, whichever worker gets there
 // first. So counts, depth and counterexamples do not depend on the number of workers.
 #pragma once
@@ -13,7 +12,8 @@
 #include "fingerprints.hpp"
 #include "frontier.hpp"
 
-// LATER and EARLIER mean that the level already has the state, and say how the new rank compares with the stored one.
+// The result of adding a state to a level. LATER and EARLIER mean that the level already has the state. They say
+// whether the new discovery comes later or earlier in the search order than the stored one.
 enum class Novelty : u8 { NEW, LATER, EARLIER };
 
 // The behaviour graph must refer to a state before its final number is known. So the first worker that finds a state
@@ -23,23 +23,26 @@ u64 id_limit();  // an exclusive upper bound on all ids
 
 void start_states(u32 workers, bool gives_ids);
 void prefetch_in_level(u64 fingerprint);
-// Return the id of a state that this level has at `rank` or earlier, otherwise NO_ID.
+// Return a state's id if the level being filled has found it at or before `rank` in the search order, else NO_ID.
 StateId found_before(const StateKey& known, u64 rank);
 void prefetch_in_earlier_levels(u64 fingerprint);
 // Add a state that is in no earlier level, and set `origin.id`.
 Novelty add_state(const StateKey& known, Origin& origin, const V* state);
-bool is_found_at(u64 fingerprint, u64 rank);        // Return true if this level has the state at exactly `rank`.
-u64 rank_found(u64 fingerprint, const u64* words);  // Return the rank of a state of the level being filled.
-u64 level_size();                                   // the number of states found so far in the level being filled
+// Return true if the earliest discovery of this state in the level being filled is at `rank` in the search order.
+bool is_found_at(u64 fingerprint, u64 rank);
+// Return the search-order position (rank) of the earliest discovery of a state in the level being filled.
+u64 rank_found(u64 fingerprint, const u64* words);
+u64 level_size();  // the number of states found so far in the level being filled
 
-void collect_ranks(std::vector<u64>& found);  // Append the ranks of all states of the level being filled.
+// Append the search-order positions (ranks) of all states of the level being filled.
+void collect_ranks(std::vector<u64>& found);
 
-// Move the states up to `last_rank` into the table of earlier levels, and empty the level being filled. Call
-// `begin_merging_level` once, then `merge_level` on any number of workers.
+// Move the states up to `last_rank` in the search order into the table of earlier levels, and empty the level being
+// filled. Call `begin_merging_level` once, then `merge_level` on any number of workers.
 void begin_merging_level(u64 last_rank);
 void merge_level();
 
-// Save or load a state's key: its fingerprint followed by its extra words.
+// Save or load the key that identifies a state: its fingerprint, and any further words for 128-bit or exact comparison.
 void save_key(Saver& saver, const u64* known);
 void load_key(Loader& loader, u64* known);
 

@@ -22,10 +22,10 @@ InOrder in_order;
 // --- states outside the model ----------------------------------------------------------------------------------------
 
 // A constraint on a history variable excludes many states, each with a value that never recurs. Interning those values
-// would take most of the time and memory. So a worker that sees many excluded states tests the constraints before
-// interning, for a while.
+// would take most of the time and memory. So each worker measures how many states are excluded. If there are many, it
+// tests the constraints before interning for a while.
 struct ConstraintTrial {
-    u64 tested, outside, interned_before;  // counts for the current trial
+    u64 tested, outside, interned_before;  // counts for the current measuring period
     u64 tests_left;                        // the number of tests after which the worker goes back to interning first
 };
 
@@ -51,7 +51,7 @@ static void update_constraint_trial() {
     own = ConstraintTrial{0, 0, interned_count, own.tests_left};
 }
 
-// Call `take` with each component whose interning was deferred.
+// Call `take` with the value of each variable that has not been interned yet.
 template <class F>
 static void for_deferred(const V* state, F take) {
     V* components = const_cast<V*>(state);  // the state is a row of `successors`, which is writable
@@ -101,9 +101,9 @@ struct Candidate {
     u64 rank;
     u32 label;
     bool is_inside;
-    bool is_known;  // already found at an earlier rank
+    bool is_known;  // true if the state was already found earlier in the search order
     u64 fingerprint;
-    const u64* words;  // the extra words of its key
+    const u64* words;  // the words that identify the state besides its fingerprint, or null
     u64 index;         // its index in `successors`
 };
 
@@ -220,13 +220,14 @@ static bool without_fault(const Candidate& candidate, u8 phase, F examine) {
     }
 }
 
-// A per-worker filter of recently seen fingerprints, which saves lookups in the large tables. A worker generates states
-// in ascending rank, so a hit means that the state was found at an earlier rank.
+// A per-worker cache of recently seen fingerprints, which saves lookups in the large tables. A worker generates states
+// in search order, so a hit means that the state was already found earlier in that order.
 struct Recent {
     static constexpr u64 SIZE = 1 << 13;  // fits into the L2 cache
     u64 round;
     u64 known[SIZE];
-    StateId ids[SIZE + 1];  // When the graph is recorded: the ids as of the last batch. The last entry is a dummy.
+    // If the graph is recorded, the id of each cached state as of the last batch. The last entry is a dummy.
+    StateId ids[SIZE + 1];
 
     void start(u64 of_search) {
         if (round == of_search) return;
@@ -238,7 +239,8 @@ struct Recent {
 };
 
 static __thread Recent recent;
-static u64 round_of_search;  // the number of the current round; ranks ascend only within a round
+// Counts the passes over levels. A worker generates states in search order only within one pass.
+static u64 round_of_search;
 
 void note_expanded(u64 position, u64 fingerprint) {
     recent.add(fingerprint);
@@ -250,9 +252,9 @@ struct Pending {
     V* befores;
     u64 size;
     Expanded states[BATCH];
-    u32 checked[128];  // a hash table of the indices of recent successors whose step was checked
+    u32 checked[128];  // a hash table of recent successors whose action properties were checked, by index
     u64 capacity;
-    // Each of these has room for all successors.
+    // Each of the following three arrays has room for all successors of the batch.
     Candidate* candidates;
     StateId* ids;
     u32* recent_slots;  // each successor's slot in `recent`, or Recent::SIZE
@@ -260,8 +262,8 @@ struct Pending {
 
 static __thread Pending pending;
 
-// A placeholder id for a successor that hit in `recent`. Its real id may not be known yet, if the earlier occurrence is
-// in the same batch.
+// A placeholder id for a successor that was found in the cache `recent`. Its real id may not be known yet, because the
+// earlier occurrence may be in the same batch.
 constexpr StateId AS_RECENT = ~StateId(0);
 
 static bool is_same_state(const V* a, const V* b) {
@@ -270,7 +272,8 @@ static bool is_same_state(const V* a, const V* b) {
     return true;
 }
 
-// Compute a candidate's key. A stuttering step is a duplicate, unless the VIEW depends on more than the state.
+// Compute the fingerprint of a successor. A stuttering step is marked as a duplicate at once, unless the VIEW depends
+// on more than the state.
 INLINED static void fingerprint_candidate(Candidate& candidate) {
     if (hashes_steps && candidate.before != nullptr) {
         candidate.fingerprint = successors.fingerprints[candidate.index];
@@ -312,7 +315,8 @@ static void start_pending() {
     pending.capacity = successors.capacity;
 }
 
-// Set the default id and `recent` slot of each successor in the batch. Used only when the graph is recorded.
+// Initialise the state id and the slot in the cache `recent` for each successor in the batch. This is needed only when
+// the graph is recorded.
 static void expect_ids() {
     const u64 count = successors.size;
     const bool passes_recent = only_new_states_count && !is_ordered();  // see `filter_recent`
@@ -324,7 +328,8 @@ static void expect_ids() {
         std::fill_n(pending.recent_slots, count, Recent::SIZE);
 }
 
-// Resolve the AS_RECENT ids by replaying the batch's updates of `recent`, then record the steps in the graph.
+// Record the batch's steps in the graph. First replace the placeholder ids (AS_RECENT) by real ones, by replaying the
+// batch's updates of the cache `recent`.
 static void record_pending() {
     StateId *ids = pending.ids, *recent_ids = recent.ids;
     const u32* slots = pending.recent_slots;
@@ -345,7 +350,8 @@ INLINED static Candidate candidate_at(const Expanded& from, u64 i) {
     return Candidate{from.before, state, rank, successors.labels[i], false, false, 0, nullptr, i};
 }
 
-// Test the constraints, unless only new states need that, and compute the state's key. Return false after a fault.
+// Test a successor against the constraints and compute its fingerprint. The test is postponed if only new states need
+// it. Return false after an evaluation error.
 INLINED static bool identify_one(const Expanded& from, u64 i, Candidate& candidate) {
     candidate = candidate_at(from, i);
     try {
@@ -361,7 +367,8 @@ INLINED static bool identify_one(const Expanded& from, u64 i, Candidate& candida
     return true;
 }
 
-// A fast path of `identify` for successors whose fingerprints are already known. No branch depends on a fingerprint.
+// A fast path of `identify` for successors whose fingerprints are already known. To avoid mispredictions, the loop has
+// no conditional jump that depends on a fingerprint.
 static Candidate* filter_recent(const Expanded& from, Candidate* end) {
     const Successors all = successors;
     u64 rank = rank_of_state(from.position, from.ordinal), words = SPECIFICATION.words;
@@ -375,8 +382,8 @@ static Candidate* filter_recent(const Expanded& from, Candidate* end) {
     return end;
 }
 
-// Return true if the same step was just checked. Many actions produce one successor for several choices, and a pure
-// action property gives the same result each time.
+// Return true if the same step was just checked. Many actions produce one successor for several choices, and an action
+// property without side effects gives the same result each time.
 static bool repeats_step(const Candidate& candidate) {
     if (!SPECIFICATION.has_pure_predicates || SPECIFICATION.counts_all) return false;
     u64 hash = 0;
@@ -392,8 +399,8 @@ INLINED static void check_step_once(const Candidate& candidate) {
         without_fault(candidate, 1, [&] { check_step(candidate); });
 }
 
-// Check the steps from one state, and append the successors that need more work. Stop at the first fault. Return the
-// new end of the candidate list.
+// Check the action properties on the steps from one state, and append the successors that may be new to the candidate
+// list. Stop at the first evaluation error. Return the new end of the list.
 static Candidate* identify(const Expanded from, Candidate* end) {
     if (only_new_states_count && from.before != nullptr) {
         if (has_any(STEPS))
@@ -408,7 +415,7 @@ static Candidate* identify(const Expanded from, Candidate* end) {
     return end;
 }
 
-// Drop the candidates that are in a table. Return the new end of the candidate list.
+// Drop the successors that `find` locates in a table of seen states. Return the new end of the candidate list.
 template <class Prefetch, class Find>
 INLINED static Candidate* look_up(Candidate* first, Candidate* end, Prefetch prefetch, Find find) {
     for (Candidate* candidate = first; candidate != end; candidate++)
@@ -423,7 +430,8 @@ INLINED static Candidate* look_up(Candidate* first, Candidate* end, Prefetch pre
     return kept;
 }
 
-// Return true if a state that is found at two ranks of a level needs checking only once, because both are identical.
+// Return true if a state that is found twice in a level needs checking only once. Under VIEW or SYMMETRY, the two
+// states may differ although their fingerprints are equal.
 static bool is_checked_once() {
     return !keeps_going && SPECIFICATION.view == nullptr && SPECIFICATION.permutation_count <= 1;
 }
@@ -439,7 +447,7 @@ static Novelty novelty_of(const Candidate& candidate) {
 static void examine(Candidate& candidate) {
     if (only_new_states_count) {
         if (!tests_constraints_first) intern_deferred(candidate.state);
-        candidate.is_inside = false;  // in case a fault creates a finding
+        candidate.is_inside = false;  // if the constraints raise an error, it is recorded for an excluded state
         if (!without_fault(candidate, 0, [&] { candidate.is_inside = holds_constraints(candidate); })) return;
         if (tests_constraints_first && candidate.is_inside) intern_deferred(candidate.state);
     }
@@ -449,8 +457,8 @@ static void examine(Candidate& candidate) {
         without_fault(candidate, 0, [&] { check_state(candidate); });
 }
 
-// Drop the candidates that were seen before. Each stage prefetches the slots of all candidates before it reads any. The
-// current level comes first, because it holds most duplicates.
+// Drop the successors that were seen before. Each lookup pass prefetches the table slots of all successors before it
+// reads any. The table of the current level is searched first, because it holds most duplicates.
 FLATTENED static Candidate* drop_known(Candidate* first, Candidate* end) {
     end = look_up(
         first, end, [](u64 hash) { prefetch_in_level(hash); },
@@ -537,8 +545,8 @@ static bool is_before(const Finding& a, const Finding& b) {
     return a.rank != b.rank ? a.rank < b.rank : a.phase < b.phase;
 }
 
-// Repeat a failed check, now that the predicates violated at earlier ranks are known and skipped. Return true if it
-// still fails.
+// Repeat a check that raised an error, this time skipping the predicates that are now known to be violated earlier in
+// the search order. Return true if the error occurs again.
 static bool fails_again(const Finding& finding, bool is_initial) {
     const V* before = is_initial ? nullptr : state_at(parent_of_rank(finding.rank));
     Candidate candidate{before, finding.state, finding.rank, finding.label, false, false, 0, nullptr, 0};
@@ -566,7 +574,8 @@ static bool is_confirmed(const Finding& finding, bool is_initial) {
     return fails_again(finding, is_initial);
 }
 
-// Move each finding to its state's least rank. Another worker may have lowered that rank after the state was checked.
+// Move each violation or error to the earliest discovery of its state. Another worker may have found the state earlier
+// in the search order after it was checked.
 static void move_findings() {
     for (Finding& finding : findings)
         if (finding.is_stored) finding.rank = rank_found(finding.fingerprint, extra_words_of(finding.state));

@@ -1,7 +1,6 @@
-// Checks each successor against the constraints, the seen set, the invariants and the action properties.
-//
-// A violation, deadlock or evaluation error is a "finding". The search reports the finding with the least rank, once it
-// is certain that its state was not also found at an earlier rank. States with later ranks need not be checked.
+// Checks each successor against the constraints, the seen set, the invariants and the action properties.  A violation,
+// deadlock or evaluation error is a "finding". The search reports the first finding in the search order (the one with
+// the least rank), once it is certain that its state was not also found earlier. Later states need not be checked.
 #pragma once
 
 #include "answer.hpp"
@@ -10,10 +9,10 @@
 struct Finding {
     Found what;
     u64 rank;
-    u8 phase;        // orders findings of equal rank: 0 for the state, 1 for the step
+    u8 phase;        // orders the errors of one successor: 0 for a state check, 1 for an action property
     int index;       // the index of the violated predicate
-    u32 label;       // the action label; used in an ordered search
-    bool is_stored;  // if true, the finding counts only if the state was first found at this rank
+    u32 label;       // the action label; used only if evaluation order matters
+    bool is_stored;  // if true, this counts only if `rank` is the earliest discovery of the state
     u64 fingerprint;
     V* state;
     Fault fault;
@@ -24,22 +23,24 @@ constexpr Finding NOTHING_FOUND{Found::NONE, ~u64(0), 0, 0, 0, false, 0, nullptr
 extern bool interns_new_states_only;  // true if no predicate reads a duplicate state, so duplicates need no interning
 // True while this worker interns only the states that satisfy the constraints.
 extern __thread bool tests_constraints_first;
-// True without VIEW and SYMMETRY: successors are hashed incrementally from the assigned words.
+// True if the model has neither VIEW nor SYMMETRY. A successor's fingerprint is then computed incrementally, from the
+// words that the step assigns.
 extern bool hashes_steps;
-extern u64 stop_position;  // later positions need not be expanded
+extern u64 stop_position;  // the states after this position in the level need not be expanded
 
 void start_successor_checks();  // call once before a search
 void stop_after(u64 position);
 void note_enumeration(Found what, u64 position, u64 ordinal, const Fault& fault);
 
-// A round expands the positions of a level in ascending order. If the finding that ended a round turns out not to
-// count, another round expands the remaining positions.
+// A round is one pass in which the workers expand the states of a level in order. A violation or error ends the round.
+// If it is later discarded, another round expands the remaining states.
 void start_round();
-void join_round();  // each worker calls this at the start of a round
-// Return the first confirmed finding of this level, and drop the unconfirmed ones before it.
+void join_round();  // each worker calls this at the start of a pass over a level
+// Return the level's first violation or error that still counts, and drop those before it that do not.
 Finding first_finding(bool is_initial);
 
-// These two serve the audit of a checkpoint, outside any round. `before` is null for an initial state.
+// The next two functions check the states of a restored checkpoint (audit.hpp), outside the normal search. `before` is
+// null for an initial state.
 bool is_in_model(const V* before, const V* state);
 bool satisfies_predicates(const V* before, const V* state, u64 rank, u32 label, bool checks_state);
 
@@ -49,7 +50,7 @@ bool satisfies_predicates(const V* before, const V* state, u64 rank, u32 label, 
 struct Expanded {
     const V* before;
     u64 position;
-    u64 ordinal;     // the ordinal of the first of these states
+    u64 ordinal;     // the position of the first of these states among all that its parent or Init chunk generates
     u64 first, end;  // their index range in `successors`
 };
 
@@ -61,12 +62,13 @@ void add_pending(const Expanded& expanded);
 u64 pending_count();
 void check_pending();  // Check all pending successors in order, and empty the batch.
 
-// The progress of an ordered search, which checks successors one at a time and stops at the first finding.
+// The progress of a search in which evaluation order matters (`is_ordered`). Such a search checks successors one at a
+// time, and stops at the first violation or error.
 struct InOrder {
     u64 generated;   // the number of states checked so far
     const V* state;  // the state being checked, or null
     u32 label;
-    u64 noted;  // the number of findings among the successors of the current state
+    u64 noted;  // the number of violations and errors among the successors of the current state
     u64 held;   // 1 if the state is new but not queued yet; a successor is queued once its predicates hold
 };
 extern InOrder in_order;

@@ -1,4 +1,5 @@
-// Bit sets over encoded elements: one bit per code, in one word or in several words of WORD_BITS bits each.
+// Sets stored as bits, with one bit for each possible element. A set takes one word, or several words of WORD_BITS bits
+// each.
 #pragma once
 
 #include "value.hpp"

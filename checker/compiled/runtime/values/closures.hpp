@@ -56,8 +56,8 @@ V call(Op* operation, A... arguments) {
     return operation->call(operation, values);
 }
 
-// A non-owning reference to the caller's lambda. A recursive action calls it with the next values of the variables each
-// time the action holds.
+// A non-owning reference to a lambda that handles a successor. The code of a recursive action calls it once for each
+// assignment to the primed variables that satisfies the action.
 template <class R>
 struct Continuation {
     void* object = nullptr;

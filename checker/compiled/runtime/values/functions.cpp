@@ -35,8 +35,8 @@ NOINLINE static i64 search_keys(const Domain* domain, V key) {
     return -1;
 }
 
-// Find the position of a pair in a domain. Two-argument functions are common and hashing a new pair is slow, so each
-// worker caches the positions.
+// Find the position of a key `<<a, b>>` in a function's domain. Two-argument functions are common and hashing a new
+// pair is slow, so each worker caches the positions.
 static i64 search_pair(const Domain* domain, V pair, V first, V second) {
     struct Position {
         const Domain* domain;
@@ -67,7 +67,8 @@ NOINLINE i64 search_domain(const Domain* domain, V key) {
     return position;
 }
 
-// Return the 1-based position of an argument if a table lookup or arithmetic finds it, otherwise 0.
+// Return the 1-based position of an argument in a function's domain, if a table lookup or arithmetic finds it.
+// Otherwise return 0, and the caller must search.
 INLINED static u64 direct_position(V function, V argument) {
     if (UNLIKELY(!is_pointer(function))) return 0;
     const Object* object = object_of(function);
@@ -231,8 +232,8 @@ V updated(V function, V argument, V item, u32 hit) {
 
 V domain_set(V function) {
     if (is_kind(function, LAZY_FUNCTION)) {
-        // Intern the domain, as that of an expanded function is. The result must not depend on whether this function
-        // has been expanded yet.
+        // Return the domain interned, like the domain of a function that is stored as an array. The result must not
+        // depend on whether this lazy function has been converted to an array yet.
         V domain = static_cast<LazyFunction*>(object_of(function))->domain_set;
         return is_kind(domain, INTERVAL) || !is_finite(domain) ? domain : intern(domain);
     }

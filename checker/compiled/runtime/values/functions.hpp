@@ -8,24 +8,27 @@ struct Domain {
     u32 size;
     u32 number;   // a unique 32-bit identifier
     u8 lookup;    // the Lookup strategy that `find_in` uses
-    u64 base;     // the word of the least key, if all keys are atoms of one kind
-    u64 places;   // equals `span` for BY_PLACE, otherwise 0
+    u64 base;     // the encoding of the least key, if the keys are scalars of one kind
+    u64 places;   // the size of the direct lookup table: `span` for BY_PLACE, otherwise 0
     u64 span;     // the width of the key range, or the number of slots for BY_HASH
     Object* set;  // the keys as a set
     const V* keys;
-    const u64* mixes;      // key_mix of each key
+    const u64* mixes;      // the scrambled hash (`key_mix`) of each key
     const u16* positions;  // 1-based key positions, by offset (BY_PLACE) or by hash slot (BY_HASH)
     const u64** permuted;  // cached `mixes` under each permutation of the symmetry group
 };
 
 enum Lookup : u8 { BY_PLACE, BY_RANGE, BY_HASH, BY_SEARCH };
 
-const Domain* domain_of(V set);  // The set must not be 1..n, and its elements must be comparable.
+// Return the Domain whose keys are the elements of `set`. The set must not be 1..n, and its elements must be
+// comparable.
+const Domain* domain_of(V set);
 const Domain* domain_of_keys(const V* keys, u32 size);  // The keys must be sorted.
 i64 search_domain(const Domain* domain, V key);
 
-// Return a key's offset from the least key. The tag difference is rotated into the top bits, so a key of another kind
-// gets a huge offset.
+// Return a key's offset from the least key of the domain. The low bits of a value are its type tag, and the
+// subtraction's low bits are rotated to the top. A key of another type therefore gets a huge offset, which is out of
+// range.
 INLINED u64 offset_in(const Domain* domain, V key) {
     u64 difference = u64(key) - domain->base;
     return difference >> TAG_BITS | difference << (64 - TAG_BITS);
@@ -43,7 +46,7 @@ i64 position_of_lazy(V function, V argument);
 [[noreturn]] COLD void not_a_function();
 [[noreturn]] COLD void outside_domain();
 
-// Return the 0-based position of an argument in an expanded function, or -1.
+// Return the 0-based position of an argument in a function that is stored as an array, or -1.
 INLINED i64 position_of(V function, V argument) {
     Object* object = object_of(function);
     if (object->kind == SEQUENCE) {
@@ -79,7 +82,7 @@ struct FunctionBuilder {
 // Build a function from distinct keys in any order. Sorts both arrays in place.
 V function_of_pairs(V* keys, V* values, u32 size);
 
-// Return the key at a position of an expanded function.
+// Return the key at a position of a function that is stored as an array.
 inline V key_of(const Object* function, u32 position) {
     return function->kind == SEQUENCE ? integer(position + 1) : function->domain->keys[position];
 }
@@ -106,14 +109,17 @@ V merged_functions(V a, V b, F combine) {
 bool is_updated(V function, V argument);
 // Like `is_updated`, but for a sequence: throw if the argument is not an integer.
 bool is_sequence_updated(V function, V argument);
-V updated(V function, V argument, V item);  // EXCEPT; `argument` must be in the domain.
-// EXCEPT; if `argument` is outside the domain, set the coverage counter `hit` and return `function`.
+// Evaluate `[function EXCEPT ![argument] = item]`. `argument` must be in the domain.
+V updated(V function, V argument, V item);
+// Evaluate `[function EXCEPT ![argument] = item]`. If `argument` is outside the domain, set the coverage counter `hit`
+// and return `function` unchanged.
 V updated(V function, V argument, V item, u32 hit);
-V with_item(V function, i64 position, V item);  // Replace one value of an expanded function.
+// Return a copy of a function that is stored as an array, with the value at `position` replaced.
+V with_item(V function, i64 position, V item);
 
 inline V as_function(V v) { return LIKELY(is_expanded_function(v)) ? v : expand_function(v); }
 
-V domain_set(V function);  // DOMAIN
+V domain_set(V function);  // Evaluate `DOMAIN function`.
 V range_set(V function);
 V require_tuple(V value, u32 size);  // Check that a value matches a tuple pattern such as <<x, y>>, and return it.
 

@@ -1,4 +1,4 @@
-// The tables of interned values, of domains, and of strings.
+// The tables that intern values, function domains and strings.
 #include "interning.hpp"
 
 #include <pthread.h>
@@ -27,7 +27,8 @@ struct Slots {
     Slot slots[1];
 };
 
-// The mutable state of a shard. It has its own cache line, away from the data that every lookup reads.
+// The mutable data of one shard of the table of interned values. It has its own cache line, away from the data that
+// every lookup reads.
 struct alignas(64) Shard {
     SpinLock lock;  // held while inserting
     u64 size;
@@ -146,7 +147,7 @@ V interned_with_element(const Object* base, V element) {
 }
 
 NOINLINE static V copied(Object* object, u64 hash) {
-    // Intern the children first, so that a fault cannot leave a half-built object behind.
+    // Intern the elements first, so that an error cannot leave a half-built object behind.
     u32 size = object->size;
     V children[16];
     V* items = size <= 16 ? children : static_cast<V*>(std::malloc(size * sizeof(V)));
@@ -190,8 +191,8 @@ V intern_slow(V v) {
 __thread bool defers_interning;
 static __thread Arena waiting;
 
-// Copy a value for later interning, because the scratch arena is reset in the meantime. Parts whose interning could
-// fail are interned at once.
+// Copy a value so that it can be interned later. The original is in scratch memory, which is reset before then. A
+// subvalue whose interning could fail is interned at once.
 V defer_interning(V v) {
     const Object* object = object_of(v);
     if (!defers_interning || object->kind > FUNCTION || (object->flags & UNORDERED)) return intern_slow(v);
@@ -310,7 +311,7 @@ constexpr u64 PAGE_OF_NAMES = 1 << 12, MAX_PAGES = 1 << 16;
 static SpinLock name_lock;
 static Name* pages[MAX_PAGES];
 static u64 name_count, start_count;
-static u32* name_slots;  // a hash table of name indices plus one
+static u32* name_slots;  // a hash table of strings; each entry is a string's index plus one, or 0 if empty
 static u64 name_capacity;
 
 static void add_name(const Name& name) {
@@ -360,7 +361,8 @@ V string_of(const char* text, u64 size) {
     make_room_for_name();
     u32& slot = slot_of(text, size);
     if (slot == 0) {
-        // TLC orders strings by creation time. Only an ordered search creates them in the same order as TLC.
+        // TLC orders strings by creation time. Only a search that follows the interpreter's evaluation order
+        // (`is_ordered`) creates them in the same order as TLC.
         if (!is_ordered()) exit_with_fault(Fault{FaultKind::STRING, "a new string"});
         char* copy = static_cast<char*>(std::malloc(size + 1));
         std::memcpy(copy, text, size);

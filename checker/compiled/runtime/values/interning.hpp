@@ -5,7 +5,8 @@
 
 V intern_slow(V v);
 
-V interned_like(V v);  // Return the interned value that equals an explicit value, or UNSET if there is none.
+// Return the interned value that equals `v`, which must not be lazy. Return UNSET if there is none.
+V interned_like(V v);
 
 // Return true if a value contains no lazy set or function at any depth. Only such a value may be replaced by its
 // interned copy, because some operators distinguish `[a: {1}, b: {}]` from the equal `{}`.
@@ -36,18 +37,19 @@ extern __thread u64 interned_count;  // the number of objects that this worker h
 
 V defer_interning(V v);
 
-// Intern a successor's component. While `defers_interning` is set, return a temporary copy to pass to `intern` later.
+// Intern a variable's value in a successor. While `defers_interning` is set, return a temporary copy instead, to pass
+// to `intern` later.
 inline V intern_or_defer(V v) {
     if (!is_pointer(v) || LIKELY(is_interned(v))) return v;
     return defer_interning(v);
 }
-void release_deferred();  // Free the calling worker's temporary copies.
+void release_deferred();  // Free the temporary copies that `defer_interning` made on the calling worker.
 
-// Return true for an atom or an interned object. Two such values are equal exactly if their words are.
+// Return true for a scalar or an interned object. Two such values are equal exactly if their 64-bit words are equal.
 inline bool is_canonical(V v) { return !is_pointer(v) || is_interned(v); }
 
-// The word before an interned object, initially 0, is a cache for search/fingerprints.cpp. Under SYMMETRY it points to
-// the object's hashes under all permutations. Otherwise it holds a second hash.
+// Each interned object is preceded in memory by one word, initially 0, that search/fingerprints.cpp uses as a cache.
+// Under SYMMETRY, the word points to the object's hashes under all permutations. Otherwise it holds a second hash.
 inline u64*& permuted_hashes(Object* object) { return reinterpret_cast<u64**>(object)[-1]; }
 inline u64& second_hash_of(Object* object) { return reinterpret_cast<u64*>(object)[-1]; }
 
@@ -58,10 +60,10 @@ struct Name {
     u64 size;
 };
 
-// Register the names known at compile time, in TLC's order.
+// Register the strings and model values that are known at compile time, in TLC's order.
 void start_names(const Name* names, u64 count, const char* types);
 Name name_of(V atom);
-u64 known_names();  // the number of names known at compile time
+u64 known_names();  // the number of strings and model values known at compile time
 u64 made_names();   // the number of strings created at run time
 V string_of(const char* text, u64 size);
 

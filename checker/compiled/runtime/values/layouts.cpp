@@ -1,4 +1,4 @@
-// Encodes values into packed codes, and decodes them.
+// Packs TLA+ values into small integers ("codes"), and unpacks them.
 #include "layouts.hpp"
 
 #include "library.hpp"
@@ -72,7 +72,7 @@ void make_array(Layout& layout, V keys, const Layout* const* parts, u32 size) {
 
 // --- decoding --------------------------------------------------------------------------------------------------------
 
-// An entry of the per-worker cache of decoded values, used for layouts wider than TABLE_BITS.
+// An entry of the per-worker cache of unpacked values. It is used for packed values of more than TABLE_BITS bits.
 struct Decoded {
     u64 layout;
     u64 code;

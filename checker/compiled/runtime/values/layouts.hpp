@@ -1,6 +1,7 @@
-// Packed layouts: the value of a variable is encoded as a small integer, or as bit fields of such integers.
+// Packed layouts. A layout says how a variable's value is encoded as a small integer (its "code"), or as bit fields of
+// such integers.
 //
-// A packed state word is that code with the tag PACKED. It is not a TLA+ value: it has a meaning only together with its
+// A state stores the code with the tag PACKED. That word is not a TLA+ value: it has a meaning only together with its
 // variable's layout, which the code generator chooses. Equal values have equal codes.
 #pragma once
 
@@ -18,15 +19,18 @@ struct Code {
 
 struct Layout {
     Form form;
-    u8 bits;                     // the width of a code
-    u32 size;                    // the number of values (ENUMERATION), possible elements (BIT_SET) or parts (ARRAY)
-    i64 low;                     // RANGE: the lowest integer
-    u64 count;                   // RANGE: the number of integers
-    V* values;                   // ENUMERATION: the values by code. Small BIT_SET or ARRAY: a cache of decoded values.
-    Code* codes;                 // ENUMERATION: an open-addressing table from value words to codes
+    u8 bits;  // the number of bits in a packed value
+    // The number of values (for ENUMERATION), of possible elements (for BIT_SET) or of fields (for ARRAY).
+    u32 size;
+    i64 low;    // RANGE: the lowest integer
+    u64 count;  // RANGE: the number of integers
+    // For ENUMERATION, the list of values. For a small BIT_SET or ARRAY, a cache of unpacked values. Both are indexed
+    // by the packed value.
+    V* values;
+    Code* codes;                 // ENUMERATION: a hash table that maps each value to its index
     u64 mask;                    // the size of `codes` minus one
     const Layout* element;       // BIT_SET: the layout of the elements
-    const Layout* const* parts;  // ARRAY: the layout of each part
+    const Layout* const* parts;  // ARRAY: the layout of each field
     const Domain* domain;        // ARRAY: the domain, or null for a tuple
     V keys;                      // ARRAY: the domain as a set
     u64 number;                  // a unique identifier
@@ -35,19 +39,20 @@ struct Layout {
 INLINED V packed(u64 code) { return V{(code << TAG_BITS) | PACKED}; }
 INLINED u64 code_of(V component) { return u64(component) >> TAG_BITS; }
 
-// Read a component of a partly built state. Throw if its variable is not assigned yet.
+// Read a variable's value from a partly built state. Throw if the variable is not assigned yet.
 inline V given(V component) {
     if (UNLIKELY(is_unset(component))) unassigned();
     return component;
 }
 inline u64 code_of_given(V component) { return code_of(given(component)); }
 
-// End the search because a value has no code in its layout. The host then restarts it without packed layouts.
+// End the search because a value does not fit into the bits reserved for it. The parent Python process then restarts
+// the search with unpacked states.
 [[noreturn]] COLD void encoding_overflow();
 
-V unpacked(const Layout& layout, u64 code);  // Decode a code into a value.
-i64 code_in(const Layout& layout, V v);      // Return the code of a value, or -1.
-u64 encode(const Layout& layout, V v);       // Return the code of a value, or call `encoding_overflow`.
+V unpacked(const Layout& layout, u64 code);  // Convert a packed value to an ordinary one.
+i64 code_in(const Layout& layout, V v);      // Pack a value. Return -1 if it does not fit.
+u64 encode(const Layout& layout, V v);       // Pack a value. Call `encoding_overflow` if it does not fit.
 
 INLINED u64 encode_number(i64 number, i64 low, u64 count) {
     u64 code = u64(number) - u64(low);
@@ -60,7 +65,7 @@ INLINED u64 encode_number(i64 number, i64 low, u64 count) {
 // Return the 0-based position of a key in an ARRAY layout, or -1.
 i64 place_of_key(const Layout& layout, V key);
 
-// Throw the fault for applying a packed function to a key outside its domain.
+// Throw the error for applying a packed function to a key outside its domain.
 [[noreturn]] COLD void no_place(const Layout& layout, u64 code, V key);
 // Handle an EXCEPT with a key outside the domain: throw only if TLC would report an error.
 COLD void no_place_to_change(const Layout& layout, u64 code, V key);
@@ -76,10 +81,11 @@ INLINED u64 place_in_range_or_fault(const Layout& layout, u64 code, i64 key, i64
 
 // --- enumerations ----------------------------------------------------------------------------------------------------
 
-constexpr u8 NO_CODE = 255;                   // marks a missing entry in a table of codes
+constexpr u8 NO_CODE = 255;                   // marks a missing entry in a table of enumeration indices
 constexpr i64 NO_NUMBER = i64(u64(1) << 63);  // marks a missing entry in a table of integers
 
-// Return the code of a record or tuple from a table indexed by its combined field codes, or NO_CODE.
+// Return a record's or tuple's index in an enumeration, or NO_CODE if it has none. `place` combines the positions of
+// its field values into one index into `table`.
 INLINED u64 element_at(const u8* table, u64 place, u64 places) { return place < places ? table[place] : NO_CODE; }
 
 INLINED u64 checked_code(u64 code) {
@@ -87,7 +93,7 @@ INLINED u64 checked_code(u64 code) {
     return code;
 }
 
-// Return the code of an enumerated value, or the size of the enumeration if the value is not in it.
+// Return a value's index in an enumeration, or the size of the enumeration if the value is not in it.
 inline u64 code_or_last(const Layout& layout, V v) {
     i64 code = code_in(layout, v);
     return code < 0 ? layout.size : u64(code);
@@ -102,7 +108,8 @@ INLINED u64 with_field(u64 code, u64 shift, u64 ones, u64 field) {
 // Evaluate `v \in set` for a bit set, with the same errors as `member`.
 bool is_in_bit_set(const Layout& layout, u64 mask, V v);
 
-// Return the bit of an element, or 0 if it has no code. Throw if TLC cannot compare it with the elements of `mask`.
+// Return the bit that represents the element `v`, or 0 if the layout has no bit for it. Throw if TLC cannot compare `v`
+// with the elements of the bit set `mask`.
 u64 bit_of(const Layout& layout, u64 mask, V v);
 
 // --- multi-word bit sets ---------------------------------------------------------------------------------------------
@@ -122,7 +129,7 @@ V unpacked_words(const Layout& layout, const u64* words);
 template <u32 N>
 inline V unpacked(const Layout& layout, const Bits<N>& mask) { return unpacked_words(layout, mask.words); }
 
-// Encode a set into `words`. Return false if it has no code.
+// Pack a set into the bit set `words`. Return false if `v` is not a set that the layout can hold.
 bool write_bit_set(const Layout& layout, V v, u64* words);
 template <u32 N>
 inline Bits<N> encode_bits(const Layout& layout, V v) {

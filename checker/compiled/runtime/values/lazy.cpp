@@ -86,7 +86,8 @@ static bool each_member(V function, const V* sets) {
     return true;
 }
 
-// Return false for a function with the wrong domain. Like TLC, throw if one of its keys does not have the tag `tag`.
+// Return false for a function with the wrong domain. Like TLC, throw instead if one of its keys is not of the expected
+// type `tag`.
 static bool differs_in_domain(V function, u64 tag) {
     const Object* object = object_of(function);
     bool is_sequence = object->kind == SEQUENCE;
@@ -182,8 +183,8 @@ bool member_of_lazy(V value, Object* set) {
 
 // --- sizes -----------------------------------------------------------------------------------------------------------
 
-// Return true if a product of sets can be enumerated. As in TLC, an empty factor hides later infinite ones: `{} \X Nat
-// = {}`.
+// Return true if a product of sets can be enumerated. As in TLC, infinite factors after an empty one do not matter: `{}
+// \X Nat = {}`.
 static bool is_finite_product(const V* sets, u64 count) {
     for (u64 i = 0; i < count; i++) {
         if (is_finite(sets[i])) continue;

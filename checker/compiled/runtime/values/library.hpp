@@ -7,7 +7,8 @@
 
 V booleans();
 bool require_slow(V condition);
-inline bool require(V condition) { return LIKELY(same(condition, TRUE_VALUE)) || require_slow(condition); }  // Assert
+// Evaluate TLC's Assert.
+inline bool require(V condition) { return LIKELY(same(condition, TRUE_VALUE)) || require_slow(condition); }
 V select_sequence(V sequence, Op* test);
 
 // --- TLC -------------------------------------------------------------------------------------------------------------

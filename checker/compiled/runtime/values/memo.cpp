@@ -18,7 +18,7 @@ COLD static void grow(Memo& memo, u32 width) {
     memo.mask = u32(size - 1);
 }
 
-// Return the row for a key. A row consists of `head` words followed by the key.
+// Return the memo table row for a key. A row has `head` words for the result, followed by the key.
 template <class Key>
 INLINED static V* row_of(Memo& memo, u32 head, u32 size, Key key) {
     if (UNLIKELY(memo.misses >= memo.mask)) grow(memo, head + size);
@@ -36,7 +36,7 @@ INLINED static bool is_key(const V* stored, u32 size, Key key) {
 
 static bool is_bypassed(Memo& memo) { return memo.bypass_left != 0 && memo.bypass_left-- != 0; }
 
-// Count a miss. If a trial ends with fewer than `least_hits` hits, start bypassing the table.
+// Count a miss. After every TRIAL_LENGTH misses, start bypassing the table if it had fewer than `least_hits` hits.
 static void count_miss(Memo& memo, u32 least_hits) {
     if (LIKELY(++memo.missed < TRIAL_LENGTH)) return;
     bool is_useful = memo.hits >= least_hits;
@@ -51,7 +51,8 @@ INLINED static auto with_size(u32 size, F body) {
     return size == 1 ? body(1) : size == 2 ? body(2) : size == 3 ? body(3) : body(size);
 }
 
-// A row starts with its lifetime (0 if empty, FOREVER, or an arena epoch), followed by the value.
+// Look up a definition's result. A row holds its lifetime, then the value, then the key. The lifetime is 0 for an empty
+// row, FOREVER, or the value of `epoch` during which the row is valid.
 FLATTENED V definition_lookup(Memo& memo, const V* key, u32 size) {
     if (is_bypassed(memo)) return UNSET;
     auto word = [key](u32 i) { return key[i]; };
@@ -66,8 +67,8 @@ FLATTENED V definition_lookup(Memo& memo, const V* key, u32 size) {
 void definition_store(Memo& memo, const V* key, u32 size, V value) {
     if (memo.bypass_left != 0) return;
     V* row = row_of(memo, 2, size, [key](u32 i) { return key[i]; });
-    // A larger table does not stop rows from expiring. So grow only if at least a quarter of the evicted rows were
-    // valid.
+    // A larger table helps only if valid rows are being overwritten, not if rows just expire. So grow the table only if
+    // at least a quarter of the overwritten rows were still valid.
     bool is_valid = u64(row[0]) == FOREVER || u64(row[0]) == epoch;
     memo.misses += is_valid ? 3 : -u32(memo.misses != 0);
     row[0] = V{is_long_lived(value) && std::all_of(key, key + size, is_long_lived) ? FOREVER : epoch};
@@ -76,7 +77,7 @@ void definition_store(Memo& memo, const V* key, u32 size, V value) {
     count_miss(memo, TRIAL_LENGTH / 16);
 }
 
-// Evaluate a test through a memo table. No value is the word 0, so an empty row never matches.
+// Evaluate a predicate through a memo table. No value is encoded as 0, so a zeroed row never matches a key.
 template <class Key, class Test>
 INLINED static bool cached_test(Memo& memo, u32 size, Key key, Test test) {
     if (is_bypassed(memo)) return test();
@@ -88,7 +89,8 @@ INLINED static bool cached_test(Memo& memo, u32 size, Key key, Test test) {
         memo.misses++;
         count_miss(memo, TRIAL_LENGTH / 2);
         for (u32 i = 0; i < size; i++) are_words &= is_canonical(key(i));
-        if (!are_words) return is_true;  // the address of a value that is not interned is soon reused
+        // Do not store a key with a value that is not interned, because its address is soon reused.
+        if (!are_words) return is_true;
         row[0] = boolean(is_true);
         for (u32 i = 0; i < size; i++) row[i + 1] = key(i);
     }
@@ -108,8 +110,8 @@ bool holds(Memo& memo, const u32* reads, bool (*test)(const V*, const V*), const
 
 static V interned_or_unset(V value);
 
-// Write the interned values of a mapping to `key`. Return false if one cannot be evaluated or interned. That is not an
-// error, because the test may not need that value.
+// Write the interned values of a refinement mapping to `key`. Return false if one cannot be evaluated or interned. That
+// is not an error, because the action property may not need that value.
 static bool write_mapped(void (*mapping)(const V*, V*), const V* state, V* key, u32 size) {
     try {
         mapping(state, key);
@@ -188,9 +190,9 @@ static bool should_store(MemoSite& site, u32 width) {
     return true;
 }
 
-constexpr i64 MAX_TESTED = 1 << 12;  // the largest source set that is filtered just to memoise the result
+constexpr i64 MAX_TESTED = 1 << 12;  // the largest S for which a lazy `{x \in S : p}` is built just to memoise it
 
-// Return true if a value is a lazy filtered set whose source is too large to filter speculatively.
+// Return true for a lazy `{x \in S : p}` in which S is too large to build the set just for memoising it.
 static bool is_large_filtered_set(V value) {
     if (!is_kind(value, FILTERED) || object_of(value)->expanded != nullptr) return false;
     V source = static_cast<const FilteredSet*>(object_of(value))->source;
@@ -237,7 +239,7 @@ V memo_store(MemoSite& site, const V (&key)[N], V evaluated) {
 }
 
 // Return the elements of a small set of functions, records, tuples or subsets as an interned sequence, otherwise UNSET.
-// Faults are left for the loop to throw, since it may exit before it reaches them.
+// Errors are ignored here. The loop over the set throws them later, unless it exits before it reaches them.
 static V enumerated_elements(V set) {
     constexpr i64 MAX_LISTED = 1 << 10;
     if (!is_kind(set, FUNCTION_SET) && !is_kind(set, RECORD_SET) && !is_kind(set, PRODUCT) && !is_kind(set, SUBSET))

@@ -1,7 +1,6 @@
-// Memo tables for definitions and action expressions, keyed by the words of the variables and arguments they read.
-//
-// An entry stays valid for ever if its key and value consist of atoms and permanent objects. Any other entry expires
-// when the scratch arena is reset for the next state.
+// Memo tables for definitions and action expressions, keyed by the words of the variables and arguments they read.  An
+// entry stays valid for ever if its key and value consist of scalars and objects that are never freed. Any other entry
+// expires when the scratch arena is reset for the next state.
 #pragma once
 
 #include "functions.hpp"
@@ -12,7 +11,7 @@
 #define TRIAL_MISSES 1024  // tests use a smaller value
 #endif
 constexpr u32 TRIAL_LENGTH = TRIAL_MISSES, BYPASS_LOOKUPS = 32 * TRIAL_LENGTH;
-constexpr u32 MAX_DOUBLINGS = 8;  // how often the bypass period may double
+constexpr u32 MAX_DOUBLINGS = 8;  // the most times that the period for which a table is bypassed may double
 
 constexpr u64 FIRST_ROWS = 1 << 9, MAX_ROWS = 1 << 15;
 enum Outcome : u64 { UNKNOWN, HOLDS, FAILS };
@@ -24,10 +23,10 @@ inline bool is_long_lived(V v) { return !is_pointer(v) || (object_of(v)->flags &
 // hits.
 struct Memo {
     V* rows;
-    u32 mask, misses;   // `misses` counts since the table last grew
-    u32 hits, missed;   // counts in the current trial
+    u32 mask, misses;   // `mask` is the number of rows minus one; `misses` counts since the table last grew
+    u32 hits, missed;   // the hits and misses since the hit rate was last checked
     u32 bypass_left;    // the number of lookups that still bypass the table
-    u32 failed_trials;  // consecutive trials with a very low hit rate
+    u32 failed_trials;  // how many hit rate checks in a row found a very low rate
 };
 
 V definition_lookup(Memo& memo, const V* key, u32 size);  // Return the memoised value of a definition, or UNSET.
@@ -47,13 +46,14 @@ bool holds_mapped(Memo& memo, u32 size, void (*mapping)(const V*, V*), bool (*te
 // --- action expressions ----------------------------------------------------------------------------------------------
 
 // The per-worker memo table of one expression, keyed by the words that its value depends on. It holds only entries that
-// never expire. Their values are never freed, so a table that seldom hits is bypassed for increasingly long periods.
+// never expire. The memory of stored values is never freed, so a table that seldom hits is bypassed for increasingly
+// long periods.
 struct MemoSite {
     V* rows;  // each row is a value (0 if empty) followed by its key
     u64 mask;
-    u32 hits, misses;   // counts in the current trial
+    u32 hits, misses;   // the hits and misses since the hit rate was last checked
     u32 bypass_left;    // the number of misses that still bypass the table
-    u32 failed_trials;  // consecutive trials with a very low hit rate
+    u32 failed_trials;  // how many hit rate checks in a row found a very low rate
 };
 
 // Return `function[argument]` for use in a memo key, or UNSET if there is no such entry. Keys with UNSET are not

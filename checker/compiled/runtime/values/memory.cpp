@@ -1,4 +1,4 @@
-// Arena allocation, and the functions that throw faults.
+// Arena allocation, and the functions that throw evaluation errors.
 #include <cstdlib>
 #include <cstring>
 

@@ -1,4 +1,4 @@
-// Checked arithmetic on 64-bit integers. Overflow throws a fault.
+// Checked arithmetic on 64-bit integers. Overflow throws a `Fault`.
 #pragma once
 
 #include "value.hpp"

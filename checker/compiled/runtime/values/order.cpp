@@ -60,7 +60,7 @@ bool equal_values(V a, V b) {
 // Throw if TLC cannot compare two unequal functions. The first pair of differing values decides this.
 static void functions_differ(Object* a, Object* b) {
     if (a->size != b->size) return;
-    // Fast path: the first difference is between two atoms of the same kind.
+    // Fast path: the first difference is between two scalars of the same type, which TLC can always compare.
     if (a->kind == FUNCTION && b->kind == FUNCTION && a->domain == b->domain) {
         for (u32 i = 0; i < a->size; i++) {
             V x = a->items()[i], y = b->items()[i];

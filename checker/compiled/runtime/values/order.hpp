@@ -6,7 +6,8 @@
 // Set by `compare` when it meets values that TLC cannot compare. It then orders them arbitrarily but consistently.
 extern __thread bool met_incomparable;
 
-// The type letter of each typed model value, by name index. It is 0 for untyped model values and for strings.
+// The type letter of each typed model value, indexed like the table of strings and model values. It is 0 for untyped
+// model values and for strings.
 extern const char* model_types;
 
 bool equal_values(V a, V b);  // structural equality, without TLC's comparability error
@@ -15,7 +16,7 @@ bool differ(V a, V b);        // Given unequal values, throw if TLC cannot compa
 bool equal_slow(V a, V b);
 [[noreturn]] COLD void incomparable();
 
-// Evaluate `a = b`, throwing a fault where TLC reports an error.
+// Evaluate `a = b`, throwing a `Fault` where TLC reports an error.
 bool equal(V a, V b);
 
 inline bool equal(V a, i64 b) {

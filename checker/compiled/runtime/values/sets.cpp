@@ -110,8 +110,8 @@ V interval(i64 low, i64 high) {
 constexpr u32 SCANNED = 8;
 constexpr u32 SCANNED_BY_WORD = 256;
 
-// Scan a set for a word. Each iteration compares four words with 32-bit vector operations, without data-dependent
-// branches.
+// Test whether a set contains an element with the same 64-bit word as `value`. Each iteration compares four words with
+// 32-bit vector operations, without data-dependent branches.
 static bool is_among(V value, const Object* set) {
     typedef u64 Words __attribute__((vector_size(16), aligned(8)));
     typedef u32 Halves __attribute__((vector_size(16)));
@@ -126,8 +126,8 @@ static bool is_among(V value, const Object* set) {
     return (found[0] | found[1]) != 0;
 }
 
-// Return true if a linear scan by word can decide membership: the set is small, and either the value is an atom or the
-// set is interned.
+// Return true if membership can be decided by comparing 64-bit words in a linear scan. The set must be small, and
+// either the value is a scalar or the set is interned.
 static bool can_scan_by_word(V value, const Object* set) {
     return set->size <= SCANNED_BY_WORD && (!is_pointer(value) || ((set->flags & INTERNED) && is_explicit(value)));
 }
@@ -164,8 +164,8 @@ bool found_in(V value, const Object* set) {
 
 static u64 lifetime_of(const Object* set) { return set->flags & PERMANENT ? FOREVER : epoch; }
 
-// Return true if the shape of `value` is comparable with those of the set's first elements. A positive answer is cached
-// for the lifetime of the set.
+// Return true if the type structure (shape) of `value` shows that TLC can compare it with the set's first elements. A
+// positive answer is cached for the lifetime of the set.
 static bool compares_with_first(V value, Object* set) {
     struct Pair {
         const Object* set;
@@ -187,7 +187,7 @@ static bool compares_with_first(V value, Object* set) {
     return true;
 }
 
-// Call `differ`, but only once for each pair of interned values.
+// Throw if TLC cannot compare two unequal values. A pair of interned values that passes is cached.
 static void require_difference(V a, V b) {
     struct Pair {
         V a, b;
@@ -216,7 +216,7 @@ struct SetIndex {
     static constexpr u32 SLOTS = 256, ASKED_BEFORE = 8, SHAPES = 16;
     const Object *set, *candidate;
     u32 asked;               // the number of consecutive queries on `candidate`
-    u16 comparable[SHAPES];  // shapes known to be comparable with the elements
+    u16 comparable[SHAPES];  // the type structures (shapes.hpp) known to be comparable with the elements
     u8 positions[SLOTS];     // 1-based element positions, by hash slot
 
     static u8 slot_of(V value) { return u8(u64(value) * SET_SALT >> 56); }
@@ -320,7 +320,7 @@ bool not_found(V value, Object* set) {
 
 // --- loops -----------------------------------------------------------------------------------------------------------
 
-// Return true if `element[key] = wanted` evaluates to FALSE without an error. `wanted` must be an atom.
+// Return true if `element[key] = wanted` evaluates to FALSE without an error. `wanted` must be a scalar.
 INLINED static bool differs_in_field(V element, V key, V wanted) {
     i64 position = is_expanded_function(element) ? position_of(element, key) : -1;
     if (position < 0) return false;
@@ -564,8 +564,8 @@ bool all_found(const Object* a, const Object* b) {
     return true;
 }
 
-// Test whether a lazy filtered set is a subset of `b`, stopping at the first element outside `b`
-// (EnumerableValue.isSubsetEq).
+// Test whether a lazy `{x \in S : p}` is a subset of `b`. Stop at the first element outside `b`, as TLC's
+// EnumerableValue.isSubsetEq does.
 static bool is_filter_subset(FilteredSet* a, V b) {
     Each each(a->source);
     while (each.next()) {

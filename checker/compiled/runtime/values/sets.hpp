@@ -22,7 +22,8 @@
 
 enum InfiniteName : u16 { NAT, INTEGERS, STRINGS, ANYTHING };
 enum Combination : u16 { UNION, INTERSECTION, DIFFERENCE };
-// Stored in `detail` of the kinds SUBSET to PRODUCT once a loop has tried to expand the set.
+// A value of `Object::detail` for the lazy set kinds from SUBSET to PRODUCT. It records that a loop has already tested
+// whether the set is small enough to store as an array.
 constexpr u16 SIZE_TESTED = 1;
 
 constexpr u64 SET_LIMIT = 1000000;  // the maximum size of an expanded lazy set (TLC's -maxSetSize)
@@ -69,7 +70,8 @@ inline void require_comparable(const Object* set) {
 
 // Evaluate `value \in set`.
 bool member(V value, V set);
-bool all_members(V function, V set);  // Return true if all values of an expanded function are in `set`.
+// Return true if all values of a function are in `set`. The function must be stored as an array.
+bool all_members(V function, V set);
 
 // Evaluate `value \in low..high` without building the interval.
 inline bool member_of_interval(V value, i64 low, i64 high) {
@@ -83,8 +85,8 @@ inline bool member_of_interval(i64 value, i64 low, i64 high) { return low <= val
 V set_union(V a, V b);
 V set_intersection(V a, V b);
 V set_difference(V a, V b);
-V union_of(V sets);  // UNION
-V united(V sets);    // UNION, without checking yet that the elements are sets
+V union_of(V sets);  // Evaluate `UNION sets`.
+V united(V sets);    // Evaluate `UNION sets`, without checking yet that the elements are sets.
 V subsets_of_size(V size, V base);
 V short_sequences(V base, V most);
 
@@ -154,7 +156,7 @@ struct Each {
     }
 };
 
-// Stack storage for a prefiltered set of records that one loop iterates over.
+// Stack storage for the records of a set that remain after a test of one field. A loop then iterates over just those.
 struct FieldPrefilter {
     static constexpr u32 LIMIT = 64;
     Object left;

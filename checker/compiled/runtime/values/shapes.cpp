@@ -1,16 +1,16 @@
-// Computes and numbers the shapes of objects. A set's shape is derived from the common shape of its elements. A
-// function's shape is derived from its domain and the shapes of its values.
+// Computes and numbers the shapes (type structures) of sets and functions. A set's shape is derived from the common
+// shape of its elements. A function's shape is derived from its domain and the shapes of its values.
 #include "shapes.hpp"
 
 #include "functions.hpp"
 
-constexpr u16 FIRST_OF_OBJECTS = 1 << 12;  // smaller numbers are the shapes of atoms
+constexpr u16 FIRST_OF_OBJECTS = 1 << 12;  // smaller shape numbers belong to scalars
 constexpr u64 MAX_SHAPES = 1 << 15;
 constexpr u16 EMPTY_SET_SHAPE = FIRST_OF_OBJECTS - 1;
 
 static u64 shapes[MAX_SHAPES];  // the structural hash of each shape, or 0 for a free slot
 
-// Return the number of the shape with this structural hash, adding it if needed. This is lock-free.
+// Return the number of the shape (type structure) with this hash, adding it if needed. This is lock-free.
 static u16 number_of(u64 made_of) {
     constexpr u64 LOOKED_AT = 64;
     for (u64 i = 0; i < LOOKED_AT; i++) {
@@ -66,7 +66,8 @@ static bool are_comparable(V a, V b) {
     return x->size == 0 || y->size == 0 || compare_by_shape(x->items()[0], y->items()[0]);
 }
 
-// Return true if the shapes of `a` and `b` are comparable. Comparable pairs are cached per thread.
+// Return true if the type structures (shapes) of `a` and `b` show that TLC can compare them. Comparable pairs are
+// cached per thread.
 bool have_comparable_shapes(V a, V b) {
     constexpr u64 CACHE_SIZE = 256;
     static __thread u32 known[CACHE_SIZE];

@@ -4,7 +4,8 @@
 
 #include "order.hpp"
 
-constexpr u16 NO_SHAPE = 0xffff;  // for lazy values, and values that TLC may fail to compare with similar ones
+// Marks a value without a known type structure: a lazy value, or one that TLC may fail to compare with similar values.
+constexpr u16 NO_SHAPE = 0xffff;
 
 u16 compute_shape(Object* object);
 
@@ -19,7 +20,7 @@ inline u16 shape_of(V v) {
 
 bool have_comparable_shapes(V a, V b);
 
-// Return true if the shapes of `a` and `b` guarantee that TLC can compare them.
+// Return true if the type structures (shapes) of `a` and `b` guarantee that TLC can compare them.
 inline bool compare_by_shape(V a, V b) {
     u16 shape = shape_of(a);
     return (shape != NO_SHAPE && shape == shape_of(b)) || have_comparable_shapes(a, b);

@@ -18,7 +18,7 @@ struct Specification {
     u32 variables;
     const u32* starts;  // the first word of each variable, followed by the total number of words
     u32 words;
-    const Layout* const* layouts;  // the layout of each variable, or null for an unpacked variable
+    const Layout* const* layouts;  // how each variable is packed into bits, or null if it is not packed
     u32 labels;
     const Name* names;
     u64 name_count;
@@ -36,11 +36,15 @@ struct Specification {
     int (*step_constraints)(const V* state, const V* next_state, const u8* skipped);
     u32 predicate_counts[PREDICATE_KINDS];
     V (*view)(const V* state);  // null if the model has no VIEW
-    const u8* viewed;           // If the VIEW is a tuple of variables, flags the variables in it. Otherwise null.
-    const u32* permutations;    // the symmetry group: one row of name indices per permutation, identity first
+    // If the VIEW is a tuple of variables, a flag for each variable that says whether it is in the VIEW. Otherwise
+    // null.
+    const u8* viewed;
+    // The symmetry group, with one row per permutation and the identity first. A row maps the index of each model value
+    // to the index of its image.
+    const u32* permutations;
     u32 permutation_count;
     u32 permuted_places;  // the length of a row of `permutations`
-    u32 points;           // the number of coverage points
+    u32 points;           // the number of expressions that have coverage counters
     bool counts_all;      // true if coverage counts every evaluation, so none may be skipped or repeated
     // The predicates that liveness checking evaluates on the recorded states and steps; see search/graph.hpp.
     bool (*const* state_tests)(const V* state, u32 number);
@@ -57,7 +61,8 @@ inline bool is_ordered() { return SPECIFICATION.dependence == Dependence::ORDER;
 // --- coverage --------------------------------------------------------------------------------------------------------
 
 constexpr u32 NO_HIT = ~u32(0);
-// Two counters per coverage point, for TRUE and FALSE. Each is a count or just a flag, depending on `counts_all`.
+// The coverage counters. Each covered expression has two, for TRUE and for FALSE. They are counts if `counts_all` is
+// set, and may otherwise be just flags.
 extern __thread u64 hits[];
 
 // Count the outcome of a test for coverage, and return it.

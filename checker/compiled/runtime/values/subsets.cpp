@@ -56,7 +56,7 @@ SubsetElements* subset_elements(V base, i64 least, i64 most) {
 
 // --- pruning ---------------------------------------------------------------------------------------------------------
 
-constexpr u32 MAX_KNOWN = 10;  // the largest base set whose subsets are cached
+constexpr u32 MAX_KNOWN = 10;  // the largest S for which the elements of `SUBSET S` are cached
 
 static bool next_subset(Generator* generator, V& value) { return static_cast<Subsets*>(generator)->advance(value); }
 
@@ -112,7 +112,7 @@ bool Subsets::try_prune(const Condition& condition) {
             case HAVING: return keep_having(condition.operand);
             default: has_empty = false; return true;
         }
-    } catch (const Fault&) {  // the fallback throws this fault again if evaluation really reaches it
+    } catch (const Fault&) {  // ignore the error: testing each subset throws it again if it is really reached
         return false;
     }
 }
@@ -162,7 +162,7 @@ bool Subsets::keep_having(V element) {
     return true;
 }
 
-// Return true if all elements of the base are comparable with each other. The answer is cached.
+// Return true if all elements of S, in `SUBSET S`, are comparable with each other. The answer is cached.
 bool Subsets::are_all_comparable() {
     if (known->is_checked) return known->is_one_kind;
     known->is_checked = true;

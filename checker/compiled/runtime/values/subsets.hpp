@@ -4,9 +4,9 @@
 
 #include "sets.hpp"
 
-// Enumerates subsets by size, then lexicographically, advancing `chosen` like an odometer. Every subset has all base
-// elements at the positions `fixed`, and some of those at the positions `free`. The order matches that of the unpruned
-// enumeration, because shared elements do not affect how two subsets compare.
+// Enumerates subsets of `base` by size, then lexicographically, advancing `chosen` like an odometer. `fixed` lists the
+// positions of the elements that every subset has, and `free` those of the optional elements. The subsets come in the
+// same relative order as in a full enumeration, because shared elements do not affect how two subsets compare.
 struct SubsetElements : Generator {
     Object* base;
     u32* free;
@@ -56,10 +56,10 @@ struct Subsets : Generator {
     V base;
     SubsetElements* elements;
     KnownSubsets* known;
-    u8* places;  // the Place of each element of the base
+    u8* places;  // for each element of `base`: is it optional, required or excluded?
     u64 free_count, fixed_count;
     bool has_empty, is_over, is_begun;
-    bool is_tested;  // true after falling back to testing every subset
+    bool is_tested;  // true if the conditions cannot prune the enumeration, so that every subset is tested
     V tested;        // the next subset that satisfies all conditions, or UNSET if none is known yet
     Condition conditions[MAX_CONDITIONS];
     u32 count;

@@ -61,8 +61,8 @@ inline bool bool_of(V v) { return u64(v) >> TAG_BITS; }
 // --- faults ----------------------------------------------------------------------------------------------------------
 
 // The reasons why an evaluation can fail. For EVALUATION, the interpreter repeats the evaluation to produce the
-// location and message. The other kinds are specific to the compiled engine. FOREIGN is a failed host callback.
-// CONTRADICTION is a broken internal invariant, that is, a bug in Comitia.
+// location and message. The other kinds are specific to the compiled engine. FOREIGN is a value that cannot be passed
+// to or from the Python interpreter. CONTRADICTION is a broken internal invariant, that is, a bug in Comitia.
 enum class FaultKind : u8 {
     EVALUATION,
     OVERFLOW,
@@ -91,7 +91,7 @@ struct Fault {
 [[noreturn]] COLD void assertion_failed();
 [[noreturn]] COLD void unsupported();  // evaluation reached an unsupported construct
 
-// Report a fault that belongs to no particular state, and end the process without a verdict.
+// Report an error that belongs to no particular state, and end the process without a verdict.
 [[noreturn]] void exit_with_fault(const Fault& fault);
 
 INLINED V integer(i64 number) {
@@ -126,18 +126,21 @@ enum Flag : u8 {
     INTERNED = 2,   // this is the unique object with its value
     UNORDERED = 4,  // a set with elements that TLC cannot compare, so it has no defined order
     PERMANENT = 8,  // lives in the permanent arena, which is never reset
-    PLAIN = 16,     // a sorted array of atoms and interned objects, so interning it cannot fail
+    PLAIN = 16,     // a sorted array of scalars and interned objects, so interning it cannot fail
 };
 
 struct Object {
-    u64 sum;  // the sum of the elements' hash terms
+    u64 sum;  // the sum of the elements' hash contributions, from which the object's hash is computed
     u32 size;
     u8 kind;
     u8 flags;
-    u16 detail;  // For a lazy set, see sets.hpp. For other objects, the cached shape (shapes.hpp), or 0.
+    // For a lazy set, extra data that depends on its kind (see sets.hpp). For any other object, the cached number of
+    // its type structure (see shapes.hpp), or 0.
+    u16 detail;
     union {
-        const Domain* domain;  // A function's domain. An interned set caches the Domain with its elements as keys here.
-        Object* expanded;      // the cached expansion of a lazy set or function
+        // For a function, its domain. For an interned set, a cached pointer to the Domain of functions over that set.
+        const Domain* domain;
+        Object* expanded;  // for a lazy set or function, its cached explicit form
     };
     V* items() { return reinterpret_cast<V*>(this + 1); }
     const V* items() const { return reinterpret_cast<const V*>(this + 1); }
@@ -181,7 +184,7 @@ extern __thread bool is_permanent;  // true while a PermanentScope redirects `ar
 extern __thread u64 epoch;          // incremented whenever scratch memory becomes invalid
 extern u64 arena_limit;             // the maximum number of bytes that one arena may reserve
 
-// In place of an epoch: a cache entry that never expires.
+// Marks a cache entry that never expires. It is stored where other entries store the `epoch` in which they are valid.
 constexpr u64 FOREVER = ~u64(0);
 
 COLD void* allocate_slow(Arena& from, u64 size);
@@ -281,7 +284,7 @@ INLINED u64 hash_of(V v) {
 }
 
 inline u64 element_term(u64 hash) { return mix(hash + SET_SALT); }
-// `place` is the 1-based index in a sequence.
+// Return an element's contribution to the hash of a sequence. `place` is its 1-based index.
 inline u64 place_term(u64 place, u64 hash) { return mix(hash + place * PLACE_FACTOR); }
 inline u64 pair_term(u64 key_mix, u64 hash) { return mix(hash * VALUE_FACTOR + key_mix); }
 inline u64 key_mix(u64 hash) { return mix(hash + FUNCTION_SALT); }
