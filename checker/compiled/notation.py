@@ -43,7 +43,7 @@ def _encode(value: Value, known: int | None, texts: Texts) -> str:
         return f"s{rank_of(value)};" if known is None or has_rank(value, known) else _spelled(value)
     if kind is core.ModelValue:
         if known is not None and not has_rank(value.name, known):
-            raise NotEncodable(f"the model value {value.name}, which it does not know")
+            raise NotEncodable(f"the model value {value.name}, which was created after translation")
         return f"m{rank_of(value.name)};"
     if kind is frozenset and all(isinstance(element, sets.LazySet) for element in value):
         # Sorting lazy sets would enumerate them, and the reader sorts the elements anyway.
@@ -54,7 +54,7 @@ def _encode(value: Value, known: int | None, texts: Texts) -> str:
         return _function(value, known, texts)
     if isinstance(value, sets.LazySet):
         return _lazy_set(value, known, texts)
-    raise NotEncodable("a function known by its rule")
+    raise NotEncodable("a lazily evaluated function")
 
 
 def _all(values: Iterable[Value], known: int | None, texts: Texts) -> str:
@@ -116,7 +116,7 @@ def _library_set(value: sets.LazySet, text: Callable[..., str]) -> str:
         case ShortSequences():
             return f"H{text(value.base, value.most)}"
         case _:
-            raise NotEncodable("a set known by its rule")
+            raise NotEncodable("a lazily evaluated set")
 
 
 class Reader:

@@ -26,7 +26,7 @@ from .answer import Answer, answer_of
 WORD = (1 << 64) - 1
 MAX_SHOWN = 200
 """The most bytes of an unparsable line that an error message shows."""
-HINT = "`--engine interpreted` does without it"
+HINT = "`--engine interpreted` checks the model without compiling it"
 DISK_HINT = "TMPDIR chooses another folder; `--queue-megabytes` keeps more states in memory"
 Answering = Callable[[Mapping[str, Any]], bytes]
 """A function that replies when the running search asks Python to evaluate an operator (see `callbacks`)."""

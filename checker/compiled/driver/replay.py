@@ -27,7 +27,7 @@ LIMIT_MESSAGES = {
     "overflow": "an integer has more than 61 bits, which the compiled engine cannot hold",
     "depth": "the evaluation recurses too deeply",
     "memory": "there was not enough memory to evaluate it",
-    "foreign": "a value cannot be handed to the compiled engine, or by it",
+    "foreign": "a value cannot be passed between the compiled engine and the interpreter",
 }
 
 
@@ -258,7 +258,7 @@ def _failure(answer: Answer, unrepeatable: Unrepeatable | None) -> Exception:
     """Return the exception for an error of the child process that the interpreter did not reproduce."""
     if unrepeatable is None or answer.fault in LIMIT_MESSAGES:
         return error_for_fault(answer.fault, answer.what)
-    return unrepeatable.failure or EvaluationError(f"an evaluation failed, and does not fail again: {answer.what}")
+    return unrepeatable.failure or EvaluationError(f"an evaluation failed and cannot be replayed: {answer.what}")
 
 
 def error_for_fault(fault: str, what: str) -> Exception:
@@ -267,5 +267,5 @@ def error_for_fault(fault: str, what: str) -> Exception:
     It is an EngineLimit if the cause is a known limit of that engine, and otherwise an AssertionError.
     """
     if fault in LIMIT_MESSAGES:
-        return EngineLimit(LIMIT_MESSAGES[fault], hint="`--engine interpreted` has no such bound")
+        return EngineLimit(LIMIT_MESSAGES[fault], hint="`--engine interpreted` does not have this limit")
     return AssertionError(f"the compiled engine failed where the interpreter does not: {brief(what)}")

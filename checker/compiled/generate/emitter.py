@@ -318,7 +318,7 @@ class Emitter(Binder[Cpp]):
         return self.writer.let(self.name("t", "const V*"), call("state_of", *words))
 
     def whole_next_state(self) -> Expr:
-        """Return the next state as an array, for a primed ENABLED that uses it as its current state."""
+        """Return the next state as an array, to serve as the current state of an ENABLED under a prime or in Init."""
         return self.state_array(primed=True)
 
 

@@ -28,8 +28,7 @@ MAX_MAPPED = 16
 
 
 class RefinementMapping(Struct):
-    """The inputs of an action: the state functions of a refinement mapping, and the variables that it reads directly.
-    """
+    """An action's inputs: the state functions of a refinement mapping, and the variables that it reads directly."""
 
     functions: list[ir.Expr]
     variables: set[int]

@@ -79,7 +79,7 @@ def _selects_let_definition(spec: Spec, ours: Outcome, theirs: Outcome) -> bool:
 
 def _stores_infinite_set(spec: Spec, ours: Outcome, theirs: Outcome) -> bool:
     is_stored = any(re.search(r"TLCSet\(1, [^/]*(Nat|Int|STRING|Seq)", text) for text in spec.files.values())
-    return is_stored and ours.message.startswith("a value cannot be handed to the compiled engine")
+    return is_stored and ours.message.startswith("a value cannot be passed between the compiled engine")
 
 
 def _leaves_subscript_open(spec: Spec, ours: Outcome, theirs: Outcome) -> bool:
