@@ -18,11 +18,11 @@ from ...codegen.bindings import (
     Context,
     Deferred,
     LocalFunction,
-    Named,
     OperatorParameter,
     State,
     ThunkParameter,
 )
+from ...codegen.emitter import Arguments
 from ...codegen.tree import Expr, Name, Role, Statement, StateWord, call, has_role, prim, with_role
 from ...operators import native_of
 from ..optimise.expression_layouts import layout_of
@@ -194,49 +194,26 @@ class CppEmitter(Emitter):
 
     # --- calls --------------------------------------------------------------------------------------------------------
 
-    def call(self, node: ir.Call, context: Context) -> Cpp:
-        if not isinstance(node.target, ir.Local):
-            resolved = node.target if node.target in context.env else self.program.resolve(node.target)
-            if not isinstance(resolved, ir.Definition):
-                return self.unit.embed(resolved)
-            if not node.args and resolved not in context.env:
-                return self._parameterless(resolved, context)
-        binding = context.env.get(node.target)
-        if isinstance(binding, Deferred):
-            return self.deferred(binding, primed=context.primed)
-        inlined = self.inlined(node, context)
-        if inlined is not None:
-            return self.value(*inlined)
-        if isinstance(binding, OperatorParameter):
-            arguments = [self.value(arg, context).boxed for arg in node.args]
-            return self.in_order(Cpp(call("call", binding.name, *arguments)))
-        if isinstance(binding, LocalFunction):
-            return self._call_local_function(binding, node.args, context)
-        return self._call_named(binding.target if isinstance(binding, Named) else node.target, node.args, context)
-
-    def _parameterless(self, definition: ir.Definition, context: Context) -> Cpp:
+    def call_parameterless(self, definition: ir.Definition, node: ir.Call, context: Context) -> Cpp:
         facts = self.analysis.body(definition)
         body = definition.body
         if isinstance(body, (ir.VariableRef, ir.Literal)):
             return self.value(body, Context({}, context.primed))
         is_evaluated_at_each_use = self.unit.is_ordered and facts.impure
         if definition.is_recursive or native_of(definition) is not None or is_evaluated_at_each_use:
-            return self._call_function(definition, (), context)
+            return self.call_function(definition, (), context)
         if facts.primed or (facts.size <= INLINE_SIZE and not self.unit.is_memoised(definition)):
             return self.shared((definition, context.primed), lambda: self.value(body, Context({}, context.primed)))
-        return self.shared((definition, context.primed), lambda: self._call_function(definition, (), context))
+        return self.shared((definition, context.primed), lambda: self.call_function(definition, (), context))
 
-    def _call_named(self, target: object, args: Sequence[ir.Argument], context: Context) -> Cpp:
-        if isinstance(target, Operator):
-            return operator_value(self, target, args, context)
-        assert isinstance(target, (ir.Definition, ir.Constant))
-        resolved = self.program.resolve(target)
-        if not isinstance(resolved, ir.Definition):
-            # The configuration file replaces the operator with one value, whatever its arguments are.
-            return self.unit.embed(resolved)
-        return self._call_function(resolved, args, context)
+    def call_parameter(self, name: Name, args: Arguments, context: Context) -> Cpp:
+        arguments = [self.value(arg, context).boxed for arg in args]
+        return self.in_order(Cpp(call("call", name, *arguments)))
 
-    def _call_function(self, definition: ir.Definition, args: Sequence[ir.Argument], context: Context) -> Cpp:
+    def call_builtin(self, operator: Operator, args: Arguments, context: Context) -> Cpp:
+        return operator_value(self, operator, args, context)
+
+    def call_function(self, definition: ir.Definition, args: Arguments, context: Context) -> Cpp:
         """Call the C++ function of a definition."""
         native = self.unit.native_of(definition)
         if native is not None:
@@ -250,17 +227,8 @@ class CppEmitter(Emitter):
             arguments.append(self.state_array(primed=context.primed))
         if facts.primed:
             arguments.append(self.state_array(primed=True))
-        arguments += [self.passed_argument(definition, index, arg, context) for index, arg in enumerate(args)]
+        arguments += self.passed_arguments(definition, args, context)
         return self.in_order(Cpp(call(function.name, *arguments), function.kind))
-
-    def parameters(self, definition: ir.Definition) -> tuple[list[Name], dict[object, Binding]]:
-        """Return the C++ parameters for a TLA+ definition, and the bindings of its TLA+ parameters to them."""
-        names: list[Name] = []
-        env: dict[object, Binding] = {}
-        for index, param in enumerate(definition.params):
-            names.append(self.name(param.name, self.parameter_type(definition, index)))
-            env[param] = self.parameter(definition, index, names[-1])
-        return names, env
 
     def parameter_type(self, definition: ir.Definition, index: int) -> str:
         """Return the C++ type of a parameter. It is a thunk unless the definition is certain to evaluate it."""
@@ -268,27 +236,12 @@ class CppEmitter(Emitter):
             return self.OPERATOR_TYPE
         return self.VALUE_TYPE if self.analysis.is_strict_in_parameter(definition, index) else "Thunk*"
 
-    def parameter(self, definition: ir.Definition, index: int, name: Name) -> Binding:
-        """Return the binding of a parameter inside the C++ function of a definition."""
-        if definition.params[index].arity:
-            return OperatorParameter(name)
-        if self.analysis.is_strict_in_parameter(definition, index):
-            return atom(self.operand(name))
-        return ThunkParameter(name)
-
-    def passed_argument(self, definition: ir.Definition, index: int, arg: ir.Argument, context: Context) -> Expr:
-        """Emit an argument of a call, in the C++ type that `parameter_type` chooses for it."""
-        self.require_value(definition, index, arg, context)
-        if definition.params[index].arity:
-            return self.passed_operator(definition.params[index], arg, context)
-        assert not isinstance(arg, (ir.Lambda, ir.OperatorRef))
-        if self.analysis.is_strict_in_parameter(definition, index):
-            return self.value(arg, context).boxed
+    def lazy_argument(self, arg: ir.Expr, context: Context) -> Expr:
         if self.is_safe(arg, context):
             return call("known", self.value(arg, context).boxed)
         return self.thunk(arg, context)
 
-    def _call_local_function(self, binding: LocalFunction, args: Sequence[ir.Argument], context: Context) -> Cpp:
+    def call_local_function(self, binding: LocalFunction, args: Arguments, context: Context) -> Cpp:
         """Call a recursive LET operator. Every argument is passed as a V, so pointers are cast."""
         definition = binding.definition
         name = self.local_function(binding, context)
@@ -317,14 +270,9 @@ class CppEmitter(Emitter):
         if isinstance(binding, OperatorParameter):
             return binding.name
         name, arguments = self.name("op", "Op*"), self.name("a", "const V*")
-        params = [ir.Local(f"a{i}") for i in range(arity)]
-        env: dict[object, Binding] = {
-            param: atom(self.operand(prim("{}[{}]", arguments, index))) for index, param in enumerate(params)
-        }
+        words = [prim("{}[{}]", arguments, index) for index in range(arity)]
         assert self.span is not None
-        operator = ir.Local("operator", arity)
-        application = ir.Call(self.span, operator, tuple(ir.LocalRef(self.span, param) for param in params))
-        context = Context({**env, operator: binding}, primed)
+        application, context = self.application(binding, words, self.span, primed=primed)
         self.prepare_closure([application], context)
         with self.writer.closure(name, "V", [unnamed("Op*"), arguments], maker="op"):
             self.writer.return_(self.value(application, context).boxed)

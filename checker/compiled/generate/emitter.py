@@ -1,10 +1,6 @@
 """The base class of the C++ emitter: the interface that the translation of each IR node is written against.
 
-`value` returns the operand for a TLA+ value, `test` returns a C++ condition, and `guard` writes a check that leaves the
-enclosing block if a formula is FALSE. Loops and shared values do not fit into an expression, so they are written as
-statements before it. Code that runs only under a condition is therefore generated into a buffer first
-(`Binder.captured`). If it needed statements, they are then placed inside an `if`.
-
+`codegen.emitter.BaseEmitter` holds the part that the Python generator shares, and explains values, tests and guards.
 The modules that translate IR nodes register their functions with `emits_value` and `emits_test`.
 `cpp_emitter.CppEmitter` imports those modules and implements the abstract methods.
 """
@@ -13,15 +9,16 @@ from __future__ import annotations
 
 from abc import abstractmethod
 from collections.abc import Callable, Iterator, Sequence
-from contextlib import AbstractContextManager, ExitStack, contextmanager
+from contextlib import AbstractContextManager, contextmanager
 
 from ....model.semantics import ir
 from ....model.source import Span
 from ....model.values.core import Value
 from ...analysis.facts import TOO_DEEP
-from ...codegen.bindings import Binder, Binding, Context, Evaluated, State
+from ...codegen.bindings import Binding, Context, State
 from ...codegen.coverage import Point
-from ...codegen.tree import Expr, Name, Role, Statement, StateWord, call, join, prim
+from ...codegen.emitter import BaseEmitter
+from ...codegen.tree import Expr, Name, Role, Statement, StateWord, call, prim
 from ..optimise.layouts import Layout
 from ..optimise.prefilter_plans import Prefilter
 from .bits import word_count
@@ -35,13 +32,16 @@ UNASSIGNED = failure("unassigned")
 """A C++ expression that raises the error for reading a variable that has no value yet."""
 
 
-class Emitter(Binder[Cpp]):
+class Emitter(BaseEmitter[Cpp]):
     """Writes the expressions of one C++ function into `writer`."""
 
     VALUE_TYPE = "V"
     INDEX_TYPE = "u64"
     FUNCTION_TYPE = "auto"
     OPERATOR_TYPE = "Op*"
+    TRUTH_TYPE = "bool"
+    TRUE, FALSE = TRUE, FALSE
+    AND, OR, NOT = " && ", " || ", "!({})"
     writer: Writer
 
     def __init__(self, unit: UnitBase, *, current_state: State = None, next_state: State = None) -> None:
@@ -80,10 +80,6 @@ class Emitter(Binder[Cpp]):
     @abstractmethod
     def variable(self, index: int, *, primed: bool) -> Cpp:
         """Return the current or next value of a variable."""
-
-    @abstractmethod
-    def call(self, node: ir.Call, context: Context) -> Cpp:
-        """Return the value of a call of any operator."""
 
     @abstractmethod
     def thunk(self, arg: ir.Expr, context: Context, layout: Layout | None = None) -> Name:
@@ -126,6 +122,9 @@ class Emitter(Binder[Cpp]):
     def constant(self, node: ir.Expr) -> Cpp | None:
         return self.unit.constant(node)
 
+    def embed(self, value: Value) -> Cpp:
+        return self.unit.embed(value)
+
     def constant_value(self, node: ir.Expr) -> Value | None:
         return self.unit.folding.value(node)
 
@@ -140,7 +139,7 @@ class Emitter(Binder[Cpp]):
         return self.keep(cpp) if self.unit.is_ordered else cpp
 
     @contextmanager
-    def at(self, node: ir.Node, _context: Context) -> Iterator[None]:
+    def at(self, node: ir.Node, context: Context) -> Iterator[None]:
         """Set `span` to the place of `node` while it is translated."""
         span, self.span = self.span, node.span
         try:
@@ -159,13 +158,6 @@ class Emitter(Binder[Cpp]):
         """Return the C++ condition for a value that must be a Boolean."""
         return cpp.expr if cpp.kind == "bool" else call("truth", cpp.boxed)
 
-    def is_safe(self, arg: ir.Expr, context: Context) -> bool:
-        if isinstance(arg, ir.VariableRef):
-            return isinstance(self.current_state, Name)
-        if isinstance(arg, ir.LocalRef):
-            return isinstance(context.env.get(arg.local), Evaluated)
-        return isinstance(arg, ir.Literal) or self.unit.constant(arg) is not None
-
     def unpack(self, locals_: Sequence[ir.Local], element: Cpp, env: dict[object, Binding]) -> None:
         """Check that `element` is a tuple of the right length, and bind its components in `env`."""
         items = prim("{}->items()", call("object_of", call("require_tuple", element.boxed, len(locals_))))
@@ -174,34 +166,6 @@ class Emitter(Binder[Cpp]):
             env[local] = atom(self.operand(prim("{}[{}]", name, position)))
 
     # --- conditions ---------------------------------------------------------------------------------------------------
-
-    def chain(self, emitters: Sequence[Callable[[], Expr]], *, is_and: bool) -> Expr:
-        """Return the short-circuit conjunction or disjunction of tests.
-
-        A test that needs C++ statements is placed inside an `if`, so that it runs only when the earlier tests have not
-        decided the result.
-        """
-        operator, writer = " && " if is_and else " || ", self.writer
-        parts = [emit() for emit in emitters[:1]]
-        result: Name | None = None
-        with ExitStack() as blocks:
-            for emit in emitters[1:]:
-                test, statements, scope = self.captured(emit)
-                if not statements:
-                    parts.append(test)
-                    continue
-                if result is None:
-                    result = writer.let(self.name("q", "bool", is_mutable=True), FALSE if is_and else TRUE)
-                so_far = join(operator, parts)
-                blocks.enter_context(writer.if_(so_far if is_and else prim("!({})", so_far)))
-                writer.scopes[-1].update(scope)
-                writer.replay(statements)
-                parts = [test]
-            joined = parts[0] if len(parts) == 1 else prim("({})", join(operator, parts))
-            if result is None:
-                return joined
-            writer.set(result, joined)
-        return result
 
     def select(self, condition: Expr, emit_then: Callable[[], Cpp], emit_else: Callable[[], Cpp]) -> Cpp:
         """Return the value of `IF condition THEN … ELSE …`."""
@@ -222,24 +186,9 @@ class Emitter(Binder[Cpp]):
             writer.set(result, otherwise.expr)
         return Cpp(result, kind, True)
 
-    def guard(self, node: ir.Expr, context: Context, fail: Statement, action: str | None = None) -> None:
-        """Write a check that executes `fail`, which must leave the block, if a formula is FALSE.
-
-        If the formula is a conjunct of an action of Next, `action` is the name of that action, for coverage.
-        """
-        if isinstance(node, ir.Junction) and node.is_and:
-            for item in node.items:
-                self.guard(item, context, fail, action)
-        elif isinstance(node, ir.Let):
-            self.guard(node.body, self.bind_let(node, context), fail, action)
-        elif isinstance(node, ir.Call) and (inlined := self.inlined(node, context)) is not None:
-            self.guard(*inlined, fail, action)
-        else:
-            with self.at(node, context):
-                test, coverage = self.test(node, context), self.unit.coverage
-                self._check(test, fail, None if coverage is None else coverage.conjunct(node, action))
-
-    def _check(self, test: Expr, fail: Statement, point: Point | None) -> None:
+    def guard_conjunct(self, node: ir.Expr, context: Context, fail: Statement, action: str | None) -> None:
+        test, coverage = self.test(node, context), self.unit.coverage
+        point = None if coverage is None else coverage.conjunct(node, action)
         if test == TRUE:
             if point is not None and point.is_counted:
                 self.record(point, holds=True)
@@ -264,10 +213,6 @@ class Emitter(Binder[Cpp]):
         return test if point is None else call("counted", self.unit.place_of(point), test)
 
     # --- states -------------------------------------------------------------------------------------------------------
-
-    def state(self, *, primed: bool) -> State:
-        """Return the state from which a primed or unprimed variable is read. In Init, it is the state being built."""
-        return self.next_state if primed or self.is_init else self.current_state
 
     def has_value(self, index: int, *, primed: bool) -> bool:
         """Test whether a variable has been assigned by the code generated so far."""
