@@ -76,6 +76,8 @@ class BaseEmitter(Binder[T]):
 
         If a condition needs statements, they are nested in an `if`, so that they run only when it is reached.
         """
+        if not emitters:
+            return self.TRUE if is_and else self.FALSE
         operator, writer = self.AND if is_and else self.OR, self.writer
         parts = [emitters[0]()]
         result: Name | None = None
