@@ -16,8 +16,9 @@ from ..operators import native_of
 class Ways(Struct, eq=True):
     """Says whether a formula can be satisfied in several ways when it is used as part of an action.
 
-    `several` is true if it may contain a disjunction whose branches each yield a successor. `names` are the parameters
-    that it uses as parts of the action. It also branches if the argument for one of them does.
+    `several` is true if the formula may contain a disjunction whose branches each yield a successor. `names` are the
+    parameters that it uses as parts of the action, like A in `Op(A) == x > 0 /\\ A`. If the argument for such a
+    parameter can be satisfied in several ways, so can the formula.
     """
 
     several: bool = False
@@ -37,7 +38,10 @@ class Branching:
         self._resolve = resolve
         self._definitions: dict[ir.Definition, Ways] = {}
         self._reused: set[ir.Definition] = set()
-        """The definitions whose cached answer was looked up. If that happens while it is computed, it is recursive."""
+        """The definitions whose `Ways` were looked up in the cache.
+
+        A definition is recursive if such a lookup happens while its own `Ways` are still being computed.
+        """
 
     def ways(self, node: ir.Argument) -> Ways:
         match node:
@@ -80,7 +84,8 @@ class Branching:
             return _TEST
         body = self._definition(resolved)
         found = Ways(body.several, body.names - frozenset(resolved.params))
-        for param, arg in zip(resolved.params, args, strict=False):  # an operator reference has no arguments
+        # `args` is empty if the operator is only passed by name, and not called
+        for param, arg in zip(resolved.params, args, strict=False):
             if param in body.names:
                 found |= self.ways(arg)
         return found
@@ -98,6 +103,7 @@ class Branching:
                 self._definitions[definition] = body
                 return body
             for other in self._definitions.keys() - known:
-                # these answers may rest on the provisional answer for the recursive definition
+                # These definitions were analysed with the old, provisional result for the recursive definition. Discard
+                # their results.
                 del self._definitions[other]
             found = self._definitions[definition] = body

@@ -27,7 +27,8 @@ def conjuncts(program: AnalysedProblem, expr: ir.Expr) -> Iterator[ir.Expr]:
 def leaves(program: AnalysedProblem, expr: ir.Expr, *, on_steps: bool) -> Iterator[ir.Expr]:
     """Yield the operands of nested conjunctions and disjunctions.
 
-    With `on_steps`, leave out each operand that is UNCHANGED of a variable or of a tuple of variables.
+    `on_steps` means that `expr` is an action. Operands such as `UNCHANGED x` or `UNCHANGED <<x, y>>`, where x and y are
+    state variables, are then left out.
     """
     match expr:
         case ir.Junction():

@@ -23,13 +23,14 @@ class Facts(NamedTuple):
     reads: frozenset[int] = frozenset()
     """The indices of the state variables that the expression reads, primed or not."""
     primed_reads: frozenset[int] = frozenset()
-    """The indices of the state variables whose next value the expression reads."""
+    """The indices of the state variables whose next-state value the expression reads."""
     under_prime: frozenset[object] = frozenset()
-    """The local names that the expression uses under a prime, so that knowing their current value is not enough."""
+    """The local names (parameters, for example) that occur under a prime, like `p` in `Op(p) == p' = 1`."""
     own: frozenset[object] = frozenset()
-    """The local names that the expression evaluates in a step other than the current one.
+    """The local names that the expression evaluates in a step other than the one being generated or tested.
 
-    These are the names under a prime inside ENABLED, and all names inside an action composition (`\\cdot`).
+    ENABLED and action composition (`\\cdot`) introduce such steps of their own. The set has the names that are primed
+    inside an ENABLED, and all names inside a composition.
     """
     impure: Effect = Effect.NONE
     """The strongest `Effect` (a side effect, or dependence on the time of evaluation) of the expression's operators."""
@@ -104,8 +105,8 @@ class Analysis:
         facts, bodies = len(self._facts), len(self._bodies)
         found = self._body(definition)
         while self._active[definition] and _effects(found) != _effects(self._bodies[definition]):
-            # The recursive calls were analysed with provisional facts that have proved incomplete. Discard all results
-            # based on them, and analyse the body again.
+            # This pass found reads or side effects that were not assumed for the recursive calls. Discard all results
+            # based on that assumption, and analyse the body again.
             for key in list(self._facts)[facts:]:
                 del self._facts[key]
             for other in list(self._bodies)[bodies:]:
@@ -168,7 +169,8 @@ class Analysis:
                 pass
         if names := bound_by(node):
             bound = set(names)
-            # Keep operator parameters in the sets about primes and ENABLED: their arguments may not be known yet.
+            # Names that this node binds are removed from the facts. Parameters of LET operators and LAMBDAs stay listed
+            # as used under a prime or ENABLED, because the arguments passed for them may not be known yet.
             values = bound - _operator_params(node)
             found = found._replace(
                 free=found.free - bound,
@@ -199,7 +201,8 @@ class Analysis:
                 impure = Effect.NONE
         primed_reads, under_prime, own = found.primed_reads | body.primed_reads, body.under_prime, body.own
         enabled = body.enabled
-        for param, arg in zip(resolved.params, args, strict=False):  # an operator reference has no arguments
+        # `args` is empty if the operator is only passed by name, and not called
+        for param, arg in zip(resolved.params, args, strict=False):
             if param in under_prime:
                 given = self.facts(arg)
                 primed_reads, under_prime = primed_reads | given.reads, (under_prime - {param}) | given.free
@@ -283,7 +286,7 @@ class Analysis:
 
 
 def _effects(facts: Facts) -> Facts:
-    """Return the part of a definition's `Facts` that a recursive call of it adds: variables read and side effects."""
+    """Reduce a definition's `Facts` to those that carry over to a recursive call: variables read and side effects."""
     return facts._replace(free=frozenset(), shared=frozenset(), size=1)
 
 

@@ -35,10 +35,10 @@ class AnalysedProblem(ABC):
         self.branching = Branching(self.resolve)
         self.variable_count = len(problem.module.variables)
         self.own_variables: dict[ir.Variable, ir.Variable] = {}
-        """Maps each variable of an instantiated module that an ENABLED assigns to the extra variable that stands for
-        it.
+        """Maps a variable of an instantiated module to an extra state variable that represents it inside ENABLED.
 
-        The indices of the extra variables follow those of the model's state variables.
+        An ENABLED in such a module chooses next-state values for that module's own variables, and not for the
+        expressions that INSTANCE substitutes. The extra variables are numbered after the model's state variables.
         """
 
     @abstractmethod
@@ -56,7 +56,10 @@ class AnalysedProblem(ABC):
         return [*self.problem.module.variables, *self.own_variables.values()][index].name
 
     def own_variable(self, variable: ir.Variable) -> ir.Variable:
-        """Return the extra variable that stands for a variable of an instantiated module while ENABLED is evaluated."""
+        """Return the extra state variable that represents a variable of an instantiated module inside ENABLED.
+
+        An ENABLED in such a module chooses next-state values for that module's own variables, so they need storage.
+        """
         index = self.variable_count + len(self.own_variables)
         return self.own_variables.setdefault(variable, ir.Variable(variable.name, index, variable.span))
 

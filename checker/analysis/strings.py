@@ -54,7 +54,8 @@ class StringAnalysis:
     def traits(self, node: ir.Node, *, in_constants: bool = False) -> Traits:
         """Return the flags that say whether an expression, or a definition that it uses, may create a string.
 
-        Constant definitions are evaluated once at start-up (module `startup`), so they count only with `in_constants`.
+        Constant definitions are ignored unless `in_constants` is set, because they are evaluated only once, at start-up
+        (module `startup`).
         """
         found, definitions = self._summary(node)
         for definition in definitions:

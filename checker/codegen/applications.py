@@ -45,7 +45,7 @@ def _resolve_parameters(function: ir.Expr, context: Context) -> tuple[ir.Expr, C
 def _enclosing_function(
     walk: PathWriter, function: ir.Expr, context: Context
 ) -> tuple[ir.FunctionConstructor, Context] | None:
-    """If `function` is the name of a recursive function whose body is being translated, return that function."""
+    """Return the recursive TLA+ function that `function` names, if this is a call from inside its own body."""
     binding = context.env.get(function.local) if isinstance(function, ir.LocalRef) else None
     return walk.functions.get(binding.value.boxed) if isinstance(binding, Evaluated) else None
 

@@ -32,9 +32,10 @@ CURRENT = Name("s")
 """The parameter that holds the current state."""
 
 State = Name | dict[int, Expr] | None
-"""How generated code refers to a state.
+"""How the generated code refers to a state. There are three forms.
 
-It is the name of a whole state, a map from variable index to the code for each value known so far, or None.
+A `Name` is an identifier that holds a whole state. A dict is a partly built state: it maps the index of each assigned
+state variable to the code for its value. None means that there is no such state.
 """
 
 
@@ -181,12 +182,15 @@ class Binder(ABC, Generic[T]):
     next_state: State
     """The state from which primed variables are read.
 
-    If a given step is tested, it is the name of that step's next state. If an action or Init is generating states, it
-    holds the values assigned so far.
+    In code that tests an existing step, this is the identifier of the step's second state. In code that generates
+    states (Init or an action), it maps each state variable assigned so far to its value.
     """
     is_init: bool
     own_variables = 0
-    """The number of extra variables in the next state, inside an ENABLED that comes from an instantiated module."""
+    """The number of variables that the next state has in addition to the model's own.
+
+    An ENABLED from an instantiated module needs them, because it assigns that module's variables.
+    """
 
     @abstractmethod
     def serial(self) -> int:
@@ -239,7 +243,7 @@ class Binder(ABC, Generic[T]):
         """
 
     def is_held_as_word(self, key: object) -> bool:
-        """Test whether the lazy value identified by `key` has a representation that a thunk can hold."""
+        """Test whether the lazily evaluated value `key` fits in one machine word, which is all that a thunk holds."""
         return True
 
     @abstractmethod
@@ -260,11 +264,12 @@ class Binder(ABC, Generic[T]):
 
     @contextmanager
     def another_step(self, *, from_same_state: bool = False) -> Iterator[None]:
-        """Within a `with` block, do not reuse any lazy value that has been evaluated so far.
+        """Within a `with` block, do not reuse the arguments and LET definitions that have been evaluated so far.
 
-        Use it to write code about another step, as for ENABLED, where those values would differ. If that step starts in
-        the same state (`from_same_state`), the functions for recursive operators that read only that state are still
-        reused. Such an operator can therefore call itself under ENABLED.
+        Use this for code that evaluates a different step, as ENABLED does, because their values may differ there.
+        `from_same_state` means that the other step starts in the same state. The functions already generated for
+        recursive LET operators then stay usable, if they read only that state. This lets such an operator call itself
+        under ENABLED.
         """
         visible: dict[object, Expr] = {}
         for scope in self.writer.scopes if from_same_state else ():
@@ -312,10 +317,10 @@ class Binder(ABC, Generic[T]):
                 self.writer.remember(needed.key, name)
 
     def prepare_closure(self, nodes: Sequence[ir.Node], context: Context, *, is_thunk: bool = False) -> None:
-        """Before a closure, declare a thunk for each lazy value that its body `nodes` may need.
+        """Before a closure, declare a thunk for each argument or LET definition that its body `nodes` may need.
 
-        Each value is then evaluated only once. With `is_thunk` the closure itself runs at most once, so a value that
-        nothing else uses needs no thunk.
+        Each of them is then evaluated only once. `is_thunk` means that the closure is itself a thunk, and so runs at
+        most once. A name that is used only once then needs no thunk of its own.
         """
         for needed in self._needed(nodes, context):
             if not is_thunk or self.analysis.uses(needed.name) >= 2:
@@ -395,7 +400,8 @@ class Binder(ABC, Generic[T]):
                     params, body, outer = operator
                     stack.append((body, outer.primed_if(primed)))
                     if not primed and any(self.analysis.facts(body).primes(param) for param in params):
-                        stack.append((node, within.under_prime()))  # the operator may prime its arguments
+                        # the operator primes a parameter, so its arguments may be evaluated in the next state
+                        stack.append((node, within.under_prime()))
 
     def operator(self, binding: Binding) -> tuple[Sequence[ir.Local], ir.Expr, Context] | None:
         """Return the parameters, body and context of an operator that is defined in TLA+."""
@@ -480,7 +486,9 @@ class Binder(ABC, Generic[T]):
         """Write the function for a recursive LET operator. `key` is the key under which recursive calls look it up."""
 
     def bind_let(self, node: ir.Let, context: Context) -> Context:
-        self.analysis.facts(node)  # registers the definitions as LET-bound, so that they count as free names
+        # Called for its side effect: the analysis learns that these definitions belong to a LET. It then reports their
+        # uses as free names.
+        self.analysis.facts(node)
         env = dict(context.env)
         inner = context.with_env(env)
         for definition in node.definitions:
@@ -519,8 +527,8 @@ class Binder(ABC, Generic[T]):
     def inlined(self, node: ir.Call, context: Context) -> tuple[ir.Expr, Context] | None:
         """Return the body and context of a call that should be inlined, or None if a function should be called.
 
-        A call is inlined if that is faster, or if it is the only option. The meaning of a call must not depend on this
-        choice, so code that needs the body for correctness must use `entered` instead.
+        A call is inlined if that is faster, or if it is the only option. Callers must work correctly with either
+        answer. A caller that cannot do without the body must use the method `entered` instead.
         """
         definition = self._applied(node, context)
         if isinstance(definition, ir.Definition) and not self._is_inlined(definition, node.args, context):
@@ -587,8 +595,9 @@ class Binder(ABC, Generic[T]):
         is_by_name = facts.primed or any(param.arity or facts.primes(param) for param in definition.params)
         if is_by_name or self.is_small(facts):
             return True
-        # Inline the call if an argument may create a string. A function would evaluate the argument in advance, but TLC
-        # does so at its first use, and the time of creation decides how strings compare.
+        # Inline the call if an argument may create a string. Strings compare in the order of their creation, so timing
+        # matters. TLC evaluates an argument at its first use, but a generated function would get it evaluated in
+        # advance.
         return any(Traits.CREATION in self.program.strings.traits(part) for part, _ in self._parts(args, context))
 
     def is_lazy_set(self, node: ir.Expr, context: Context) -> bool:

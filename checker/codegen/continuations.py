@@ -17,11 +17,12 @@ SHARED_WEIGHT = 60
 TINY_WEIGHT = 12
 """The code after a disjunction is always copied into each branch if it has at most this many IR nodes.
 
-An example is `pc' = …`. Branches that share no function can be compiled in parallel.
+A single assignment such as `pc' = …` is that small. Copying keeps the branches independent of each other, so they can
+be compiled in parallel.
 """
 
 Assigned = Mapping[int, Expr]
-"""The code for each next value that one branch of an action has assigned, by the index of the variable."""
+"""The code for each next-state value that one branch of an action has assigned, by the index of the variable."""
 
 
 def share(walk: PathWriter, then: Continuation, arms: int, emit: Callable[[Continuation], None]) -> None:
@@ -51,10 +52,10 @@ def share(walk: PathWriter, then: Continuation, arms: int, emit: Callable[[Conti
 
 
 def _write_functions(walk: PathWriter, functions: Mapping[Name, Assigned], then: Continuation) -> None:
-    """Write the rest of an action, `then`, as a function for branches that have assigned the same variables.
+    """Write the rest of an action, `then`, as one function for all branches that assign the same state variables.
 
-    One branch may change a variable that another leaves UNCHANGED. They still share one copy of `then`, because
-    otherwise n such choices in a row would make 2^n copies.
+    UNCHANGED counts as an assignment, so a branch with `x' = 1` and one with `UNCHANGED x` share the function.
+    Otherwise n such disjunctions in a row would make 2^n copies of `then`.
     """
     (name, first), *others = functions.items()
     differing = [index for index in first if any(other[index] != first[index] for _, other in others)]
@@ -81,16 +82,18 @@ def _call(walk: PathWriter, name: Name, assigned: Assigned) -> None:
 
 
 def _parameters(assigned: Assigned) -> dict[int, NextValue]:
-    """Return the next values that must be passed as arguments, in the order of the variables.
+    """Return the next-state values that must be passed to the function for the rest of the action, by variable index.
 
-    These are the values held in local variables. An unchanged value is read from the current state instead.
+    These are the values that the generated code holds in locals. The value of an UNCHANGED state variable is not
+    passed, because the function reads it from the current state.
     """
     return {index: value for index, value in sorted(assigned.items()) if isinstance(value, NextValue)}
 
 
 def _is_passable(value: Expr) -> bool:
-    """Test whether the code for a next value can safely be evaluated as a function argument.
+    """Test whether the code for a next-state value can be evaluated early, as a function argument, without failing.
 
-    Other code cannot: inside an action composition, it may read an unassigned variable, which is an error.
+    That holds for a local of the generated code and for a read of the current state. Inside an action composition,
+    other code may read an unassigned state variable, which is an error.
     """
     return isinstance(value, NextValue) or is_current_word(value)

@@ -55,10 +55,13 @@ class Coverage:
         self.assigning: set[tuple[int, str | None]] = set()
         """The (node id, action) pairs of conjuncts that assign a variable in some branch of the action.
 
-        In another branch the same conjunct may be a test.
+        In another branch the same conjunct may be a test: `x' = e` only compares if x' already has a value.
         """
         self.unchanged: set[int] = set()
-        """The ids of the variable references whose counters track `UNCHANGED x`, and not the truth of `x` itself."""
+        """The ids of the IR nodes for the `x` in `UNCHANGED x`.
+
+        The counters of such a node record whether `UNCHANGED x` held, and not whether `x` was TRUE.
+        """
         self._antecedents = {id(node) for node in antecedents}
 
     def conjunct(self, node: ir.Node, action: str | None) -> Point | None:
@@ -71,9 +74,9 @@ class Coverage:
         return self._point(node, action)
 
     def call(self, node: ir.Call, action: str | None) -> Point | None:
-        """Return the coverage counters for a call that is a conjunct of `action`; None outside an action.
+        """Return the coverage counters for an operator call that is a conjunct of `action`; None outside an action.
 
-        The FALSE counter records only that the call was reached, and not that it was FALSE.
+        For such a call, the counter that normally records FALSE outcomes records that the call was reached.
         """
         return None if action is None else self._point(node, action, "call", is_counted=False)
 
@@ -137,8 +140,8 @@ class Coverage:
                 assert not (true or false), "the same specification has different coverage points"
         unknown = {id(point) for points in waiting.values() for point in points}
         for point in self.changes():
-            # The saved run comes from an older version, which did not record this. Assume that the action changed a
-            # variable, to avoid a false warning.
+            # Older versions did not save whether an action ever changed a variable. If that record is missing, assume
+            # that it did, to avoid a false warning.
             if id(point) in unknown:
                 self.hits[2 * point.index] = 1
 

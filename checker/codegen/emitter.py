@@ -217,9 +217,9 @@ class BaseEmitter(Binder[T]):
     def application(
         self, binding: Binding, arguments: Sequence[Expr], span: Span, *, primed: bool
     ) -> tuple[ir.Call, Context]:
-        """Return an IR call of the operator `binding` on already computed `arguments`, and the context for that call.
+        """Return an IR node that calls the operator `binding` on already computed `arguments`, and its context.
 
-        The method `callable` translates this call as the body of its function.
+        This is used to pass an operator as an argument: the method `callable` wraps this call in a generated function.
         """
         params = [ir.Local(f"a{index}") for index in range(len(arguments))]
         operator = ir.Local("operator", len(params))

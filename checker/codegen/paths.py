@@ -19,7 +19,7 @@ from .coverage import Coverage
 from .tree import Expr, Name, NextValue, Role
 
 Outcome = frozenset[int]
-"""The indices of the variables that have been assigned a next value at the end of one branch of an action."""
+"""The indices of the variables that have been assigned a next-state value at the end of one branch of an action."""
 
 
 class Continuation(NamedTuple):
@@ -30,9 +30,9 @@ class Continuation(NamedTuple):
 
 
 class Instances(NamedTuple):
-    """The instances of an `\\A`, one for each value of its bound variables.
+    """The combinations of values for the bound variables of an `\\A`. Each combination is called an instance.
 
-    `size` is the code for their number. `bind` binds the variables to the values of the instance at a given index.
+    `size` is the code for the number of instances. `bind(i)` binds the variables to the values of instance number i.
     """
 
     size: Expr
@@ -42,9 +42,9 @@ class Instances(NamedTuple):
 class Entry(Struct, frozen=False):
     """The function generated for a recursive operator or function that is part of an action (see `reentry`).
 
-    `assigned` holds the next values that are known on entry, by variable. `outcomes` are the sets of variables that may
-    be assigned when the body ends. `then` is the parameter that holds the rest of the action, as one callback for each
-    outcome.
+    `assigned` holds the next-state values that are known when the function is entered, by variable index. Different
+    branches of its body may assign different sets of state variables, and `outcomes` lists these sets. The parameter
+    `then` holds one callback for each such set, which runs the rest of the action.
     """
 
     name: Name
@@ -55,11 +55,11 @@ class Entry(Struct, frozen=False):
 
     @property
     def next_values(self) -> list[NextValue]:
-        """The next values that are passed as parameters. The other assigned variables are unchanged."""
+        """The next-state values that the function takes as parameters. Other assigned variables are UNCHANGED."""
         return [value for value in self.assigned.values() if isinstance(value, NextValue)]
 
     def added(self, outcome: Outcome) -> list[int]:
-        """Return the variables of `outcome` that the recursive body assigned, and that had no next value on entry."""
+        """Return the state variables in `outcome` that were still unassigned when the function was entered."""
         return sorted(outcome - self.assigned.keys())
 
     def ordered(self) -> list[Outcome]:
@@ -84,9 +84,9 @@ class PathWriter(ABC):
         self.operators: frozenset[object] = frozenset()
         """The recursive operators whose bodies are being translated."""
         self.suffix: int | None = None
-        """A number appended to the names of the next values that A assigns in `A \\cdot B`.
+        """While A of `A \\cdot B` is translated, a number that is appended to the generated names of its results.
 
-        It keeps them apart from the next values of the whole step.
+        A assigns the intermediate state, whose names must differ from those of the final next-state values.
         """
         self.action: ir.Definition | None = None
         self.action_call: tuple[ir.Call, Context] | None = None
@@ -100,7 +100,7 @@ class PathWriter(ABC):
 
     @property
     def assigned(self) -> dict[int, Expr]:
-        """The code for each next value assigned so far in the current branch of the action, by variable index."""
+        """The code for each next-state value assigned so far in the current branch of the action, by variable index."""
         assigned = self.emitter.next_state
         assert isinstance(assigned, dict)
         return assigned
@@ -122,11 +122,11 @@ class PathWriter(ABC):
         return self.emitter.name(hint, self.emitter.FUNCTION_TYPE, Role.FUNCTION)
 
     def fresh_next_value(self, index: int) -> NextValue:
-        """Return a new name for the next value of a variable."""
+        """Return a new name for the next-state value of a variable."""
         return NextValue(index, self.emitter.serial(), self.next_type(index))
 
     def next_type(self, index: int) -> str:
-        """Return the type of the next value of a variable in the target language."""
+        """Return the type of the next-state value of a variable in the target language."""
         return self.emitter.VALUE_TYPE
 
     def continuations_type(self) -> str:
@@ -134,7 +134,7 @@ class PathWriter(ABC):
         return ""
 
     def argument(self, index: int) -> Expr:
-        """Return the code that passes the next value of a variable to a generated helper function."""
+        """Return the code that passes the next-state value of a variable to a generated helper function."""
         return self.assigned[index]
 
     # --- the traversal, which `Walk` implements -----------------------------------------------------------------------
@@ -189,9 +189,7 @@ class PathWriter(ABC):
 
     @abstractmethod
     def branch(self, emit: Callable[[], None]) -> None:
-        """Write one disjunct, with `emit`, that other disjuncts follow. If it fails, the following ones must
-        still run.
-        """
+        """Call `emit` to write a disjunct that is not the last. If it is FALSE, the later disjuncts must still run."""
 
     @abstractmethod
     def last(self, emit: Callable[[], None]) -> None:
@@ -213,7 +211,7 @@ class PathWriter(ABC):
 
     @abstractmethod
     def declare(self, name: NextValue, value: Expr) -> None:
-        """Write the declaration of the local variable that holds a state variable's next value."""
+        """Write the declaration of the local variable that holds a state variable's next-state value."""
 
     @abstractmethod
     def differ(self, left: Any, right: Any) -> Expr:
@@ -235,14 +233,19 @@ class PathWriter(ABC):
 
     @abstractmethod
     def instance_function(self, name: Name, index: Name) -> AbstractContextManager[Expr]:
-        r"""Start the recursive function that handles instance number `index` of an `\A`.
+        r"""Start the generated function that evaluates the body of an `\A` in an action, for one choice of values.
 
-        Yield the code that calls the same function for the next instance.
+        The parameter `index` numbers the choices of values for the bound variables. The function is recursive: this
+        method yields the code that calls it for `index + 1`.
         """
 
     @abstractmethod
     def call_instance(self, name: Name, index: Expr) -> None:
-        r"""Write the call that starts the recursive function for an `\A` (see `instance_function`) at `index`."""
+        r"""Write the first call of `name`, a generated function that evaluates the body of an `\A` in an action.
+
+        The function handles one choice of values for the bound variables, and calls itself for the next choice. `index`
+        is the number of the choice to start with.
+        """
 
     @abstractmethod
     def require_member(self, argument: Expr, domain: Any) -> None:
@@ -264,7 +267,10 @@ class PathWriter(ABC):
 
     @abstractmethod
     def resume(self, then: Name, index: int, values: Sequence[Expr]) -> None:
-        """Write a call of callback number `index` in the parameter `then`, to continue after a recursive body."""
+        """Write the code that continues an action after the body of a recursive operator has been satisfied.
+
+        `then` is a list of callbacks that run the rest of the action. The code calls `then[index]` with `values`.
+        """
 
     @abstractmethod
     def count_composed(self) -> None:

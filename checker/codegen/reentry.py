@@ -1,10 +1,10 @@
 r"""Generates the code for recursive operators and recursive functions that are used as part of an action.
 
-The body of such a formula becomes a function. Its parameters are the arguments, the next values known on entry, and
-continuations: callbacks that run the rest of the action once the body holds. Different branches of the body may assign
-different sets of variables, called its *outcomes*, and each outcome has its own continuation. The outcomes are found by
-iteration. The body is generated again and again, each recursive call assuming the outcomes known so far, until no new
-outcome appears.
+The body of such a formula becomes a function. Its parameters are the arguments, the next-state values known on entry,
+and continuations: callbacks that run the rest of the action once the body holds. Different branches of the body may
+assign different sets of variables, called its *outcomes*, and each outcome has its own continuation. The outcomes are
+found by iteration. The body is generated again and again, each recursive call assuming the outcomes known so far, until
+no new outcome appears.
 """
 
 from __future__ import annotations
@@ -71,9 +71,10 @@ def _write_entry(walk: PathWriter, key: object, parameters: Sequence[tuple[str, 
 
 
 def _resume(walk: PathWriter, entry: Entry) -> None:
-    """At the end of one branch of a recursive body, write the call that continues with the rest of the action.
+    """At the end of one branch of a recursive operator's body, write a call that runs the rest of the action.
 
-    There is one such callback for each set of assigned variables.
+    The rest of the action is available as several callbacks, one for each set of state variables that the body may
+    assign. The callback for this branch's set is called.
     """
     outcome = frozenset(walk.assigned)
     entry.outcomes.add(outcome)
@@ -83,7 +84,7 @@ def _resume(walk: PathWriter, entry: Entry) -> None:
 def _continuation(walk: PathWriter, entry: Entry, outcome: Outcome, then: Continuation) -> Name:
     """Write the rest of the action, `then`, as a function, and return its name.
 
-    Its parameters are the next values that the recursive body has assigned.
+    Its parameters are the next-state values that the recursive body has assigned.
     """
     name = walk.function_name("k")
     added = {index: walk.fresh_next_value(index) for index in entry.added(outcome)}
@@ -102,13 +103,13 @@ def call_operator(
 ) -> None:
     """Write the code for a call of a recursive operator that is part of an action.
 
-    Arguments that are operators, or formulas that assign variables or can hold in several ways, are inlined. A
-    recursive call may pass them on, but must not create new formulas that assign variables. All other arguments are
-    passed as values or thunks.
+    Three kinds of argument are inlined into the operator's body: operators, formulas that assign state variables, and
+    formulas that can hold in several ways. A recursive call may pass these arguments on, but must not build a new
+    formula that assigns variables. All other arguments are passed as values or thunks.
     """
     emitter = walk.emitter
-    # An operator defined in a LET is a different one each time the LET is expanded, and one expansion may be nested in
-    # another. The identity therefore includes the LET's environment.
+    # The same LET can be inlined several times, even one copy inside another, and each copy defines a separate
+    # operator. So an operator is identified by its definition together with the LET's environment.
     identity = (definition, id(outer.env) if outer.env else None)
     is_inside = identity in walk.operators
     places: dict[ir.Local, Binding] = {}

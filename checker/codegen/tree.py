@@ -21,7 +21,7 @@ class Role(Enum):
 
     VALUE = "value"
     NEXT = "next"
-    """The next value of a state variable."""
+    """The next-state value of a state variable."""
     SLOT = "slot"
     """A variable that caches a lazy value. It starts empty, and the first code that needs the value fills it."""
     THUNK = "thunk"
@@ -71,7 +71,10 @@ class Name(Expr):
 
 
 class NextValue(Name):
-    """The name of the next value of the variable with the index `variable`. `number` tells several such names apart."""
+    """The local of the generated code that holds the next-state value of state variable number `variable`.
+
+    If one state variable needs several such locals, `number` tells them apart.
+    """
 
     __slots__ = ("variable",)
 

@@ -2,10 +2,10 @@
 
 To "walk" a formula is to translate it as part of an action. A "path" is one choice among the disjuncts and conditions.
 Each formula is walked together with a continuation, which writes the code that runs once the formula holds. The first
-`x' = e` or `x' \\in S` on a path assigns x its next value; later ones are tests. A disjunction runs the continuation
-once for each arm, an `\\E` once for each witness. Once every variable has a value, the rest of the action is evaluated
-as a plain Boolean (getNextStates in tlc2/tool/impl/Tool.java), so a trailing disjunction adds one state and not one for
-each arm.
+`x' = e` or `x' \\in S` on a path assigns x its next-state value; later ones are tests. A disjunction runs the
+continuation once for each arm, an `\\E` once for each witness. Once every variable has a value, the rest of the action
+is evaluated as a plain Boolean (getNextStates in tlc2/tool/impl/Tool.java), so a trailing disjunction adds one state
+and not one for each arm.
 
 Each path gets its own code, so the set of assigned variables is known at each point of the code. Where several arms
 lead to a long continuation, it becomes a function that they call. The subclass in each generator's `actions.py`
@@ -29,14 +29,15 @@ from .reentry import call_operator
 from .tree import Const, Expr, NextValue, call, prim
 
 LoopBody = tuple[Context, ir.Expr]
-"""The context inside a loop, and the part of the loop's body that is still to be evaluated."""
+"""The bindings inside a loop, and the loop body without the conjuncts that the loop's filter already tests."""
 
 
 class Walk(PathWriter):
     """Writes code that enumerates the states that a formula allows.
 
-    `finish` writes the code that handles a state, whose values are in `assigned`. `own_variables` is the number of
-    extra variables that the formula has besides the model's, as in an ENABLED from an instantiated module.
+    `finish` is called for each completed state, and writes the code that handles it. The state's values are then in
+    `assigned`. `own_variables` is the number of state variables in addition to the model's. An ENABLED from an
+    instantiated module needs them, because it assigns that module's variables.
     """
 
     def __init__(
@@ -191,10 +192,10 @@ class Walk(PathWriter):
     def _every_from(
         self, node: ir.Quantifier, context: Context, instances: Instances, first: Expr, then: Continuation
     ) -> None:
-        r"""Translate the instances of an `\A` from index `first` on, as a function that calls itself for the next one.
+        r"""Translate an `\A` in an action as a recursive function, which handles one choice of bound values per call.
 
-        Generated code is valid only for one set of assigned variables. If an instance assigns further variables, the
-        remaining instances therefore get a new function.
+        The choices are numbered, and the function starts at number `first`. Its code is valid only for one set of
+        assigned state variables. If the body assigns further ones, the remaining choices therefore get a new function.
         """
         name, index = self.function_name("f"), self.emitter.name("i", self.emitter.INDEX_TYPE)
         known = len(self.assigned)
@@ -260,8 +261,8 @@ class Walk(PathWriter):
             self.walk(entered[0], entered[1], then)
             return
         recursive = emitter.recursive_operator(node, context)
-        # A test such as ENABLED asks only whether a step exists. There, a predicate that assigns nothing is a plain
-        # guard, even if it can hold in several ways.
+        # Inside ENABLED and similar tests, it only matters whether a step exists. There, a recursive operator that
+        # assigns no state variable is a plain guard, even if it can hold in several ways.
         if recursive is not None and (self.assigns if self.is_test else self.branches)(node, context):
             definition, outer = recursive
             call_operator(self, node, definition, outer, context, then)
@@ -269,15 +270,16 @@ class Walk(PathWriter):
         self.check(node, context, then)
 
     def _with_call_coverage(self, call: ir.Call, context: Context, then: Continuation) -> Continuation:
-        """Track separately whether a guard that is a call was ever TRUE. Return `then`, extended to record that.
+        """Add coverage for a guard that is an operator call, such as `Ready(p)`: record whether it was ever TRUE.
 
-        The counters in the definition's body are not enough, because another call of it may have made them TRUE.
+        Return `then` (the rest of the action), extended to record that. The counters inside the operator's body are not
+        enough, because all calls of the operator share them.
         """
         is_guard = call.args and not (context.primed or self.emitter.analysis.facts(call).primed)
         point = self.coverage.call(call, self.action_name) if is_guard and self.coverage is not None else None
         if point is None:
             return then
-        self.record(point, holds=False)  # for a call, the FALSE counter records only that the call was reached
+        self.record(point, holds=False)  # this counter only records that the call was reached
 
         def held() -> None:
             self.record(point, holds=True)
@@ -288,9 +290,9 @@ class Walk(PathWriter):
     def deferred(self, node: ir.Expr, binding: Deferred, context: Context, then: Continuation) -> None:
         """Translate a parameter or LET definition that is used as part of an action.
 
-        Its expression is expanded in place, with two exceptions in which its value is just tested as a guard. One is a
-        parameter that is already evaluated. The other is a name with a cached or lazy value whose expression neither
-        assigns a variable nor can hold in several ways.
+        Normally its expression is expanded in place. In two cases its value is just tested as a guard instead. First,
+        the name is a parameter that is already evaluated. Second, the generated code already caches the name's value,
+        and the expression neither assigns a state variable nor can hold in several ways.
         """
         inner = binding.context.primed_if(context.primed)
         found = self.emitter.writer.find((binding, context.primed))
@@ -342,7 +344,7 @@ class Walk(PathWriter):
     def relation(self, node: ir.Builtin, context: Context, then: Continuation) -> None:
         """Translate a built-in operator in an action.
 
-        `x' = e`, `x' \\in S` and `x' \\subseteq S` assign x if it has no next value yet, and `=>` is handled by
+        `x' = e`, `x' \\in S` and `x' \\subseteq S` assign x if it has no next-state value yet, and `=>` is handled by
         `implication`. Everything else is a guard.
         """
         self.splitting = False
@@ -402,7 +404,7 @@ class Walk(PathWriter):
         """
 
     def next_value(self, index: int, node: ir.Expr, context: Context) -> Expr:
-        """Return the code that evaluates `node` as the next value of a variable, in the form in which states
+        """Return the code that evaluates `node` as the next-state value of a variable, in the form in which states
         store it.
         """
         return self.stored(index, self.emitter.value(node, context))
@@ -492,7 +494,7 @@ class Walk(PathWriter):
     def composed(self, node: ir.TemporalOperator, context: Context, then: Continuation) -> None:
         """Translate `A \\cdot B` in an action: B continues from each state to which A leads.
 
-        As in TLC (OPCODE_cdot in Tool.java), A leaves unchanged the variables that already have a next value. The
+        As in TLC (OPCODE_cdot in Tool.java), A leaves unchanged the variables that already have a next-state value. The
         intermediate states count as generated, except in a nested composition.
         """
         emitter, writer = self.emitter, self.emitter.writer
@@ -506,7 +508,7 @@ class Walk(PathWriter):
             within, self.suffix = self.suffix, suffix
             with self.path():
                 emitter.current_state, emitter.next_state = dict(self.assigned), dict(held)
-                # do not reuse the lazy values evaluated so far: they belong to another state
+                # B starts in the intermediate state, so it must not reuse values that were cached for A
                 around, writer.scopes = writer.scopes, [{}]
                 self.walk(node.args[1], context, Continuation(after, then.weight))
                 writer.scopes = around

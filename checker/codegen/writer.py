@@ -8,7 +8,10 @@ from contextlib import AbstractContextManager, contextmanager
 from .tree import Block, Do, Expr, If, Let, Name, Return, Role, Set, Statement, has_role, prim
 
 CLOSURE = "closure"
-"""A key in a writer's scope that marks it as a nested function, which cannot assign to the enclosing variables."""
+"""A key that marks one of a writer's scopes as the body of a nested function in the generated code.
+
+Such a function cannot assign to the locals of the enclosing function.
+"""
 ELSE = prim("else")
 
 
@@ -86,10 +89,10 @@ class BaseWriter:
         self.statements.extend(statements)
 
     def find(self, key: object) -> Expr | None:
-        """Return the expression that holds the lazy value `key`, if the enclosing blocks have evaluated or declared it.
+        """Return the code for the lazily evaluated value `key`, if an enclosing block has evaluated or declared it.
 
-        A cache variable (a slot) that is declared outside the innermost closure is not returned, because the closure
-        cannot assign to it.
+        Inside a closure, a local that is declared outside to cache the value on first use (a slot) is ignored. The
+        closure could not assign to it.
         """
         is_outside = False
         for scope in reversed(self.scopes):

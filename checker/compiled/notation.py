@@ -46,7 +46,8 @@ def _encode(value: Value, known: int | None, texts: Texts) -> str:
             raise NotEncodable(f"the model value {value.name}, which was created after translation")
         return f"m{rank_of(value.name)};"
     if kind is frozenset and all(isinstance(element, sets.LazySet) for element in value):
-        # Sorting lazy sets would enumerate them, and the reader sorts the elements anyway.
+        # Sort the encoded texts and not the values, because comparing lazy sets would enumerate them. The decoder sorts
+        # the elements anyway.
         return f"{{{len(value)};" + "".join(sorted(_encode(element, known, texts) for element in value))
     if kind is frozenset:
         return f"{{{len(value)};" + _all(display_order(value), known, texts)

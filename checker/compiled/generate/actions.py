@@ -44,7 +44,10 @@ class CppWalk(Walk):
         return "bool" if self.is_test else "void"
 
     def label_number(self, conditions: Conditions = NO_CONDITIONS) -> int:
-        """Return the label for steps of the current action that count as steps of the given fairness conditions."""
+        """Return the number with which the search labels the steps of the current action.
+
+        `conditions` are the fairness conditions (WF or SF) whose actions these steps satisfy.
+        """
         return self.emitter.unit.label_number(self.action, conditions, is_step=self.is_step)
 
     # --- control flow -------------------------------------------------------------------------------------------------
@@ -91,7 +94,7 @@ class CppWalk(Walk):
         writer.add(path if invocation is None else Do(invocation))
 
     def last(self, emit: Callable[[], None]) -> None:
-        self.branch(emit)  # the last alternative needs its own block too, because it declares names
+        self.branch(emit)  # the last disjunct needs its own C++ block too, because it declares locals
 
     def _hoist_applications(self, body: list[Statement]) -> None:
         """Move function applications such as `pc[self]` from the start of a disjunct to just before it.
@@ -213,7 +216,8 @@ class CppWalk(Walk):
         count = prim("{}.size / {}", rows, len(names))
 
         def bind(index: Name) -> dict[object, Binding]:
-            # TLC visits the first binding of the quantified variables first, and then the others in reverse order.
+            # Follow TLC's order for an `\A` in an action: of n combinations of bound values, it takes number 0 first,
+            # and then n - 1 down to 1.
             start = prim("{0}.items + ({1} == 0 ? 0 : {2} - {1}) * {3}", rows, index, count, len(names))
             row = writer.let(emitter.name("row", "const V*"), start)
             words = [prim("{}[{}]", row, place) for place in range(len(names))]
@@ -295,7 +299,8 @@ def finish_state(walk: CppWalk, label: int) -> None:
         writer.when(call("skips_initial_state"), walk.fail())
         for index, value in sorted(walk.assigned.items()):
             if isinstance(value, NextValue) and unit.layout(index) is None:
-                writer.set(value, call("intern", value))  # intern once, not again in each inner iteration
+                # Intern the value in place, so that later iterations of inner loops find it already interned.
+                writer.set(value, call("intern", value))
     words = [word for index in range(count) for word in emitter.words_of_state(index, walk.assigned[index])]
     changed = {at: word for at, word in enumerate(words) if word != StateWord(CURRENT_STATE, at)}
     step = unit.table("u32", [label, unit.hit(walk.change_point()), len(changed), *changed])

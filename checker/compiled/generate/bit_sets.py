@@ -31,8 +31,9 @@ BIT_OPERATIONS = {UNION: "({} | {})", INTERSECTION: "({} & {})", DIFFERENCE: "({
 def as_bit_set(emitter: Emitter, node: ir.Argument, layout: BitSet, context: Context, other: Expr | None) -> Expr:
     """Emit a set as a bit set of the given layout.
 
-    Pass `other` if the result will only be compared or intersected with that bit set. Elements that the layout has no
-    bit for are then dropped. If `other` is None, such an element is reported as an encoding overflow.
+    The set may have elements for which the layout has no bit. If `other` is None, such an element is reported as an
+    encoding overflow. Otherwise the element is dropped. `other` is then the bit set that the result will be compared or
+    intersected with, which must be the result's only use.
     """
     value = known_value(emitter, node, context)
     if value is not None:

@@ -23,8 +23,9 @@ def callback_value(emitter: Emitter, operator: Operator, args: Args, context: Co
     unit, key = emitter.unit, (operator.module, operator.name)
     register = register_name(key, args)
     if dependence_of(operator, args) > unit.dependence:
-        # `optimise/effects.py` ignored this use of the operator, because it is inside a constant expression. But that
-        # constant could not be evaluated before the search.
+        # The search was not set up for what this operator depends on (the depth of the state, or evaluation order).
+        # `optimise/effects.py` skipped this use because it is inside a constant expression, but that constant then
+        # could not be evaluated before the search.
         unit.decline(f"`{operator.name}` in a definition that has no value", emitter.span)
     if register == LEVEL:
         level = call("level_now")

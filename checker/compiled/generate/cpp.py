@@ -81,8 +81,8 @@ class Cpp(NamedTuple):
     def boxed(self) -> Expr:
         """The value converted to V, the runtime's general value type.
 
-        For a value that is stored as an index into an enumeration, the conversion is a table lookup with the `op`
-        "enumerated".
+        A value that is stored as an index into a fixed list is converted by a table lookup. That lookup is tagged with
+        `op="enumerated"`, so that later passes can recognise it.
         """
         if self.kind == "int":
             return call("integer", self.expr)

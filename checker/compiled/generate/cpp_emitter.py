@@ -53,9 +53,9 @@ class CppEmitter(Emitter):
         self._layouts: dict[Name, Layout] = {}
         """For each variable or thunk that caches a lazy value in packed form, the layout of that value."""
         self._wide_values: dict[Name, Name] = {}
-        """The extra variables for lazy values that take several words.
+        """The C++ locals that cache lazily evaluated values which are wider than one word.
 
-        Each key is the value's one-word cache variable, which then only records that the value has been evaluated.
+        Each key is the usual one-word cache local. For a wide value, it only records that evaluation has happened.
         """
 
     # --- dispatch -----------------------------------------------------------------------------------------------------
@@ -187,8 +187,8 @@ class CppEmitter(Emitter):
     def share_long_values(self, node: ir.Expr, context: Context) -> None:
         for needed in reversed(list(self._needed([node], context))):
             is_long = self.analysis.facts(needed.expr).size >= SHARED_SIZE
-            # If the value already has a cache variable outside a loop, keep using that. A thunk declared inside the
-            # loop would be evaluated again in each iteration.
+            # Declare no thunk if a C++ local outside the enclosing loop already caches the value. A thunk declared
+            # inside the loop would be evaluated again in each iteration.
             if is_long and self.analysis.uses(needed.name) >= 2 and self.writer.find(needed.key) is None:
                 self._prepare_thunk(needed)
 

@@ -58,7 +58,7 @@ def _whole_domain(emitter: Emitter, node: ir.Expr, context: Context, *, may_memo
         low, high = (emitter.number(arg, context) for arg in node.args)
         return Range(*(emitter.keep(Cpp(end, "int", isinstance(end, Integer))).expr for end in (low, high)))
     if isinstance(node, ir.SetFilter) and emitter.is_lazy_set(node.bound.set, context):
-        # TLC tests all elements before the loop starts.
+        # For a domain `{x \in S : p}`, TLC evaluates p on all elements of S before the loop starts.
         return Elements(emitter.keep(explicit_filter(emitter, node, context), "s").boxed)
     bits = _bits_of(emitter, node, context)
     if bits is not None:

@@ -53,9 +53,10 @@ def index_of(emitter: Emitter, constructor: Constructor, *, is_compared: bool) -
 def _digit(
     emitter: Emitter, field: Cpp, choices: Sequence[Value], size: int, weight: int, *, is_compared: bool
 ) -> Expr | None:
-    """Emit the position of `field` in `choices`, multiplied by `weight`.
+    """Emit one digit of a record's mixed-radix number: the position of a field's value in `choices`, times `weight`.
 
-    If the field's value is not in `choices`, the result is at least `size`.
+    `choices` are the field's possible values. For any other value the result is at least `size`, the number of valid
+    mixed-radix numbers, so the record is not found.
     """
     weighted: dict[Value, int] = {value: position * weight for position, value in enumerate(choices)}
     if isinstance(field.kind, Enumeration):

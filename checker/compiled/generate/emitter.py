@@ -60,9 +60,10 @@ class Emitter(BaseEmitter[Cpp]):
         self.memoises = False
         """True if expressions are looked up in memo tables before they are evaluated (see `memo`)."""
         self.enclosing_key: frozenset[Expr] | None = None
-        """The memo key of the innermost memoised expression being translated.
+        """The inputs (memo key) of the innermost memoised expression around the code being translated.
 
-        A subexpression whose key includes all of this key would gain nothing from its own memo table.
+        A subexpression that depends on all of these inputs is not memoised: its table would miss whenever the enclosing
+        one does.
         """
         self.applications: set[Expr] = set()
         """The function applications `f[x]` whose values are stored on first use and then reused."""
@@ -79,7 +80,7 @@ class Emitter(BaseEmitter[Cpp]):
 
     @abstractmethod
     def variable(self, index: int, *, primed: bool) -> Cpp:
-        """Return the current or next value of a variable."""
+        """Return the current or next-state value of a variable."""
 
     @abstractmethod
     def thunk(self, arg: ir.Expr, context: Context, layout: Layout | None = None) -> Name:
@@ -226,9 +227,10 @@ class Emitter(BaseEmitter[Cpp]):
         return self.has_value(index, primed=True)
 
     def component(self, index: int, *, primed: bool) -> Expr:
-        """Return a variable in the form in which states store it.
+        """Return the code for state variable number `index`, in the form in which states store it.
 
-        For a variable of several words, this is the first word or the name of a `Bits` value (see `words_of_state`).
+        For a variable that takes several words, this is either its first word in the state, or the name of a C++ `Bits`
+        value that holds all of them (see `words_of_state`).
         """
         state = self.state(primed=primed)
         if isinstance(state, Name):
@@ -263,7 +265,10 @@ class Emitter(BaseEmitter[Cpp]):
         return self.writer.let(self.name("t", "const V*"), call("state_of", *words))
 
     def whole_next_state(self) -> Expr:
-        """Return the next state as an array, to serve as the current state of an ENABLED under a prime or in Init."""
+        """Return the next state as a C++ array.
+
+        `(ENABLED A)'`, and an ENABLED in Init, need this: there, the steps of A start from the state being built.
+        """
         return self.state_array(primed=True)
 
 

@@ -47,7 +47,7 @@ def _has_loops(emitter: Emitter, body: ir.Expr) -> bool:
 
 
 def _has_domain_of(emitter: Emitter, node: ir.FunctionConstructor, layout: Layout, context: Context) -> bool:
-    """Return True if `layout` stores functions with the domain of `[x \\in S |-> e]`, and stores all entries alike."""
+    """Return True if `layout` fits `[x \\in S |-> e]`: it is for functions on S, with one layout for all entries."""
     if not isinstance(layout, Array) or layout.common is None or node.this is not None or len(node.bounds) != 1:
         return False
     bound = node.bounds[0]

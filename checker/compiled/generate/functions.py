@@ -112,8 +112,8 @@ def tuple_(emitter: Emitter, node: ir.Tuple, context: Context) -> Cpp:
 def searched_item(emitter: Emitter, node: ir.Argument, context: Context) -> Cpp:
     """Emit the left operand of `\\in`.
 
-    A short tuple is memoised by its elements, so that equal tuples have the same address and a set can find them by
-    that address.
+    A short tuple is taken from a memo table that is keyed by its elements. Equal tuples then have the same address, so
+    a set can look the tuple up by address.
     """
     if not isinstance(node, ir.Tuple) or not _is_memoised(emitter, node, context):
         return emitter.value(node, context)
@@ -163,10 +163,10 @@ def _apply_boxed(emitter: Emitter, function: Expr, argument: Expr) -> Cpp:
 
 
 def _is_stable(operand: Expr) -> bool:
-    """Return True if an operand has the same value wherever it occurs in a function.
+    """Return True if an operand has the same value wherever it occurs in one C++ function.
 
-    This holds for constants, for words of the current state, and for local names, which are unique. The exception is a
-    local name that holds a primed variable, because it may be declared again.
+    This holds for constants, for reads of the current state, and for C++ locals, whose names are never reused. The
+    exception is a local that holds the next-state value of a TLA+ variable: its name may be declared again.
     """
     if isinstance(operand, Prim) and operand.op in ("given", "enumerated"):
         operand = operand.operands[-1]

@@ -30,7 +30,7 @@ def is_interval(node: ir.Node) -> TypeGuard[ir.Builtin]:
 def superset(emitter: Emitter, node: ir.Expr, context: Context) -> Expr:
     """Emit a set that is only tested for membership.
 
-    A UNION is not computed. Instead, its member sets are checked when a membership test searches them.
+    For `UNION S`, the union is not built. Each membership test checks and searches the sets in S instead.
     """
     if isinstance(node, ir.Builtin) and node.operator.name == "UNION":
         return call("united", emitter.value(node.args[0], context).boxed)
@@ -101,8 +101,8 @@ def _unboxed_member(emitter: Emitter, item: Cpp, node: ir.Expr, context: Context
     """
     layout, values = item.kind, known_value(emitter, node, context)
     if values is not None:
-        # A value that is read from a state was checked against its layout when it was stored, and reading it cannot
-        # fail. So the test is TRUE if the set contains every value of the layout.
+        # A value read from a state is one that its packed layout can hold: that was checked when it was stored. Reading
+        # it cannot fail either. So the test is TRUE if the set contains every value of the layout.
         is_checked = emitter.optimisations.dropped_type_tests and source_word(item.expr) is not None
         if is_checked and isinstance(layout, Layout) and is_within(layout, values):
             return TRUE
@@ -177,7 +177,8 @@ def _by_set_operator(emitter: Emitter, item: Cpp, node: ir.Expr, context: Contex
             return _by_set_operator(emitter, item, *inlined)
         return None
     if isinstance(node, ir.SetFilter):
-        # If the set is not lazy, TLC evaluates the predicate on every element, and any of these evaluations may fail.
+        # For `{x \in S : p}` with an explicit S, TLC evaluates p on every element, and any evaluation may fail. So
+        # testing p on the item alone is correct only if TLC keeps S lazy.
         is_lazy = emitter.is_lazy_set(node.bound.set, context)
         return _in_filter(emitter, item, node, context) if is_lazy else None
     if not isinstance(node, ir.Builtin):
@@ -191,9 +192,9 @@ def _by_set_operator(emitter: Emitter, item: Cpp, node: ir.Expr, context: Contex
         return None
     _, left, right = operands
     if not emitter.is_certain_set(left, context) or not emitter.is_certain_set(right, context):
-        return None  # TLC evaluates both operands, so a short circuit could hide an error
+        return None  # TLC evaluates both sets of a union, so stopping at the first match could hide an error
     if emitter.is_lazy_set(left, context) and not emitter.is_lazy_set(right, context):
-        left, right = right, left  # TLC searches the explicit set before the lazy one
+        left, right = right, left  # if only one set of the union is lazy, TLC searches the other one first
     return emitter.chain(
         [lambda: member_test(emitter, item, left, context), lambda: member_test(emitter, item, right, context)],
         is_and=False,

@@ -65,8 +65,9 @@ def has_loop(program: Program, body: ir.Node) -> bool:
 def has_complete_facts(unit: UnitBase, body: ir.Node) -> bool:
     """Test whether the static analysis of an expression (`Facts`) lists everything that its value depends on.
 
-    The list is incomplete for ENABLED, which searches for a step of an action. For a call of a recursive LET operator,
-    the list may lack names that are bound outside the operator's definition. The list for the whole LET is complete.
+    The list is incomplete if the expression contains ENABLED. It may also be incomplete if the expression calls a
+    recursive operator of an enclosing LET: outer names that the operator uses may be missing. It is complete if the
+    expression contains that whole LET.
     """
     if body in unit.with_complete_facts:
         return True
@@ -75,8 +76,8 @@ def has_complete_facts(unit: UnitBase, body: ir.Node) -> bool:
         return False
     recursive = {node for node in nodes if isinstance(node, ir.Definition) and node.is_recursive}
     if any(map(unit.program.analysis.is_let_bound, recursive)):
-        # Accept only if every recursive operator is defined by a LET within `body`. One that is defined outside could
-        # lead from inside the LET back to the whole LET.
+        # Every recursive operator, even a top-level one, must be defined by a LET among these nodes. Otherwise `body`
+        # might lie inside a LET, and reach that whole LET only through a recursive call.
         return recursive <= {one for node in nodes if isinstance(node, ir.Let) for one in node.definitions}
     unit.with_complete_facts.update(nodes)
     return True
@@ -90,10 +91,11 @@ CONVERSIONS = {"bool": ("bool_of", "boolean"), "u64": ("code_of", "packed")}
 def write_memoised(
     unit: UnitBase, name: Name, evaluated: Name, result: str, parameters: Sequence[Name], state_words: Sequence[Expr]
 ) -> None:
-    """Write the function `name`, which memoises the function `evaluated` and has the same signature.
+    """Write the C++ function `name`, a memoising wrapper with the same signature as the C++ function `evaluated`.
 
-    The key is `state_words` and the arguments. If an argument is a thunk without a value, the table is bypassed.
-    A function that reads no state interns its results, so that they can be the keys of further calls.
+    The memo key consists of the arguments and `state_words`, the parts of the state that the function reads. The memo
+    table is bypassed if an argument is a thunk that has not been evaluated yet. If the function reads no state, its
+    results are interned, so that they can be part of the memo keys of other calls.
     """
     reads_state, evaluation, writer = CURRENT_STATE in parameters, call(evaluated, *parameters), Writer()
     arguments = {one: one if one.type == "V" else prim("{}->value", one) for one in parameters if one != CURRENT_STATE}
@@ -147,7 +149,7 @@ class KeyBuilder:
         self.whole: dict[Expr, None] = {}
         """The words of the key that stand for whole state variables and for bound names."""
         self.parts: dict[Expr, tuple[Expr, ...]] = {}
-        """For each entry of a variable, such as `x[i]`, the words that determine it: first x, then its indices."""
+        """Maps the code for each entry of a state variable, such as `x[i]`, to the code for x and for its indices."""
         self._added: set[tuple[Deferred, bool]] = set()
         """The arguments and LET definitions whose words are in the key already, with or without a prime."""
 
@@ -159,9 +161,9 @@ class KeyBuilder:
         return list(words)
 
     def add(self, node: ir.Expr, within: Context) -> bool:
-        """Add the words that `node` depends on to the key.
+        """Add the state variables and bound names that `node` depends on to the memo key.
 
-        Return False if the key gets too long, or if the value of `node` depends on more than such words.
+        Return False if the key gets too long, or if `node` also depends on something that a key cannot hold.
         """
         if self.emitter.analysis.facts(node).impure:
             return False
@@ -201,7 +203,8 @@ class KeyBuilder:
                 if binding is not INNER:
                     self.whole[binding.value.boxed] = None
             case ThunkParameter():
-                # While the thunk is unevaluated, this word is unset, and the runtime stores no result for the key.
+                # The key holds the thunk's result. Until the thunk is evaluated, that result is "unset", and the
+                # runtime does not memoise under a key with an unset part.
                 self.whole[prim("{}->value", binding.name)] = None
             case Deferred():
                 if (binding, within.primed) in self._added:
@@ -230,10 +233,10 @@ class KeyBuilder:
         if not emitter.has_value(index, primed=primed):
             return None
         if primed and emitter.unit.layout(index) is not None:
-            return None  # computing with a packed next value is faster than a lookup
+            return None  # a packed next-state value is faster to compute with than to look up
         if primed and isinstance(emitter.next_state, Name):
-            # In a predicate on a step, memoise only what depends on the first state alone. Such a result recurs for all
-            # steps from that state.
+            # When testing a given step, do not memoise expressions that read primed variables. Only results that depend
+            # on the current state alone recur for all steps from that state.
             return None
         return emitter.component(index, primed=primed)
 
@@ -243,7 +246,7 @@ class KeyBuilder:
             return self._part(node.expr, within.under_prime())
         if isinstance(node, ir.VariableRef):
             if self.emitter.unit.layout(node.variable.index) is not None:
-                return None  # a packed variable goes into the key as a whole
+                return None  # a packed variable is never split into entries: the key holds all of it
             component = self._component(node.variable.index, primed=within.primed)
             return None if component is None else (component, (component,))
         if not isinstance(node, ir.FunctionApplication):
@@ -256,7 +259,7 @@ class KeyBuilder:
         return call("part_of", function[0], word), function[1] if is_constant else (*function[1], word)
 
     def _argument(self, node: ir.Expr, within: Context) -> tuple[Expr, bool] | None:
-        """Return the value of a bound name or constant, paired with True if it is a constant. Otherwise return None."""
+        """Return (code, is_constant) if `node` is a constant or an already evaluated bound name, else None."""
         if isinstance(node, ir.LocalRef):
             binding = within.env.get(node.local)
             return (binding.value.boxed, False) if isinstance(binding, Evaluated) and binding is not INNER else None
@@ -306,10 +309,11 @@ def memoised(emitter: Emitter, node: ir.Expr, context: Context, emit: Callable[[
 def memoised_entry(
     emitter: Emitter, item: Expr, updates: Sequence[ir.Update], step: int, context: Context, emit: Callable[[], Expr]
 ) -> Name | None:
-    """Emit a memo table lookup for the result of EXCEPT on one entry of a function, or return None.
+    """Emit a memo table lookup for the new value that an EXCEPT gives to one entry of a function, or return None.
 
-    `item` is the entry that the first `step` keys of the updates select. Memoising the entry pays off because, for
-    example, one process's record recurs far more often than the function that holds the records of all processes.
+    `item` is the old entry, and `step` is the number of keys that lead to it: for `[f EXCEPT ![p].a = 1]` and step 1,
+    `item` is `f[p]`. Memoising the entry pays off because one process's record, for example, recurs far more often than
+    the function that holds the records of all processes.
     """
     if not emitter.memoises:
         return None

@@ -20,10 +20,10 @@ SHORTEST_LINES = 25
 COPYABLE = frozenset({"V", "i64", "u64", "u32", "bool", "const V*", "V*", "Op*", "Thunk*"}) | {
     f"Bits<{words}>" for words in range(2, MAX_BIT_SET_WORDS + 1)
 }
-"""The C++ types that can be passed by value to an outlined function.
+"""The C++ types that can be passed by value to a function into which a disjunct is moved.
 
-That includes a variable that caches a lazy value. If the function fills only its own copy, the caller just evaluates
-the value again.
+Copying is safe even for a C++ local that caches a lazily evaluated value. The function then fills only its own copy,
+and the caller evaluates the value again if it needs it.
 """
 INITIAL_STATE_CALLS = frozenset({"skips", "holds_on_stack"})
 """The runtime functions with which Init enumerates and filters candidate states.

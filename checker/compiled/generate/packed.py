@@ -43,7 +43,7 @@ def encoded(layout: Layout, value: Cpp) -> Expr:
 
 
 def source_word(packed: Expr) -> Expr | None:
-    """If a packed value is simply read from a word of the current state or a local variable, return that source."""
+    """If `packed` only extracts a packed value from a word of the current state or a C++ local, return that operand."""
     if not isinstance(packed, Prim) or packed.op not in ("code_of", "bits_at"):
         return None
     (word,) = packed.operands
@@ -53,8 +53,8 @@ def source_word(packed: Expr) -> Expr | None:
 def component(layout: Layout, packed: Expr) -> Expr:
     """Return a packed value in the form in which a state stores it.
 
-    A bit set of several words is represented by its first word if it comes from the current state, and by a `Bits`
-    value otherwise.
+    A bit set that takes several words has two forms. If it is read from the current state, the result is its first word
+    there. Otherwise the result is a C++ `Bits` value.
     """
     return source_word(packed) or (packed if word_count(layout) > 1 else call("packed", packed))
 

@@ -33,7 +33,10 @@ CHEAP = frozenset(
 CHEAP_LINES = 11
 """The most lines that a generated test may have and still count as too cheap to cache."""
 LAST_BIT = 63
-"""The last bit of the runtime's mask `unchanged_words`. It stands for word 63 of a state and all later words."""
+"""The last bit of `unchanged_words`, the runtime's mask of the state words that a step left unchanged.
+
+Bit i stands for word i, except that this bit stands for word 63 and all later words.
+"""
 
 
 def state_parameters(*, is_action: bool) -> list[Name]:
@@ -47,7 +50,7 @@ def emit_predicates(unit: UnitBase, name: Name, predicates: Sequence[NamedExpr],
     seen: dict[ir.Expr, tuple[Expr, int]] = {}
     for index, predicate in enumerate(predicates):
         for part in conjuncts(unit.program, predicate.expr):
-            # An earlier predicate has the same conjunct. Test it again only if that predicate is skipped.
+            # If an earlier predicate has the same conjunct, test it again only if that predicate is skipped.
             if part in seen:
                 test, first = seen[part]
                 tests.append((prim("!{}[{}] || {}", SKIPPED, first, test), index))
@@ -88,18 +91,21 @@ def _unless_unchanged(unit: UnitBase, conjunct: ir.Expr, test: Expr) -> Expr:
 def _conjunct(unit: UnitBase, conjunct: ir.Expr, title: str, *, is_action: bool) -> Expr | None:
     """Return a call that tests a conjunct, or None if the packed representation of states guarantees that it holds."""
     states = state_parameters(is_action=is_action)
-    # For [A]_v, cache A alone: it reads few variables, while v is often all of them.
+    # For [A]_v, cache only the result of A. A reads few state variables, so its cache key is short, while v often lists
+    # all of them.
     square = conjunct if isinstance(conjunct, ir.ActionSubscript) and not conjunct.is_angle else None
     mapping = None if square is None else mapping_of(unit, square)
     if mapping is not None:
-        square = None  # cache all of [A]_v: the values of the refinement mapping also determine whether v is unchanged
+        # Cache the result of the whole [A]_v. The cache key is then the value of the refinement mapping in both states,
+        # which also determines whether v is unchanged.
+        square = None
     cached = conjunct if square is None else square.action
     reads = _key(unit, cached)
     if reads is None and mapping is None:
         return call(emit_test(unit, conjunct, title, is_action=is_action), *states)
     writer = _test(unit, cached, title, is_action=is_action)
     function = writer.finished()
-    if square is None and len(function.body) == 1:  # only the final `return true`
+    if square is None and len(function.body) == 1:  # the function is just `return true`
         return None
     unit.add_function(writer)
     if square is None and mapping is None and _is_cheap(function):
@@ -123,7 +129,7 @@ def _key(unit: UnitBase, conjunct: ir.Expr) -> list[int] | None:
     if not _may_cache(unit, conjunct) or not reads or len(reads) > MAX_KEY or facts.size < MIN_SIZE:
         return None
     if len(reads) == unit.program.variable_count:
-        return None  # each state or step is checked only once, so the key would never recur
+        return None  # the cache key would be the whole state or step, and each is checked only once
     return reads
 
 
@@ -144,7 +150,8 @@ def _is_costly(node: Expr) -> bool:
     on bit sets.
     """
     if isinstance(node, Const):
-        return isinstance(node.value, (str, ModelValue))  # strings and model values are looked up at run time
+        # such a constant is costly: it needs a table lookup at run time
+        return isinstance(node.value, (str, ModelValue))
     return isinstance(node, Prim) and node.op.isidentifier() and node.op not in CHEAP
 
 
@@ -174,8 +181,8 @@ def _test(unit: UnitBase, node: ir.Expr, title: str, *, is_action: bool, values:
     unit.program.verify(node, values)
     emitter = _emitter(unit, is_action=is_action)
     reads = unit.program.analysis.facts(node).reads
-    # Memoise subexpressions that read fewer variables than the whole formula. Skip this if all variables read are
-    # packed, because the formula is then just arithmetic.
+    # Memoise subexpressions that read fewer state variables than the whole formula. Do not memoise if every variable
+    # that the formula reads is packed into bits, because the formula is then just arithmetic.
     emitter.memoises = unit.optimisations.memoisation and any(unit.layout(index) is None for index in reads)
     emitter.enclosing_key = None if is_action else frozenset(unit.current_words(reads))
     with emitter.writer.func(unit.function_name(f"holds_{title}"), "bool", state_parameters(is_action=is_action)):

@@ -1,7 +1,8 @@
-"""Caches action properties `[A]_v` by the values of a refinement mapping.
+"""Caches the results of action properties `[A]_v` that check a refinement.
 
-The abstract specification sees a step only through the state functions in `v`, and many steps map to the same abstract
-step. `A`, which tries every action of that specification, is evaluated once for all of them.
+A is the next-state relation of the abstract specification, and v is the refinement mapping. A sees a step only through
+the values of v, and many concrete steps have the same values. Evaluating A is slow, because it tries every abstract
+action, so it is done once for all those steps.
 """
 
 from __future__ import annotations
@@ -24,7 +25,7 @@ from .unit_base import UnitBase
 from .writer import Writer
 
 MAX_MAPPED = 16
-"""The most words that a mapped state may have. The runtime has the same limit."""
+"""The most machine words that the values of a refinement mapping may take. The runtime has the same limit."""
 
 
 class RefinementMapping(Struct):

@@ -29,7 +29,10 @@ A subformula that is needed for at least this many values of its bound variables
 as arguments.
 """
 NUMBER = Name("number", "u32")
-"""The parameter that tells a function in `state_tests` or `step_tests` which table index it was called through."""
+"""The parameter through which a generated test receives its own index in the table `state_tests` or `step_tests`.
+
+One function can fill several entries of a table, and uses the index to tell them apart.
+"""
 
 Key = tuple[object, ...]
 
@@ -86,10 +89,11 @@ def _by_part(unit: UnitBase, atoms: Iterable[Atom]) -> Iterator[tuple[bool, list
 
 
 def _emit(unit: UnitBase, questions: list[_Question], start: int, *, on_steps: bool) -> list[Name]:
-    """Write the functions for one group of subformulas, and return their table entries, which begin at index `start`.
+    """Write the C++ functions for subformulas that differ only in the values of their bound variables.
 
-    A small group gets one function for each member. A larger group shares one function, which looks up the values of
-    the bound variables by its table index.
+    Return one function name for each subformula. The names go into a table of tests, from index `start` on. If there
+    are few subformulas, each gets its own function. Otherwise they share one, which receives the table index and uses
+    it to look up the values of the bound variables.
     """
     first, states = questions[0], state_parameters(is_action=on_steps)
 

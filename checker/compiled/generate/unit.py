@@ -225,8 +225,8 @@ class Unit(UnitBase):
         if problem.view is not None:
             view = problem.view.expr
         elif self.group and must_permute:
-            # The runtime computes the least permutation of a state only in order to apply a view to it. To make it
-            # permute states, use the tuple of all variables as the view.
+            # With `symmetry_without_permuting` off, the runtime must compute the least permutation of each state. It
+            # does that only for models with a VIEW, so supply the tuple of all variables as the view.
             assert problem.next is not None
             span = problem.next.span
             view = ir.Tuple(span, tuple(ir.VariableRef(span, variable) for variable in problem.module.variables))
@@ -253,7 +253,8 @@ class Unit(UnitBase):
             "",
             *(f"static const {type_} {printed(name)}[] = {{{text}}};" for (type_, text), name in self._tables.items()),
         ]
-        tail = self._tail(len(variables))  # must come before `tables`, because it adds record domains to the constants
+        # Call `_tail` first: it may add record domains, and the array sizes below must count them.
+        tail = self._tail(len(variables))
         tables = [
             f"V C[{len(self._constants) + 1}];",
             f"const Domain* D[{len(self._domains) + 1}];",

@@ -83,13 +83,16 @@ class UnitBase(ABC):
         self.layouts = layouts
         self.dependence = dependence
         self.is_ordered = creates_strings or dependence is Dependence.ORDER
-        """True if one worker evaluates in the order of the interpreter. Only such a search may create strings."""
+        """True if the search must use a single worker and evaluate in the same order as the interpreter.
+
+        Only such a search may create strings, because strings compare in the order of their creation.
+        """
         self.counts_all = self.is_ordered or (coverage is not None and coverage.everything)
-        """True if skipping or repeating an evaluation would be noticed, through full coverage or side effects."""
+        """True if no evaluation may be skipped or repeated, because coverage counts or side effects would show it."""
         self.optimisations = optimisations.keeping_all_evaluations() if self.counts_all else optimisations
         self.folding = Folding(program, leaves_large=not self.counts_all)
         self.points: dict[int, int] = {}
-        """Maps the index of each expression that coverage tracks to its number in the generated code.
+        """Maps each coverage point (a tracked expression), by `Point.index`, to its number in the generated code.
 
         The numbers are assigned in the order in which the code is generated.
         """
@@ -101,7 +104,7 @@ class UnitBase(ABC):
         An action has several labels if its steps count for different fairness conditions.
         """
         self.label_conditions: list[Conditions] = []
-        """For each entry of `labels`, the fairness conditions whose actions the steps with that label satisfy."""
+        """For each entry of `labels`, the fairness conditions WF_v(A) or SF_v(A) for which its steps are A steps."""
         self.ranges: dict[Expr, range] = {}
         """The range of each loop counter whose bounds are constant."""
         self.with_complete_facts: set[object] = set()
@@ -133,7 +136,7 @@ class UnitBase(ABC):
     def layout_of_definition(self, definition: ir.Definition) -> Layout | None:
         """Return the packed layout of a definition's result, or None if the result is not packed.
 
-        Only a definition that has its own C++ function and depends on nothing but the state can have one.
+        The result is packed only if the definition has its own C++ function and depends on nothing but the state.
         """
 
     @abstractmethod
@@ -311,9 +314,9 @@ class UnitBase(ABC):
     def label_number(
         self, action: ir.Definition | None, conditions: Conditions = NO_CONDITIONS, *, is_step: bool
     ) -> int:
-        """Return the label number for those steps of an action that count for the given fairness conditions.
+        """Return the number with which the search labels steps of `action` that count for the fairness `conditions`.
 
-        The label is also added to those of `program`, so that both engines know the same labels.
+        The action is also added to the interpreter's list `program.labels`, so that both engines know the same actions.
         """
         label = Label.of(action)
         number = self._label_numbers.setdefault((label, conditions), len(self.labels))

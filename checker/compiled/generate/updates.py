@@ -22,9 +22,10 @@ def except_(emitter: Emitter, node: ir.Except, context: Context) -> Cpp:
 
 
 def _apply_updates(emitter: Emitter, value: Cpp, updates: Sequence[ir.Update], step: int, context: Context) -> Cpp:
-    """Apply the updates of an EXCEPT in turn to `value`, the entry that the first `step` keys of each update select.
+    """Apply the updates of an EXCEPT in turn to `value`, and return the result.
 
-    Adjacent updates with the same key, as in `![p].a = 1, ![p].b = 2`, copy the outer function only once.
+    The first `step` keys of each update have been followed already: for `[f EXCEPT ![p].a = 1]` and step 1, `value` is
+    `f[p]`. Adjacent updates with the same key, as in `![p].a = 1, ![p].b = 2`, copy the outer function only once.
     """
     merges = emitter.optimisations.merged_except
     while updates:

@@ -66,10 +66,10 @@ def bit_set_prefilter(
 def _bit_test(
     emitter: Emitter, element: Enumeration, local: ir.Local, conjunct: ir.Expr, remaining: int, context: Context
 ) -> tuple[BitTest, bool] | None:
-    """Precompute a conjunct for every possible element of a loop. Return None if that is not possible.
+    """Evaluate a conjunct of a loop body in advance for every possible element. Return None if that is impossible.
 
-    Return the resulting test, paired with True if it is exact, so that the loop need not evaluate the conjunct again.
-    `remaining` is the bit set of the elements that the earlier conjuncts let through.
+    Otherwise return (test, is_exact), where the test holds the results as bit sets. `is_exact` means that the loop need
+    not evaluate the conjunct again. `remaining` is the bit set of the elements that pass the earlier conjuncts.
     """
     values = _tabulate(emitter, element, local, conjunct, context)
     if values is not None:
@@ -163,10 +163,11 @@ def _is_safe(emitter: Emitter, node: ir.Expr, context: Context) -> bool:
 def _keyed_test(
     conjunct: ir.Expr, relation: str, known: dict[int, Value | None], key: ir.Expr, kind: Layout | str
 ) -> tuple[BitTest, bool] | None:
-    """Tabulate `known[element] <relation> key` for each value of the key.
+    """Precompute a comparison such as `m.acc = a`: for each value of `key` (a), the bit set of elements that pass.
 
-    Return the test, paired with True if it can replace the conjunct. It can if `known` has a value for every element.
-    Return None if TLC might fail to compare the operands.
+    `known` maps each element's index to the value of the other operand (`m.acc`), or to None if evaluating it fails.
+    Return (test, is_exact). `is_exact` means that `known` has no None, so the test can replace the conjunct. Return
+    None if TLC might fail to compare the operands.
     """
     present = {value for value in known.values() if value is not None}
     holds = RELATIONS[relation][0]

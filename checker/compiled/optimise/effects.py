@@ -28,9 +28,10 @@ CONSTANT_REGISTERS: Final = frozenset({"config", "revision", "spec"})
 
 
 class Dependence(IntEnum):
-    """The inputs of an evaluation, in increasing order: just the state, also its depth, or also earlier evaluations.
+    """What the result of an evaluation depends on. Each level includes the ones before it.
 
-    The C++ runtime has an enum with the same names.
+    The levels are: the state alone; the state's depth in the search; and earlier evaluations. The C++ runtime has an
+    enum with the same names.
     """
 
     STATE = 0

@@ -25,7 +25,10 @@ MAX_COMBINATIONS = 1 << 12
 
 
 def deferred_of(node: ir.Argument, context: Context) -> Deferred | None:
-    """Return the lazy expression that a name is bound to, primed if the name is. Return None for any other node."""
+    """If `node` names an unevaluated argument or LET definition, return its expression and context; or else None.
+
+    If `node` is under a prime, the returned context is too.
+    """
     if isinstance(node, ir.LocalRef):
         binding = context.env.get(node.local)
     elif isinstance(node, ir.Call) and not node.args:

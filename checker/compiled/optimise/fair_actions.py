@@ -51,9 +51,9 @@ Instance = tuple[ir.Definition, tuple[Value, ...]]
 class Labelled(Struct):
     """A predicate of a fairness condition that can be decided from the action labels of recorded steps.
 
-    Without `variables`, it is a step predicate, which holds for a step that has one of `labels`. With `variables`, it
-    is an ENABLED predicate. It then holds in a state if `guard` holds and a step with one of `labels` changes one of
-    these variables.
+    If `variables` is None, the predicate is `<<A>>_v`. It holds for a step that has one of `labels`. Otherwise the
+    predicate is `ENABLED <<A>>_v`, and `variables` are those in v. It holds in a state that satisfies `guard` and has
+    an outgoing step with one of `labels` that changes v.
     """
 
     labels: Sequence[int]
@@ -114,7 +114,7 @@ class FairActions:
     def __init__(self, unit: UnitBase, atoms: Iterable[Atom]) -> None:
         self.unit = unit
         self.conditions: dict[ir.Definition, dict[tuple[Value, ...], Conditions]] = {}
-        """For each definition and its arguments, the conditions whose actions have that call as a disjunct."""
+        """Maps each call (a definition and arguments) to the fairness conditions whose action has it as a disjunct."""
         self.enumerated: set[Instance] = set()
         """The operator calls, such as `Send(p)`, for which Next finds and labels all steps in every state."""
         self._atoms = list(atoms)
@@ -210,8 +210,8 @@ class FairActions:
         """Return the fairness predicates that step labels decide. Call this after Next has been translated."""
         found: dict[Atom, Labelled] = {}
         for atom in self._atoms:
-            # The step predicate `<<A>>_v` of a fairness condition is evaluated only in states where it is enabled. The
-            # guard of A holds in those states, so it need not be tested.
+            # If a fair action has the form `guard /\ A`, its step predicate need not test the guard. The predicate is
+            # evaluated only in states where the action is enabled, and the guard holds there.
             enabled = atom.conditions[-1] if atom.on_cycles else atom
             labels = self._labels(enabled)
             if labels is not None and atom is not enabled:
@@ -230,11 +230,11 @@ class FairActions:
         return [number for number, conditions in enumerate(known) if enabled in conditions]
 
     def _subscript(self, enabled: Atom) -> list[int] | None:
-        """Return the variables v of `ENABLED <<A>>_v`, or None if the recorded steps of A do not decide it.
+        """Return the variables in v for `ENABLED <<A>>_v`, or None if the labels of steps cannot decide this ENABLED.
 
-        They do not decide it in two cases. If the model calls back into Python, the search cannot expand states a
-        second time, which this method of deciding ENABLED needs. If the ENABLED comes from an instantiated module, it
-        refers to other variables.
+        Labels cannot decide it in two cases. First, the model calls back into Python: using labels requires generating
+        a state's successors a second time, which the search cannot do for such a model. Second, the ENABLED comes from
+        an instantiated module, and so refers to that module's variables.
         """
         assert isinstance(enabled.expr, ir.Enabled)
         if self.unit.sites or enabled.expr.own:
@@ -358,9 +358,9 @@ class NextWalk(CppWalk):
         return any(self._conditions(one) != self._conditions({**one, witness: witness.domain[0]}) for one in choices)
 
     def _labels(self, witnesses: Sequence[_Witness], chosen: Chosen) -> Value:
-        """Return the label of a step, as a nested TLA+ function of the quantified variables `witnesses`.
+        """Return a table that gives the label number of a step for each choice of the quantified variables `witnesses`.
 
-        If there are no such variables, return just the label's number.
+        The table is a nested TLA+ function with one level for each variable. Without variables it is just the number.
         """
         if not witnesses:
             return self.label_number(self._conditions(chosen))

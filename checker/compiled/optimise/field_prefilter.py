@@ -1,8 +1,8 @@
 """Finds loops over sets of records whose bodies begin by comparing a field: `\\E m \\in msgs : m.type = "1b" /\\ ...`.
 
-For each interned set, the runtime caches the elements for which the comparison is FALSE without an error, and the loop
-skips them. The comparison also stays in the loop body, so the loop still meets every error that it would meet without
-this optimisation.
+The loop skips the records for which the comparison is FALSE, and the runtime caches that selection for each interned
+set. A record for which the comparison raises an error is not skipped. The comparison also stays in the loop body, so
+the loop reports the same errors as it would without this optimisation.
 """
 
 from __future__ import annotations

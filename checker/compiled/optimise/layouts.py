@@ -1,9 +1,10 @@
 """Chooses how to pack each variable of finite type into one word of a state, or into a few words if it is a set.
 
-A layout encodes the values of a type as numbers from 0. Such a number is a *packed value*:
+A layout encodes the values of a type as numbers from 0. Such a number is a *packed value*.
 
+    Layout:       Values:                        Packed as:
     Booleans      FALSE, TRUE                    0, 1
-    Integers      the integers of a range        the distance from the lowest
+    Integers      the integers of a range        the distance from the lowest integer
     Enumeration   a fixed list of values         the index in the list
     BitSet        sets of packed elements        one bit for each possible element
     Array         functions over one domain,     the packed entries, side by side

@@ -16,10 +16,11 @@ Test = TypeVar("Test")
 def match_leading(
     body: ir.Expr, match: Callable[[ir.Expr], tuple[Test, bool] | None], limit: int | None = None
 ) -> tuple[tuple[Test, ...], ir.Expr]:
-    """Turn up to `limit` leading conjuncts into tests. Return the tests and the conjuncts that the loop still needs.
+    """Turn up to `limit` leading conjuncts of a loop body into tests that run before the loop.
 
-    `match` returns None for a conjunct that it cannot handle. Otherwise it returns a test, and True if the test is
-    exact. An inexact test lets some elements through that fail the conjunct, so the conjunct stays and matching ends.
+    Return the tests, and the conjuncts that the loop must still evaluate. `match` converts one conjunct: it returns
+    (test, is_exact), or None if it cannot. An inexact test accepts some elements for which the conjunct is not TRUE.
+    That conjunct therefore stays in the loop, and no later conjunct is converted.
     """
     conjuncts = list(_conjuncts(body))
     tests: list[Test] = []

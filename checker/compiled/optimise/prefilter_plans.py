@@ -11,11 +11,11 @@ from ....model.structs import Struct
 
 
 class BitTest(Struct):
-    """A conjunct, precomputed as the bit set of the elements for which it is not FALSE.
+    """A conjunct of a loop body, precomputed as the bit set of the loop's elements for which it is not FALSE.
 
-    Without a `key`, there is one bit set. Otherwise the conjunct compares the element with `key`, and there is a bit
-    set for each value of the key. For an integer key, the first bit set serves all values up to `low`, and the last
-    one serves all values beyond the table.
+    For a conjunct like `m.type = "1b"`, there is one bit set and no `key`. For one like `m.bal < b`, `key` is the
+    run-time operand b, and there is a bit set for each of its values. An integer key is clamped: the first bit set is
+    used for all values up to `low`, and the last for all values past the end of `bit_sets`.
     """
 
     conjunct: ir.Expr

@@ -40,7 +40,7 @@ def choose_forall_prefilter(
     if operands is None or operands[0] != "=>" or not _has_one_variable(bound):
         return None, body
     _, antecedent, consequent = operands
-    # Coverage records whether p is ever TRUE, so no conjunct may be removed from p.
+    # Coverage must record whether the left side of `=>` is ever TRUE, so all its conjuncts stay in the loop.
     if emitter.unit.coverage is not None:
         return field_prefilter(emitter, bound, antecedent, context, None), body
     prefilter, rest = choose_prefilter(emitter, bound, antecedent, context)

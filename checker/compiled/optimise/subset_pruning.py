@@ -71,7 +71,10 @@ def _is_empty_set(node: ir.Expr) -> bool:
 
 
 def _is_invariant(emitter: Emitter, subset: ir.Local, operand: ir.Expr, context: Context) -> bool:
-    """Return True if an operand is the same for all subsets, and reads no variable that a conjunct might assign."""
+    """Return True if `operand` has the same value in every iteration of a loop over subsets.
+
+    It must not use the loop variable `subset`, nor a state variable that the action or Init may still assign.
+    """
     if subset in emitter.analysis.facts(operand).free:
         return False
     stack: list[tuple[ir.Expr, Context, tuple[ir.Local, ...]]] = [(operand, context, ())]

@@ -25,7 +25,10 @@ LOOPING = (ir.Choose, ir.FunctionConstructor, ir.Quantifier, ir.SetFilter, ir.Se
 """The IR nodes that become loops."""
 
 Plan = list[tuple[ir.Bound, ir.Local | None, Expr]]
-r"""For each loop: its `x \in S` clause, its variable (None for a tuple of variables), and its Python iterable."""
+r"""The loops to write for a list of bound variables.
+
+Each entry has the `x \in S` clause, the bound variable x (None for `<<x, y>> \in S`), and the Python iterable for S.
+"""
 
 
 class PythonEmitter(Emitter):

@@ -71,8 +71,9 @@ class Emitter(BaseEmitter[Py]):
         """Open nested loops over the bound variables, and yield the context of the loop body.
 
         `needed` lists the expressions that the body evaluates. `after` writes code after each inner loop. `filling`
-        names the list that the body appends to, so that the loops can limit its size. Without `in_order`, the elements
-        may come in any order. The loop of a `quantifier` may also skip the elements that cannot affect its result.
+        names the list that the body appends to, so that the loops can limit its size. If `in_order` is false, the
+        elements may come in any order. If the loops implement an `\\A` or `\\E`, `quantifier` is that node, and
+        elements that cannot affect its result may be skipped.
         """
 
     @abstractmethod
@@ -202,7 +203,7 @@ class Emitter(BaseEmitter[Py]):
     # --- variables ----------------------------------------------------------------------------------------------------
 
     def variable(self, index: int, *, primed: bool) -> Py:
-        """Return the code for a variable's current or next value. If it is not yet assigned, the code raises
+        """Return the code for a variable's current or next-state value. If it is not yet assigned, the code raises
         an error.
         """
         state = self.state(primed=primed)
@@ -213,7 +214,7 @@ class Emitter(BaseEmitter[Py]):
         return Py(call("unassigned", literal(self.program.variable_name(index)), not self.is_init))
 
     def component(self, index: int, *, primed: bool) -> Expr:
-        """Return the code for a variable's current or next value, in the form in which states store it."""
+        """Return the code for a variable's current or next-state value, in the form in which states store it."""
         return self.variable(index, primed=primed).code
 
     def state_tuple(self, *, primed: bool) -> Expr:

@@ -20,7 +20,7 @@ from .membership import loop_domain
 from .operands import literal, tuple_of
 
 NEGATIONS = {"#": "=", r"\notin": r"\in", r"\geq": "<", r"\leq": ">", ">": r"\leq", "<": r"\geq"}
-"""Maps a relation to its negation, for those negations by which a loop can look up records in an index."""
+"""Maps a relation to its negation. A relation is listed only if an index of records can look up its negation."""
 
 
 class _Condition(NamedTuple):
@@ -164,9 +164,10 @@ def _conjuncts(node: ir.Argument, is_negated: bool) -> Iterator[tuple[ir.Argumen
 def _tests(
     emitter: Emitter, conditions: Sequence[_Condition], local: ir.Local, sequence: Expr | None, context: Context
 ) -> list[Expr]:
-    """Return the code for the first `conditions` that compare a field of the loop variable `local` with a fixed value.
+    """Return the code for the leading `conditions` that compare a field of a record with a loop-invariant value.
 
-    If `sequence` is given, the conditions must compare a field of `sequence[local]` instead.
+    The record is the loop variable `local`, as in `m.term = t`. If `sequence` is given, the record is `sequence[local]`
+    instead, as in `log[k].term = t`.
     """
     tests: list[Expr] = []
     for item, field, relation, value in conditions:

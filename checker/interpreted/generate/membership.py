@@ -30,22 +30,25 @@ def loop_domain(
 ) -> Expr:
     """Return the code for an iterable of the elements of a set, in TLC's order.
 
-    The result is a bare `Name` only if it can be iterated twice. With `tests`, the order does not matter, and elements
-    that fail a test may be skipped. A loop that `may_stop` early never runs in hash order: chance would then decide
-    whether it reaches an element that raises an error.
+    The code is a plain identifier (`Name`) only if the iterable can be traversed twice. If `tests` is given, the order
+    does not matter, and elements that fail a test may be skipped. `may_stop` means that the loop can exit early.
+    Python's hash order is then never used, because chance would decide whether the loop reaches an element that raises
+    an error.
     """
     domain = _loop_domain(emitter, node, context, tests if emitter.program.runs_in_any_order else None, may_stop)
     if not emitter.checked or isinstance(domain, Name):
         return domain
     with emitter.at(node, context):
-        # Add parentheses: callers assume that a bare name can be iterated twice, but this may be an iterator.
+        # The value may be a one-shot iterator. Callers assume that a plain identifier can be iterated twice, so wrap
+        # the identifier in parentheses.
         return prim("({})", emitter.writer.let(emitter.name("s"), domain))
 
 
 def _loop_domain(emitter: Emitter, node: ir.Expr, context: Context, tests: FieldTests, may_stop: bool) -> Expr:
     constant = emitter.program.constant_value(node)
     if constant is not None:
-        with suppress(*EVALUATION_FAILURES):  # incomparable elements are an error only if the loop is reached
+        # If sorting the set fails now, leave that to run time: it is an error only if the loop is reached.
+        with suppress(*EVALUATION_FAILURES):
             if sets.is_set(constant) and sets.is_finite(constant) and sets.cardinality(constant) <= MAX_PRESORTED:
                 return emitter.program.name_of(ordered(constant))
         return call("iterate", emitter.embed(constant).code)
@@ -111,7 +114,7 @@ def _structural(emitter: Emitter, item: Py, node: ir.Argument, context: Context)
             return _structural(emitter, item, *inlined)
         return None
     if isinstance(node, ir.SetFilter):
-        # if the set is not lazy, TLC applies the filter to all its elements
+        # for `{x \in S : p}` with an explicit S, TLC evaluates p on all elements, and not just on the item
         is_lazy = emitter.is_lazy_set(node.bound.set, context)
         return _in_filter(emitter, item, node, context) if is_lazy else None
     if not isinstance(node, ir.Builtin):
@@ -134,9 +137,9 @@ def _structural(emitter: Emitter, item: Py, node: ir.Argument, context: Context)
 def _in_union(emitter: Emitter, item: Py, node: ir.Builtin, context: Context) -> Expr | None:
     left, right = (arg for arg in node.args if not isinstance(arg, (ir.Lambda, ir.OperatorRef)))
     if not (emitter.is_certain_set(left, context) and emitter.is_certain_set(right, context)):
-        return None  # TLC evaluates both operands, so an error in either must surface
+        return None  # TLC evaluates both sets of a union, so an error in either must be reported
     if emitter.is_lazy_set(left, context) and not emitter.is_lazy_set(right, context):
-        left, right = right, left  # TLC first searches the operand that is not a lazy set
+        left, right = right, left  # if only one set of the union is lazy, TLC searches the other one first
     tests = [lambda side=side: member_test(emitter, item, side, context) for side in (left, right)]
     return emitter.chain(tests, is_and=False)
 
@@ -220,7 +223,10 @@ def _each_field(emitter: Emitter, x: Expr, domain: Name, parts: tuple[Value, ...
 
 
 def _each_item(emitter: Emitter, x: Expr, shape: Expr, values: Value) -> Expr:
-    """Return the condition that `shape` holds and that every value of the function `x` is in the set `values`."""
+    """Return the condition that `x` is a function or sequence whose entries are all in the set `values`.
+
+    `shape` is the condition that is tested first: that `x` has the right domain, or is a sequence.
+    """
     writer = emitter.writer
     result, item = writer.let(emitter.name("q"), shape), emitter.name("e")
     with writer.if_(result), writer.loop(item, prim("{}[1:]", x)):

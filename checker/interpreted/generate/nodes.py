@@ -119,7 +119,7 @@ def quantifier(emitter: Emitter, node: ir.Quantifier, context: Context) -> Expr:
 @emits_value(ir.Choose)
 def choose(emitter: Emitter, node: ir.Choose, context: Context) -> Py:
     writer = emitter.writer
-    # this is the loop variable, and its value after the loop is the chosen element
+    # `result` is also the loop variable. The loop stops at the chosen element, which `result` then holds.
     result = writer.let(emitter.name("c"))
     emitter.prepare_loop([node.body], context)
     with writer.loop(result, membership.loop_domain(emitter, node.bound.set, context)):
@@ -151,7 +151,8 @@ def set_filter(emitter: Emitter, node: ir.SetFilter, context: Context) -> Py:
     emitter.prepare_loop([node.predicate], context)
     domain = membership.loop_domain(emitter, node.bound.set, context, tests)
     writer.let(result, prim("[]"))
-    if not isinstance(domain, Name):  # a bare name holds a constant set, whose size is already limited
+    # Limit the size of the result. A domain that is a plain identifier is a small constant set, so it needs no limit.
+    if not isinstance(domain, Name):
         domain = call("bounded", domain, result)
     with writer.loop(element, domain):
         emitter.guard(node.predicate, _bind_element(emitter, node.bound, element, context), writer.continue_)
