@@ -18,7 +18,7 @@ class Found(Struct, eq=True):
     """A violation that the compiled search found.
 
     `found` is the kind of the violated predicate, and `index` is its position among the predicates of that kind. `path`
-    pairs each state with its position among the successors of the state before.
+    is the counterexample. Each entry holds a state's position among its parent's successors, and the serialised state.
     """
 
     found: str

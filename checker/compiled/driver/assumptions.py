@@ -43,7 +43,10 @@ class _AssumptionUnit(Unit):
 
 
 def _as_search(problem: Problem) -> Problem:
-    """Return a model that has no state if all assumptions hold, and otherwise fails in its initial predicate."""
+    """Return a model whose Init evaluates the assumptions, so that a compiled search can check them.
+
+    If they all hold, the model has no initial state. Otherwise, evaluating Init raises an error.
+    """
     span = problem.module.assumptions[0].span
     every = ir.Junction(span, True, tuple(one.expr for one in problem.module.assumptions))
     never = ir.Literal(span, False)

@@ -1,11 +1,11 @@
 """Fetches the behaviour graph from a compiled search, to build counterexamples to temporal properties.
 
-The child process first looks for a violation itself (`fairness`). Only if it finds one is the graph fetched, or, if the
-graph is large, the part around the behaviour that it found.
+The child process first looks for a violation itself (see `fairness`). The graph is fetched only if the child finds one.
+If the graph is large, only the part around the violating behaviour is fetched.
 
-The graph arrives as arrays: for each variable the number of its value in each state, and for each step its origin and
-target. A state is decoded only to be shown, or for a predicate that the interpreter must evaluate. The interpreter
-replays every violating behaviour, and must reach the same verdict.
+The graph arrives as arrays. One array per TLA+ variable gives its value in each state, as an index into a list of
+distinct values. Two more give each step's source and target. A state is decoded only to be shown, or for a predicate
+that the interpreter must evaluate. The interpreter replays every violating behaviour, and must reach the same verdict.
 """
 
 from __future__ import annotations
@@ -92,7 +92,8 @@ class RecordedGraph:
 class RecordedStates(Sequence[State]):
     """The states that the compiled search recorded, indexed by state number and decoded on demand.
 
-    Under SYMMETRY or VIEW, the stored representatives may be followed by the state that each step actually reached.
+    Under SYMMETRY or VIEW, a step may reach a state other than the stored representative. If these real successors were
+    recorded, they come at the end of the sequence, one for each step.
     """
 
     def __init__(self, graph: RecordedGraph) -> None:
@@ -158,7 +159,7 @@ class RecordedSearch(Struct, frozen=False):
         return CompiledBehaviours(program, states, graph, edge_labels, ends, recorded=recorded, fairness=fairness)
 
     def _among(self, candidate: Candidate) -> ReplayedBehaviours:
-        """Return the subgraph of a candidate's states and of the shortest paths to them."""
+        """Return the subgraph that has a violating behaviour's states, and a shortest path from Init to each."""
         recorded, states, parents = self.recorded, RecordedStates(self.recorded), self.recorded.parents()
         chosen: set[int] = set()
         for state in candidate.states:
@@ -261,8 +262,8 @@ class ReplayedBehaviours(Behaviours):
     def _only(self, search: Search, before: int, edges: Sequence[int], cycle: int) -> Behaviours:
         """Build a graph of just one behaviour, for the interpreter to evaluate.
 
-        The behaviour consists of the last `before` states of `search`, and then `edges`. The last `cycle` edges form
-        its loop.
+        The behaviour starts with the last few states of `search`, and `before` says how many. It continues along
+        `edges`. `cycle` is the number of final edges that form its loop.
         """
         inner = edges[:-1] if cycle else edges
         states = [*search.states[-before:], *(self.reached[int(self.graph.sources[edge])] for edge in edges[1:])]
@@ -322,7 +323,7 @@ class CompiledBehaviours(ReplayedBehaviours):
 def add_found(search: Search, states: Sequence[State], parents: Sequence[int], labels: Sequence[int]) -> None:
     """Append the states of replayed counterexamples to `search`, and update the state numbers in its findings."""
     first = len(search.states)
-    search.states = [*search.states, *states]  # a new list, because the behaviour graph still uses the old one
+    search.states = [*search.states, *states]  # copy the list, because the behaviour graph still uses the old one
     search.parents.extend(parent if parent < 0 else first + parent for parent in parents)
     search.labels.extend(labels)
     search.findings[:] = [one if one.parent < 0 else replace(one, parent=first + one.parent) for one in search.findings]

@@ -33,9 +33,10 @@ NO_VALUE = "an operator that has no C++ has no value"
 
 
 class HostCallbacks:
-    """Answers the callback requests of the child process, and tells TLCGet about its search (as a `registers.Run`).
+    """Answers the child process's requests to evaluate operators in Python.
 
-    `labels` maps the label numbers of the child process to those of the interpreter.
+    It also implements `registers.Run`, through which TLCGet reads the depth and counts of the child's search. `labels`
+    maps the child's action label numbers to the interpreter's.
     """
 
     def __init__(self, program: Program, unit: Unit, labels: Sequence[int], *, is_simulation: bool = False) -> None:
@@ -88,9 +89,10 @@ class HostCallbacks:
         return f"{'*' if registers.is_exiting else '='}{created}{text}\n".encode()
 
     def _registers(self, stored: str) -> bytes:
-        """Restore the TLCSet registers from the encoded text `stored`.
+        """Restore or save the TLCSet registers for a checkpoint.
 
-        If `stored` is empty, return the current registers instead, encoded for a checkpoint.
+        If `stored` is not empty, restore the registers that it encodes. Otherwise, return the current registers in
+        encoded form.
         """
         from base64 import b64decode, b64encode
 

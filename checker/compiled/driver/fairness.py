@@ -64,8 +64,8 @@ class Predicate(Struct):
 class Candidate(Struct):
     """The child process's answer when asked for a behaviour that violates a temporal property.
 
-    `states` are the states of such a behaviour. If `fault` is set, they are those of the step on which an evaluation
-    failed.
+    `states` holds the numbers of that behaviour's states. If an evaluation failed, `fault` describes the error, and
+    `states` holds the states of the step on which it occurred.
     """
 
     states: Numbers
@@ -112,9 +112,10 @@ class FairnessQuestions(Struct, frozen=False):
         return Candidate(array(NUMBER, answer).tolist())
 
     def bits(self, labelled: Labelled) -> bytes:
-        """Return the truth value on each edge or state of a predicate that is decided by the action labels of steps.
+        """Return the truth value of a fairness predicate on each edge or state.
 
-        The result has one bit for each edge or state, with the lowest bit first.
+        The child process decides the predicate from the action labels of the recorded steps. The result has one bit for
+        each edge or state, with the lowest bit first.
         """
         if labelled not in self._known:
             self._ask("truths", len(self._known), [labelled.variables is None, *_by_labels(labelled)])
@@ -189,7 +190,10 @@ class FairnessQuestions(Struct, frozen=False):
         return _joined(Form.ALL, [*conditions, body])
 
     def _part(self, expr: ir.Expr, values: Values, on_steps: bool) -> Numbers:
-        """Encode an expression as numbers, splitting it into the same subformulas as `Behaviours._truths` does."""
+        """Encode an expression as a list of numbers for the child process.
+
+        The expression is split into the same subformulas as in the interpreter (`Behaviours._truths`).
+        """
         if isinstance(expr, ir.Junction):
             form = Form.ALL if expr.is_and else Form.ANY
             return _joined(form, [self._part(item, values, on_steps) for item in expr.items])

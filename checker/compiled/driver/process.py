@@ -61,7 +61,10 @@ class NotStarted(SearchFailed):
 
 
 class Renumbered(SearchFailed):
-    """The checkpoint uses a numbering that this program cannot read, so the search must start from the beginning."""
+    """The checkpoint cannot be resumed, so the search must start from the beginning.
+
+    It was written by a different generated program, whose internal numbering does not match this one's.
+    """
 
 
 class EncodingOverflow(SearchFailed):
@@ -108,10 +111,10 @@ def queue_bytes(megabytes: float | None) -> int:
 class SearchProcess:
     """A running compiled search. If it records the behaviour graph, it stays alive afterwards to answer queries.
 
-    Without `keeps_all_steps`, the graph may omit a step with the same origin, target and label as an earlier one, and
-    all but the first step from a state to itself.
+    Without `keeps_all_steps`, the graph may omit two kinds of steps: those that repeat an earlier step's source, target
+    and label, and a state's self-loops after the first.
 
-    The constructor and the methods raise SearchFailed.
+    The constructor and the methods raise SearchFailed if the child process fails.
     """
 
     def __init__(

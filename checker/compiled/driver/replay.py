@@ -32,10 +32,11 @@ LIMIT_MESSAGES = {
 
 
 class Unrepeatable(Struct, eq=True):
-    """The data that is used instead of a replay, when evaluating the specification again would give other values.
+    """The data needed to accept a counterexample without replaying it.
 
-    The child process then reports the action label of each step, instead of its position among the successors. `labels`
-    maps the child's label numbers to the interpreter's. `failure` is the error that ended the search, if it is known.
+    A replay is impossible if evaluating the specification again would give other values. The child process then reports
+    the action label of each step, instead of its position among the successors. `labels` maps the child's label numbers
+    to the interpreter's. `failure` is the error that ended the search, if it is known.
     """
 
     labels: Sequence[int]
@@ -85,7 +86,7 @@ def _replay(search: Search, answer: Answer, unrepeatable: Unrepeatable | None) -
 
 
 def _examined(search: Search, last: Found, unrepeatable: Unrepeatable | None) -> None:
-    """Replay a path, and position `search` as if it were checking the last state."""
+    """Replay a counterexample, and leave `search` as it would be while checking the counterexample's last state."""
     names = string_order()
     states = [_read(text, names, search) for _, text in last.path]
     labels = follow(search, states, [ordinal for ordinal, _ in last.path], len(states) - 1, unrepeatable)
@@ -108,10 +109,10 @@ def follow(
     stored: int,
     unrepeatable: Unrepeatable | None = None,
 ) -> list[int]:
-    """Confirm that each state is a successor of the one before, and return the labels of the steps.
+    """Confirm that each state is a successor of the one before, and return the action labels of the steps.
 
-    An ordinal is the expected position of a state among the successors. The first `stored` states are added to
-    `search`.
+    `ordinals` gives each state's expected position among its parent's successors. `stored` is the number of leading
+    states to add to `search`.
     """
     if unrepeatable is None:
         labels = _labels_found(search, states, ordinals)
@@ -228,7 +229,7 @@ def _finding(search: Search, last: Found, unrepeatable: Unrepeatable | None) -> 
 
 
 def _confirm(search: Search, last: Found, state: State) -> None:
-    """Raise AssertionError unless the interpreter finds the same predicate violated."""
+    """Raise AssertionError unless the interpreter finds `state` to violate the predicate that the child reported."""
     before, predicates = search.current_state, search.predicates
     if last.found == "action":
         assert before is not None

@@ -39,7 +39,7 @@ void write_step(Text& text, u64 ordinal, const V* state) {
     text.add("\"]");
 }
 
-// Write the path to a state for a single-worker search with side effects (`is_ordered`), which stores all its states.
+// Write the path to a state from the stored states. States are stored only if evaluation order matters (`is_ordered`).
 // Each step is identified by its action label, instead of its position among the successors.
 static void write_kept_path(Text& text, u64 number) {
     std::vector<u64> way;
@@ -126,7 +126,7 @@ void add_string_field(Text& text, const char* name, const char* word) {
 }
 
 static void write_violations(Text& text) {
-    static const char* const names[] = {"invariant", "initial", "action"};  // indexed by PredicateKind
+    static const char* const names[] = {"invariant", "initial", "action"};  // the JSON name of each PredicateKind
     for (u64 i = 0; i < violation_count(); i++) {
         const Violation& violation = violation_at(i);
         text.add(i == 0 ? "{\"found\":\"" : ",{\"found\":\"");

@@ -13,7 +13,7 @@ import shutil
 import signal
 import subprocess
 import sys
-from _blake2 import blake2b  # importing it through hashlib loads OpenSSL
+from _blake2 import blake2b  # not from hashlib, because importing hashlib loads OpenSSL
 from collections.abc import Callable, Iterator, Sequence
 from contextlib import contextmanager, suppress
 from functools import cache
@@ -368,7 +368,7 @@ def _machine() -> str:
     """
     try:
         library = os.confstr("CS_GNU_LIBC_VERSION")
-    except (ValueError, OSError):  # not glibc
+    except (ValueError, OSError):  # the C library is not glibc
         library = None
     return f"{sys.platform} {os.uname().machine} {library}"
 

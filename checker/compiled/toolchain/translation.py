@@ -11,7 +11,9 @@ HEADERS = '#include "prelude.hpp"\n'
 PART_CHARACTERS = 1_500
 """The minimum code size, in characters, that justifies another compiler process."""
 TAIL_COST = 50
-"""The rough compile time of the start-up code and tables that end the generated file, relative to one call or branch.
+"""The estimated compile time of the start-up code and tables at the end of the generated file.
+
+The unit is the time to compile one call or branch.
 """
 
 

@@ -9,8 +9,8 @@ static EdgeFacts graph_facts;
 static bool are_facts_known;
 
 // Number the strongly connected components, and mark the states whose component has more than one state. This is
-// Pearce's variant of Tarjan's algorithm: visited states count up from 1, and finished components count down from the
-// maximum.
+// Pearce's variant of Tarjan's algorithm, which keeps one number per state. That number is first the state's visit
+// order, counted up from 1, and later its component's number, counted down from the maximum.
 static void find_components(EdgeFacts& facts) {
     struct Visit {
         u64 edge;

@@ -1,8 +1,10 @@
 // Finds fair cycles among the strongly connected components of the product of the state graph and a tableau. It uses an
 // iterative Tarjan's algorithm with one number per node (Pearce, A Space-Efficient Algorithm for Finding Strongly
-// Connected Components, 2016).  Each component is examined once it is complete. If none of its edges meets a condition
-// that must hold infinitely often, it has no fair cycle. If it lacks the response of a Streett pair, a fair cycle must
-// avoid that pair's requests. Those edges are then removed, and the remaining components are examined in turn.
+// Connected Components, 2016).
+//
+// A component has no fair cycle if none of its edges meets a condition that must hold infinitely often. Strong fairness
+// is a Streett pair: infinitely many "request" edges require infinitely many "response" edges. If a component has
+// requests but no response, the request edges are removed, and the rest of the component is searched again.
 #include "fairness.hpp"
 
 #include <sys/mman.h>
@@ -20,13 +22,13 @@
 struct Pair {
     const PredicateBits* request;
     const PredicateBits* response;
-    bool negated;  // if true, the requests are the edges on which `request` is false
+    bool negated;  // if true, the pair's request edges are those on which the predicate `request` is false
 };
 
 struct TableauNode {
-    const PredicateBits* holds;   // the condition on states; null if always true
-    const PredicateBits* leaves;  // the condition on outgoing edges; null if always true
-    std::vector<u32> fulfilled;   // the eventualities that this node does not postpone
+    const PredicateBits* holds;   // the predicate that a state must satisfy at this tableau node; null means TRUE
+    const PredicateBits* leaves;  // the predicate that an edge must satisfy to leave this tableau node; null means TRUE
+    std::vector<u32> fulfilled;   // the eventualities (subformulas `<>P`) that are not pending at this tableau node
     std::vector<u32> successors;
     bool follows_itself;
 };
@@ -148,8 +150,8 @@ enum class Mark : u8 { NONE, REACHED, FAIR };
 
 // --- the product -----------------------------------------------------------------------------------------------------
 
-// The values of `part_of`. Subgraphs that must be searched again are numbered upwards from FIRST_PART. Components that
-// contain a fair cycle are numbered downwards from FAIR.
+// The numbers that say which subgraph a product node belongs to (`part_of`). Subgraphs that must be searched again
+// count up from FIRST_PART. Components that contain a fair cycle count down from FAIR.
 enum : u32 { WHOLE = 0, EXAMINED = 1, DONE = 2, FIRST_PART = 3, FAIR = ~u32(0) };
 
 // A strongly connected component that must be searched again, without the request edges of some Streett pairs.
@@ -162,9 +164,9 @@ struct Part {
 // A stack frame of the depth-first search. It iterates over the edges of one node of the product graph.
 struct Frame {
     u32 state;
-    u32 node;            // the tableau node
-    u32 edge;            // an index among the state's edges
-    u32 next_node : 31;  // an index among the tableau node's successors
+    u32 node;            // the tableau node that is paired with `state`
+    u32 edge;            // the index of the current edge among the state's edges
+    u32 next_node : 31;  // the index of the current successor among the tableau node's successors
     u32 is_root : 1;
 };
 
@@ -197,8 +199,9 @@ public:
     // Return true if a fair cycle is reachable from an initial node of the product graph.
     bool finds() { return finds_from(entries()); }
 
-    // Restrict later searches to the edges that a fair cycle can take. Such an edge lies on a cycle of the graph, and
-    // is not a request of a Streett pair that has no response. When checking `[]<>P`, P is false on these edges.
+    // Restrict later searches to the edges that a fair cycle can take: those that lie on a cycle of the state graph,
+    // and that the formula allows infinitely often. For example, a counterexample to `[]<>P` can repeat only edges on
+    // which P is false.
     FairSearch& on_cycles() {
         stays_on_cycles = true;
         for (u32 i = 0; i < branch.pairs.size(); i++)
@@ -206,7 +209,7 @@ public:
         return *this;
     }
 
-    // Call `take` with each product node of a state that may lie on a fair cycle. Call `on_cycles` first.
+    // Call `take` with each product node that belongs to `state` and may lie on a fair cycle. Call `on_cycles` first.
     template <class Take>
     void for_candidates(u64 state, Take take) const {
         if (!facts.on_cycle[state] && !may_recur(state)) return;
@@ -214,7 +217,7 @@ public:
             if (holds(node, state) && has_edge(node, state)) take(node_of(node, state));
     }
 
-    // Mark the fair components that are reachable from `starts`. Return true if there are any.
+    // Mark the components that contain a fair cycle and are reachable from `starts`. Return true if there are any.
     bool finds_from(const std::vector<u64>& starts) {
         for (u64 start : starts) search_from(start);
         while (!parts.empty()) {
@@ -226,8 +229,8 @@ public:
         return last_fair != FAIR;
     }
 
-    // Return true if a component marked as fair is reachable from the initial product nodes of states `first` to `end`.
-    // Nodes that any worker has visited are skipped. Two workers may visit a node at once, which is harmless.
+    // Return true if a marked fair component is reachable from the initial states numbered `first` to `end - 1`. Nodes
+    // that any worker has visited are skipped. Two workers may visit a node at once, which is harmless.
     bool reaches_marked(u64 first, u64 end) {
         bool is_found = false;
         auto visit = [&](u32 node, u64 at) {
@@ -240,7 +243,7 @@ public:
         };
         for (u64 state = first; state < end; state++)
             for (u32 node : branch.initial) visit(node, state);
-        // States are numbered breadth first, so this order reads memory mostly in sequence.
+        // Search breadth first. States are numbered in that order, so memory is read mostly in sequence.
         for (std::vector<u64> level; !path.empty() && !is_found; level.clear()) {
             level.swap(path);
             for (u64 node : level) {
@@ -265,10 +268,14 @@ private:
     std::vector<Part> parts;
     Part part{WHOLE, {}, {}};
     u32 visited = 0;
-    u32 last_part = FIRST_PART, last_fair = FAIR;          // the next numbers for a subgraph and a fair component
-    std::unordered_map<u32, std::vector<u32>> avoided_in;  // per fair component, the Streett pairs it must not request
-    std::vector<u32> missing, missing_eventualities;       // the conditions that the current component has not met yet
-    std::vector<u8> requested, request_line;               // per Streett pair: a request, a response was seen
+    u32 last_part = FIRST_PART, last_fair = FAIR;  // the counters that number new subgraphs and new fair components
+
+    // For each fair component, the Streett pairs whose request edges a fair cycle in it must avoid.
+    std::unordered_map<u32, std::vector<u32>> avoided_in;
+    // The fairness conditions and eventualities that no edge of the current component has met yet.
+    std::vector<u32> missing, missing_eventualities;
+    // For each Streett pair: whether the current component has a request edge, and whether it has a response edge.
+    std::vector<u8> requested, request_line;
 
     bool holds(u32 node, u64 state) const {
         const PredicateBits* predicate = branch.nodes[node].holds;
@@ -371,7 +378,8 @@ private:
 
     // --- components --------------------------------------------------------------------------------------------------
 
-    // Handle a complete component. Its `root` was visited first and is the last node on `path`.
+    // Examine a strongly connected component that the search has just completed. `root` is the node of the component
+    // that was visited first. It is the last node on the stack `path`.
     void close_component(u64 root) {
         u64 first = path.size() - 1;
         while (first > 0 && index[path[first - 1]] >= index[root]) first--;
@@ -479,8 +487,9 @@ private:
 
     // --- building the counterexample ---------------------------------------------------------------------------------
 
-    // Search breadth first from the nodes in `order` to the nearest goal. Append the nodes of the path to `way` in no
-    // particular order, with the goal last. With `is_within`, stay inside the fair component.
+    // Search breadth first from the nodes in `order` until `is_goal` accepts an edge. Append the nodes of the path to
+    // `way`. The goal comes last, and the others are in no particular order. With `is_within`, stay inside the current
+    // fair component.
     template <class Goal>
     void follow(std::vector<u64> order, bool is_within, Goal is_goal, std::vector<u64>& way) {
         std::vector<u64> before(order.size(), NO_PLACE);
@@ -519,7 +528,7 @@ private:
         follow(std::move(first), false, [&](u64, u64, u64 target) { return part_of[target] > last_fair; }, way);
     }
 
-    // Collect the nodes of the fair component that contains `start`, and record again which conditions it meets.
+    // Collect the nodes of the fair component that contains `start`, and recompute the fairness conditions it meets.
     void return_to(u64 start) {
         part = Part{part_of[start], {start}, {}};
         auto avoided = avoided_in.find(part.number);
@@ -576,8 +585,8 @@ private:
     }
 
 public:
-    // Return the states of a path into a fair component and of a fair cycle in it. Call this only after `finds`
-    // succeeds.
+    // Return the states of a counterexample: a path into a fair component, and a fair cycle inside that component. Call
+    // this only after the search has found a fair component.
     std::vector<u32> states() {
         std::vector<u64> way;
         enter_component(way);
@@ -617,13 +626,14 @@ public:
 
 private:
     struct alignas(64) Nodes : std::vector<u64> {};
-    // Components are hashed into this many groups, which workers claim one at a time.
+    // Strongly connected components are hashed into this many groups, which workers claim one at a time.
     static constexpr u32 GROUPS = 251;
     using Phase = bool (EmptinessTest::*)(u32 worker);
 
     FairProduct product;
     const u32 workers;
-    std::vector<Nodes> candidates;  // indexed by the collecting worker, then by the component's group
+    // The product nodes that may lie on a fair cycle, in one list per worker and group of components.
+    std::vector<Nodes> candidates;
     u32 next_group = 0;
     Phase phase;
     bool outcome;

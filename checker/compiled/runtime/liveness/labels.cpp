@@ -5,11 +5,11 @@
 
 #include "../search/answer.hpp"
 
-// The steps of a block of states, generated again because the graph lacks some of them. This concerns states that were
-// not expanded, and states with a step that violates a constraint. Each step is stored as its action label, followed by
-// one bit for each word of the state, which is set if the step changes that word.
+// The steps from a block of states, generated again because the graph lacks some of them. The graph has no steps from
+// unexpanded states, and no steps that violate a constraint. Each step is stored as its action label, followed by a bit
+// mask of the state words that the step changes.
 struct RegeneratedSteps {
-    std::vector<u64> starts;  // each state's offset in `steps`, followed by the total size
+    std::vector<u64> starts;  // where each state's steps begin in `steps`; a final entry holds the total size
     std::vector<u32> steps;
 };
 
@@ -28,8 +28,8 @@ static void add_successors(const V* state, std::vector<u32>& steps) {
     try {
         enumerate(state);
     } catch (const Fault& fault) {
-        // Running out of memory is fatal. The search may not hit the same error when it expands this state, so assuming
-        // that further steps exist could hide a violation.
+        // Exit if memory runs out. Other errors recur when the search expands this state, but this one may not.
+        // Treating the unknown steps as possible could then hide a violation.
         if (fault.kind == FaultKind::MEMORY) exit_with_fault(fault);
         steps.insert(steps.end(), step_width(), ANY_LABEL);
     }
@@ -90,8 +90,8 @@ bool has_changing_step(u64 state, const LabelSet& wanted, const std::vector<u32>
         if (wanted.has[edges.labels[edge]] && differs_at(state, edges.end_of(state, edge), words)) return true;
     u64 lost = lost_labels(state) & wanted.bits;
     if (lost == 0) return false;
-    // An excluded step must have changed some variable, unless the model has action constraints: only those can exclude
-    // a step that changes nothing.
+    // A step that a state constraint excluded must have changed some variable. Only an action constraint can exclude a
+    // step that changes nothing.
     bool changes_any = words.size() == SPECIFICATION.words && SPECIFICATION.predicate_counts[STEP_CONSTRAINTS] == 0;
     return (changes_any && lost != OTHER_LABELS) || finds_changing_step(state, wanted, words);
 }

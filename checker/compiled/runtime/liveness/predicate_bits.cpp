@@ -15,27 +15,32 @@
 // --- predicates ------------------------------------------------------------------------------------------------------
 
 enum class PredicateForm : u32 {
-    ALL,  // a conjunction; operands: a count and that many predicates
+    ALL,  // a conjunction; encoded as the number of conjuncts, then the conjuncts
     ANY,
-    NOT,      // operand: one predicate
-    STORED,   // an earlier predicate; operand: its number
-    CHANGES,  // one of the listed variables changes
-    TEST,     // a compiled test; operands: its number, whether it reads the next state, and the variables it reads
-    STEP,     // the edge is a real step, not just stuttering
-    CYCLIC,   // the edge lies on a cycle
-    TAKEN,    // a step with one of the listed action labels joins the same two states as this edge
-    ENABLED,  // a step with one of the listed labels changes one of the listed variables
+    NOT,      // a negation; followed by the negated predicate
+    STORED,   // a reference to a predicate that was evaluated earlier; followed by that predicate's number
+    CHANGES,  // true on an edge that changes at least one of the listed variables
+
+    // A call of a compiled predicate. It is followed by the predicate's number, a flag that says whether it reads the
+    // next state, and the variables that it reads.
+    TEST,
+    STEP,    // the edge is a real step, not just stuttering
+    CYCLIC,  // the edge lies on a cycle
+    TAKEN,   // true on an edge from s to t if some step from s to t has one of the listed action labels
+
+    // True in a state from which a step with one of the listed action labels changes one of the listed variables.
+    ENABLED,
     FORMS,
 };
 
 struct Predicate {
     PredicateForm form;
-    u32 number;  // the number of the stored predicate or of the test
+    u32 number;  // which earlier predicate (form STORED) or compiled predicate (form TEST) this one refers to
     bool reads_next_state;
     std::vector<u32> words;  // the positions of the words in a state that the predicate reads
     LabelSet labels;
     std::vector<Predicate> parts;
-    u32 memo;  // for a test, its index among a worker's memo tables
+    u32 memo;  // for a compiled predicate (form TEST), the index of its result cache in each worker
 };
 
 class PredicateReader {
@@ -142,7 +147,7 @@ public:
     }
 
 private:
-    std::vector<u64> table;  // each row is an Outcome followed by its key
+    std::vector<u64> table;  // each row holds a cached result, followed by the state words that are its key
     u64 rows = 0, misses = 0;
     u32 hits = 0, missed = 0, bypass_left = 0;
 
@@ -231,7 +236,8 @@ private:
     bool knows_sources;
     std::vector<TestMemo> memos;
     std::vector<V> before, after;
-    // The state that is loaded into `before`. Only the words that the predicate `loaded_for` reads are valid.
+    // The number of the state that is in the buffer `before`. The buffer holds only the words that the predicate
+    // `loaded_for` reads.
     u64 loaded = NO_STATE;
     const Predicate* loaded_for = nullptr;
     std::vector<u64> key;
@@ -299,7 +305,9 @@ private:
     }
 };
 
-constexpr u64 PER_BLOCK = LABEL_BLOCK;  // a multiple of 64, so no two blocks share a word of the bit vector
+// The number of states or edges that a worker evaluates at a time. It is a multiple of 64, so no two workers write to
+// the same word of the result bit vector.
+constexpr u64 PER_BLOCK = LABEL_BLOCK;
 
 static void note_failure(Evaluation& evaluation, u64 item, const Fault& fault) {
     SpinGuard guard(evaluation.lock);
@@ -309,8 +317,9 @@ static void note_failure(Evaluation& evaluation, u64 item, const Fault& fault) {
     evaluation.fault = fault;
 }
 
-// Evaluate the predicate on up to 64 states or edges. If that fails on one of them, evaluate those before it again. A
-// later subformula may fail on one of those, and the first failure is the one to report.
+// Evaluate the predicate on up to 64 states or edges, one subformula at a time. If an error occurs at item k, evaluate
+// the items before k again. A later subformula may fail on one of them, and the error of the earliest item must be
+// reported.
 static void evaluate_word(Evaluation& evaluation, Evaluator& evaluator, u64 first, u64 count) {
     try {
         u64 wanted = count >= 64 ? ~u64(0) : (u64(1) << count) - 1;
@@ -354,7 +363,8 @@ void clear_predicate_bits() {
     clear_edge_facts();
 }
 
-// Reorder edge bits to match the interpreter's behaviour graph: sorted by source, with one edge per distinct target.
+// Convert a bit vector over edges to the interpreter's edge order: sorted by source state, then by target state. Edges
+// with the same source and target are merged into one.
 static BitArray by_target(const BitArray& bits) {
     BitArray sorted;
     sorted.assign(edges.size());

@@ -14,7 +14,8 @@
 #include "fairness.hpp"
 
 bool answer_bytes(const void* bytes, u64 size) {
-    // The interpreter checks this answer, so it must know any new strings and order them in the same way.
+    // Send any strings that were created at run time first. The interpreter needs them, in the same order, to check
+    // this answer.
     report_new_strings();
     std::printf("{\"bytes\":%llu}\n", (unsigned long long)size);
     std::fwrite(bytes, 1, size, stdout);
@@ -57,8 +58,8 @@ static bool answer_components(u32 variable) {
 struct Question {
     u32 test;
     bool of_steps;
-    std::vector<u32> states;  // for steps, the source states
-    std::vector<u32> ends;    // for steps, the successor states, numbered as by `Edges::end_of`
+    std::vector<u32> states;  // the states to test or, when testing steps, the source state of each step
+    std::vector<u32> ends;    // when testing steps, the successor state of each step, as a number from `Edges::end_of`
     std::vector<u8> results;
     u64 next;
     u64 failed;  // the first state or step on which the evaluation failed
@@ -121,8 +122,8 @@ static bool read_numbers(std::vector<u32>& numbers, u64 count) {
     return std::fread(numbers.data(), sizeof(u32), count, stdin) == count;
 }
 
-// Evaluate a compiled predicate on `count` states or steps. Standard input supplies the state numbers. For steps, it
-// then supplies the successors, numbered as by `Edges::end_of`.
+// Evaluate a compiled predicate on `count` states or steps, which are read from standard input. A state is given by its
+// number. Steps are given as all their source states, then all their successors (numbers from `Edges::end_of`).
 static bool serve_test(u32 workers, u32 test, u64 count, bool of_steps) {
     Question question{test, of_steps, {}, {}, std::vector<u8>(count), 0, ~u64(0), Fault{FaultKind::EVALUATION, ""},
                       PTHREAD_MUTEX_INITIALIZER};

@@ -26,7 +26,7 @@ public:
         for (u64 state = 0; state < distinct; state += distinct / SAMPLED_STATES + 1) choose_path(distinct - 1 - state);
     }
 
-    // Generate the states chosen for checking again, starting from Init. Return the number of generated states.
+    // Regenerate the states that were chosen for the audit, starting from Init. Return the number of generated states.
     u64 run() {
         expand(NO_STATE, nullptr);
         std::vector<V> state(SPECIFICATION.words);
@@ -47,9 +47,9 @@ public:
 private:
     const bool is_full;
     std::vector<bool> is_chosen;  // indexed by state number
-    Numbering visited;            // when all states are checked: those generated so far
-    std::deque<V> queue;          // the states chosen for checking that are not expanded yet, concatenated
-    u64 next = 0;                 // the first stored state that has not been matched to its parent yet
+    Numbering visited;            // in a full audit, the set of states that were generated so far
+    std::deque<V> queue;          // the words of the audited states that wait to be expanded, one state after another
+    u64 next = 0;                 // the number of the next checkpointed state that the audit expects to generate
     u64 generated = 0;
     std::vector<StateId> targets;  // the targets of the current state's steps that satisfy the constraints
     std::vector<u32> labels;
@@ -58,8 +58,8 @@ private:
         for (; state != NO_STATE && !is_chosen[state]; state = links[state].parent) is_chosen[state] = true;
     }
 
-    // Generate a state's successors again and compare them with the stored ones. This relies on `links` being sorted by
-    // parent, with the initial states (parent NO_STATE) first.
+    // Regenerate a state's successors and compare them with those in the checkpoint. The parent links (`links`) must be
+    // sorted by parent, with the initial states first.
     void expand(u32 parent, const V* before) {
         while (next < distinct && u32(links[next].parent + 1) < u32(parent + 1)) next++;
         auto has_child = [&] { return next < distinct && links[next].parent == parent; };
@@ -80,8 +80,8 @@ private:
         settle_violations(~u64(0), level_of_state, 0);
     }
 
-    // Check one successor, which `rank` identifies by its parent and its position among the parent's successors.
-    // `number` is the stored state that was first found by this step, or NO_STATE.
+    // Check one regenerated successor. `rank` encodes its parent and its position among that parent's successors. If
+    // the checkpoint says that this step found a new state, `number` is that state's number. Otherwise it is NO_STATE.
     void examine(const V* before, u64 rank, u64 number) {
         const V* state = successors.states + ordinal_of_rank(rank) * SPECIFICATION.words;
         const u32 label = successors.labels[ordinal_of_rank(rank)];
@@ -138,6 +138,6 @@ void audit_search(u64 generated, bool is_full) {
         u64 derived = Audit(is_full).run();
         confirm(is_full ? derived == generated : violation_count() == violations);
     } catch (const Fault&) {
-        reject_checkpoint();  // the search then restarts from Init, and reports the error itself
+        reject_checkpoint();  // after an evaluation error, the search restarts from Init and reports the error itself
     }
 }

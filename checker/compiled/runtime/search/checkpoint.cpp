@@ -18,7 +18,7 @@ constexpr u64 BUFFERED = 1 << 16;  // the buffer size in words
 constexpr u64 LANE_FACTOR = 0x9e3779b97f4a7c15u;
 constexpr u64 NO_MORE_OBJECTS = ~u64(0);
 
-// Every mixing operation is invertible, so a change to any single word always changes the checksum.
+// Add words to the checksum. Each step is invertible, so a change to any single word always changes the result.
 void Checksum::add(const u64* words, u64 size) {
     for (u64 i = 0; i < size; i++) {
         u64& lane = lanes[count++ & 3];
@@ -239,7 +239,8 @@ bool is_saved;
 volatile bool interrupted;
 static std::string folder, header;
 static const char* resumed_file;
-static u64 period, last_saved, started;  // in milliseconds
+// The checkpoint interval, the time of the last checkpoint, and the start time, all in milliseconds.
+static u64 period, last_saved, started;
 
 static u64 now() {
     timespec time;

@@ -43,7 +43,7 @@ private:
     int file;
     std::vector<u64> buffer;
     Checksum checksum;
-    Numbering objects;  // numbers objects by their address
+    Numbering objects;  // maps each object's address to its number in the file
 
     void write(u64 word);
     void write_out();
@@ -86,10 +86,10 @@ private:
 // Maps the numbers of action labels and coverage counters in a checkpoint to those of the current code. The parent
 // Python process computes this mapping by matching their names.
 struct Renumbering {
-    // If true, the stored labels, coverage, violations and run-time strings are ignored. They are recomputed by
-    // generating all states again.
+    // If true, ignore the checkpoint's action labels, coverage, violations and strings created at run time. They are
+    // recomputed by generating all states again.
     bool recomputes;
-    bool has_hits;  // true if the checkpoint has usable coverage counts, so that `points` is valid
+    bool has_hits;  // true if the checkpoint has usable coverage counts; `points` then maps their numbers
     std::vector<u32> labels, points;
 };
 

@@ -22,7 +22,7 @@ public:
         for (u32 word = 0; word < SPECIFICATION.words; word++) state[word] = at(number, word);
     }
 
-    // Make room for more states. Any number of workers then call `fill`.
+    // Make room for `more` states. Any number of workers may then call `fill` to store them.
     void grow(u64 more) {
         first_new = count;
         next_block = count / BLOCK;
@@ -48,19 +48,19 @@ public:
 
 private:
     static constexpr u64 BLOCK = 512;
-    // The distance between the columns of an uncompressed block. It is padded so that the columns fall into different
-    // CPU cache sets.
+    // The distance between two columns of an uncompressed block. A column holds the same word of every state in the
+    // block. The distance is padded so that the columns fall into different CPU cache sets.
     static constexpr u64 STRIDE = BLOCK + 8;
     static constexpr u64 MASKS[] = {0,            0xff,           0xffff,           0xffffff, 0xffffffff,
                                     0xffffffffff, 0xffffffffffff, 0xffffffffffffff, ~u64(0)};
 
-    // Describes how a block stores one word position of all its states. A block consists of these descriptions,
-    // followed by the data of each column.
+    // The header of one column, which holds the same word of every state in a block. A block consists of all its column
+    // headers, followed by the data of each column.
     struct Column {
         u64 least;
         u32 offset;  // the offset of the column's data in the block
-        u8 bytes;    // bytes per state
-        u8 shift;    // the number of low bits that are 0 in every state's difference from `least`
+        u8 bytes;    // the number of bytes that each state takes in this column
+        u8 shift;    // entries are stored as `(word - least) >> shift`; the dropped low bits are always 0
     };
 
     std::vector<Column*> blocks;

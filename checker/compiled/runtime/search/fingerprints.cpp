@@ -12,7 +12,7 @@ constexpr u64 VARIABLE_FACTOR = 0xa0761d6478bd642fu;
 
 static u64 variable_term(u32 variable, u64 hash) { return mix(hash + (variable + 1) * VARIABLE_FACTOR); }
 
-// Tests narrow this mask to force fingerprint collisions.
+// A mask that is applied to every fingerprint. Tests define a narrower one to force fingerprint collisions.
 #ifndef FINGERPRINT_MASK
 #define FINGERPRINT_MASK ~u64(0)
 #endif
@@ -51,7 +51,8 @@ NOINLINE static u64* compute_hashes(V model) {
     return std::count(hashes, hashes + count, hashes[0]) == count ? UNMOVED : hashes;
 }
 
-// Return the hashes of an interned value under all permutations, or UNMOVED.
+// Return an array with the hash of an interned value under each symmetry permutation. Return the sentinel UNMOVED
+// instead if the hash is the same under all permutations.
 static const u64* hashes_of(V v) {
     if (is_pointer(v)) return hashes_of(object_of(v));
     if (tag_of(v) != MODEL || place_of(v) >= SPECIFICATION.permuted_places) return UNMOVED;
@@ -64,8 +65,8 @@ static const u64* hashes_of(V v) {
 
 static bool is_moved(V v) { return hashes_of(v) != UNMOVED; }
 
-// Add the hash contribution of one element to the object's hash sum under each permutation. If the contribution is the
-// same under all permutations, add it to `common` instead.
+// Add one element's contribution to the hash of a set or function. `sums` has one running total per symmetry
+// permutation. A contribution that is the same under all permutations is added to `common` instead.
 static void add_item(const Object* object, u32 item, u64* __restrict sums, u64& common) {
     u32 count = SPECIFICATION.permutation_count;
     V value = object->items()[item];
@@ -173,8 +174,8 @@ struct SortedImage {
     }
 };
 
-// Compares one variable's value under two permutations. For a set or bag of messages, the first elements usually decide
-// the order.
+// Compares the images of one variable's value under two symmetry permutations. For a set or bag of messages, the first
+// few elements usually decide the order, so the images are sorted lazily.
 struct ImageOrder {
     SortedImage one, other;
 
@@ -193,8 +194,8 @@ struct ImageOrder {
     }
 };
 
-// Return the least permutation of a state in TLC's order. Each permutation is applied only to the variables up to the
-// first one that decides the comparison.
+// Return the least of a state's symmetry permutations, in TLC's order of values. Two permutations are compared variable
+// by variable, and the variables after the first difference are not permuted.
 static const V* least_image(const V* state) {
     auto* orders = static_cast<ImageOrder*>(allocate(SPECIFICATION.words * sizeof(ImageOrder)));
     std::fill_n(orders, SPECIFICATION.words, ImageOrder{});
@@ -218,34 +219,37 @@ static V view_of(const V* state) {
 
 // --- hash sums -------------------------------------------------------------------------------------------------------
 
-// The hash sums of a state: for each permutation, the sum of the hashes of its variables. The fingerprint scrambles
-// each sum and adds them up. Their minimum would identify the orbit too, but minima cluster at the front of a hash
-// table and have fewer effective bits.
+// The hashes of a state under each symmetry permutation. Each is a sum of one term per variable.
+//
+// The fingerprint scrambles each of these sums and adds up the results, so all permutations of a state share it. The
+// least sum would have that property too, but minima cluster at the front of a hash table and have fewer effective
+// bits.
 struct Sums {
-    u64* of_state;      // the state's sum under each permutation
-    u64* terms;         // each variable's contribution to the sum under each permutation
-    u64* of_successor;  // the current successor's sum under each permutation
+    u64* of_state;      // the current state's hash under each permutation
+    u64* terms;         // each variable's term in the state's hash, under each permutation
+    u64* of_successor;  // the current successor's hash under each permutation
     u64* known_terms;   // under SYMMETRY: a cache with rows of (variable, value, hash contributions)
-    u64* components;    // under SYMMETRY: the state from which `terms` was computed
+    u64* components;    // under SYMMETRY: a copy of the state whose hash terms are in `terms`
     u64* recent;        // under SYMMETRY: a cache with rows of (fingerprint, state)
     u64 known_rows;
 };
 
 static __thread Sums sums;
-static __thread const V* before;  // the state that `sums` describes, or null
+static __thread const V* before;  // the state whose hashes are cached in `sums`, or null
 
 constexpr u64 RECENT_ROWS = 1 << 12;
 constexpr u64 KNOWN_TERMS = 1 << 17;
 
-// A word of the state that a step assigns. Hashing has a long latency, so these words are collected for a batch of
-// successors and hashed in one loop.
+// One assignment of a step to a word of the state. Assignments are collected for a batch of successors and hashed in
+// one loop, which hides the long latency of hashing.
 struct Change {
-    u64 seed;  // the input from which the new value's hash is computed
+    u64 seed;  // the assigned value's hash before its final mixing step
     u32 word, successor;
 };
 
 constexpr u32 MAX_CHANGES = 1024;
-static __thread Change* changes;  // has room for MAX_CHANGES entries plus the changes of one more step
+// The assignments that wait to be hashed; there is room for MAX_CHANGES plus those of one step.
+static __thread Change* changes;
 static __thread u32 change_count;
 
 static void make_sums() {
@@ -342,8 +346,9 @@ static void add_up(const V* state) {
     u32 count = SPECIFICATION.permutation_count;
     if (sums.terms == nullptr) make_sums();
     if (count == 1) return add_up_alone(state);
-    // Consecutive states usually agree on most variables, so update the sums only for variables that differ. Values are
-    // interned, so comparing words is enough. No value is encoded as 0, so the zeroed initial cache matches nothing.
+    // Consecutive states usually agree on most variables, so update the hash only for variables that differ from the
+    // cached state. Values are interned, so comparing words is enough. The cached state starts as all zeros, which is
+    // not the encoding of any value.
     for (u32 variable = 0; variable < SPECIFICATION.words; variable++) {
         if (sums.components[variable] == u64(state[variable])) continue;
         u64* terms = sums.terms + variable * u64(count);
@@ -365,7 +370,7 @@ void expect_successors() { before = nullptr; }
 u64 fingerprint_of_symmetric_successor(const V* state, const V* successor) {
     u32 count = SPECIFICATION.permutation_count, words = SPECIFICATION.words;
     if (UNLIKELY(sums.terms == nullptr)) make_sums();
-    // Commuting actions soon produce the same state again, so check a cache of recent states first.
+    // Actions that commute reach the same state twice in quick succession, so check a cache of recent states first.
     u64 hash = 0;
     for (u32 i = 0; i < words; i++) hash = (hash ^ u64(successor[i])) * SET_SALT;
     u64* recent = sums.recent + (hash >> 48) % RECENT_ROWS * (words + 1);
@@ -394,8 +399,9 @@ u32 extra_words() {
     return SPECIFICATION.words;
 }
 
-// Write the words that identify a state in addition to its fingerprint. They must be the same for all permutations of
-// the state. So take the permutations with the least hash, and among them choose the lexicographically least words.
+// Write the extra words that identify a state in 128-bit or exact comparison. They must be the same for all symmetry
+// permutations of the state. So consider only the permutations with the least hash, and among their extra words choose
+// the lexicographically least.
 static void write_least_words(const V* state, u64* words) {
     u32 width = extra_words();
     u64 least = ~u64(0);
@@ -471,7 +477,7 @@ void canonicalise_extra_words(u64* words) {
 // --- a VIEW that hides variables -------------------------------------------------------------------------------------
 
 bool hashes_orbits = true;
-constexpr V HIDDEN = FALSE_VALUE;  // replaces a variable that the VIEW omits
+constexpr V HIDDEN = FALSE_VALUE;  // the dummy value that is hashed in place of a variable that the VIEW omits
 
 static const V* visible_part(const V* state) {
     V* part = static_cast<V*>(allocate(SPECIFICATION.words * sizeof(V)));
@@ -504,9 +510,9 @@ static void require_comparable_images(const V* state) {
 
 // Return the fingerprint of a state's VIEW under SYMMETRY.
 //
-// The view is taken of the least permutation of the state. That view is nearly always also the least among its own
-// permutations. It then stands for its whole orbit, so use the orbit's hash, which needs no permuting. Otherwise, use
-// the plain hash of the view.
+// The VIEW is applied to the least permutation of the state. The result v is nearly always the least of its own
+// permutations too. In that case, use the hash that all permutations of v share, which can be computed without
+// permuting anything. Otherwise, use the plain hash of v.
 static u64 fingerprint_of_orbit(const V* state) {
     if (!depends_on_hidden(state)) {
         require_comparable_images(state);

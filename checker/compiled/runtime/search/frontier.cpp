@@ -27,7 +27,8 @@ struct Block {
     u64 size;
     u64 capacity;
     V* states;
-    u32* origins;  // how each state was reached, in the format of `put_origin`
+    u32* origins;  // each state's `Origin` (how it was reached), packed by `put_origin`
+
     // The file offset of the states if the block is on disk, otherwise IN_MEMORY. In the file, `origins` follows them.
     u64 offset;
 };
@@ -37,12 +38,12 @@ struct Start {
     u64 rank;
 };
 
-struct alignas(64) Log {  // only one worker writes to a log
+struct alignas(64) Log {  // one worker's list of new states; no other worker writes to it
     std::vector<Block> blocks;
-    std::vector<Start> starts;  // where each run of states found from consecutive parents begins
+    std::vector<Start> starts;  // where each segment begins; a segment holds the states found from consecutive parents
     bool is_at_start = true;
-    // The discoveries to drop, because the same state was also found earlier in the search order. Each is identified by
-    // its rank (see states.hpp), and may be in any worker's log.
+    // The queue entries to drop, because the same state was also found earlier in the search order. Each entry is
+    // identified by its position in that order (its rank), and may be in any worker's list.
     std::vector<u64> superseded;
     u64 size = 0;
     int file = -1;
@@ -62,7 +63,8 @@ static u64 row_bytes() { return SPECIFICATION.words * sizeof(V); }
 
 void limit_queue(u64 bytes) { most_bytes = bytes; }
 
-// The size of a stored `Origin` in 32-bit words. It has the fields `rank` and `label`, and `id` if ids are kept.
+// The size of a stored `Origin` in 32-bit words. The fields `rank` and `label` are always stored, and `id` only if
+// states have ids.
 static u32 origin_words;
 
 static u64 bytes_of_origins(u64 count) { return count * origin_words * sizeof(u32); }
@@ -233,7 +235,7 @@ struct Window {
     u64 generation;
     u64 first, end;
     const V* states;
-    u64 span;  // an index into `spans`
+    u64 span;  // the index in `spans` of the run of states that this view belongs to
 };
 
 static __thread Window window;
@@ -265,7 +267,8 @@ static const V* read_states(u32 log, u64 number) {
     return read.states;
 }
 
-// Return the index of the span that contains a position. Try the current and the next span before searching.
+// Return the index of the run of queued states (span) that contains a position of the level. Try the most recently used
+// run and the next one before a binary search.
 static u64 span_of(u64 position) {
     if (window.generation == level_generation)
         for (u64 number = window.span; number < spans.size() && number <= window.span + 1; number++)
@@ -327,10 +330,10 @@ struct OriginReader {
 struct LogSegment {
     u32 log;
     u64 start, end;
-    u64 rank;  // the position of its first state in the search order (see states.hpp)
+    u64 rank;  // the position of the segment's first state in the search order (see states.hpp)
     u64 position;
     u64 count;
-    u64 superseded;  // the index of the first entry of `superseded` that can fall into this segment
+    u64 superseded;  // where this segment's entries can begin in the sorted list of dropped duplicates
 };
 
 static std::vector<LogSegment> segments;
@@ -389,9 +392,9 @@ u64 begin_level(u64 last_rank) {
     return logged_count;
 }
 
-// Add a state to the runs of consecutive states in `found`. Extend the last run only if the state follows it both in
-// the worker's list and in the level. Neither condition implies the other: other workers process the segments in
-// between, and dropped duplicates leave gaps in a list.
+// Add a state to `found`, a list of runs of consecutive states. Extend the last run only if the state comes directly
+// after it both in the worker's list and in the level. Both tests are needed: another worker may handle the states that
+// lie between them in the level, and dropped duplicates leave gaps in a worker's list.
 static void add_to_spans(std::vector<Span>& found, u64 position, u32 log, u64 index) {
     bool extends_last = !found.empty() && found.back().log == log && found.back().end() == position &&
                    found.back().start + found.back().count == index;
@@ -399,8 +402,8 @@ static void add_to_spans(std::vector<Span>& found, u64 position, u32 log, u64 in
     found.back().count++;
 }
 
-// Give each state of a queue segment its position in the level, and call `each` on it. `behind` is an exclusive upper
-// bound on the ranks of these states.
+// Give each state of a queue segment its position in the level, and call `each` on the state. Every state's rank (its
+// position in the search order) must be less than `behind`.
 static void take_segment(const LogSegment& segment, u64 behind, OriginReader& reader, std::vector<Span>& found,
                          void (*each)(u64 position, const Origin& origin)) {
     u64 position = segment.position, end = position + segment.count, gone = segment.superseded, least = segment.rank;
@@ -433,7 +436,7 @@ void take_segments(void (*each)(u64 position, const Origin& origin)) {
     pthread_mutex_unlock(&spans_lock);
 }
 
-// Check that the runs in `spans` cover every position of the level exactly once.
+// Check that the runs of queued states (`spans`) cover every position of the level exactly once.
 static void check_spans() {
     u64 position = 0;
     for (const Span& span : spans) {

@@ -12,8 +12,9 @@
 
 #include "search.hpp"
 
-// A rank is a state's place in the search order. It packs the parent's position in its level and the state's position
-// among the parent's successors, in this many bits each. Its top bit is therefore 0. See states.hpp.
+// The width of each of the two fields of a rank, which is a state's place in the search order (see states.hpp). The
+// fields are the parent's position in its level, and the state's position among the parent's successors. Together they
+// leave the top bit of a rank 0.
 constexpr int ORDINAL_BITS = 31;
 constexpr u64 ORDINALS = u64(1) << ORDINAL_BITS;
 inline u64 rank_of_state(u64 parent, u64 ordinal) { return (parent << ORDINAL_BITS) + ordinal; }
@@ -30,17 +31,19 @@ struct Origin {
     StateId id;
 };
 
-void start_frontier(u32 workers, bool keeps_ids);  // Without `keeps_ids`, every `Origin::id` reads back as 0.
+// Initialise the queue. Without `keeps_ids`, state ids are not stored, and every `Origin::id` reads back as 0.
+void start_frontier(u32 workers, bool keeps_ids);
 void limit_queue(u64 bytes);  // Set the memory limit, above which states are spilled to disk.
-void begin_segment();  // Tell the queue that this worker's next states come from a new range of parent states.
+void begin_segment();         // Tell the queue that this worker's next states come from a new range of parent states.
 void log_state(const Origin& origin, const V* state);  // Append a state to the next level.
+
 // Drop the queue entry with this rank, because the same state was also found earlier in the search order.
 void supersede_state(u64 rank);
 void end_logging();  // Call this when a worker has finished adding states.
 
 // Turn the newly found states into the next level to expand, leaving out those after `last_rank` in the search order.
-// First call `begin_level`, which returns their number. Then any number of workers call `take_segments`, and together
-// they call `each` once per state. Finally call `end_level`, after which `state_at` is available.
+// First call `begin_level`, which returns the size of the new level. Then any number of workers call `take_segments`,
+// and together they call `each` once per state. Finally call `end_level`, after which `state_at` is available.
 u64 begin_level(u64 last_rank);
 void take_segments(void (*each)(u64 position, const Origin& origin));
 void end_level();

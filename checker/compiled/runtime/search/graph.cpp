@@ -16,7 +16,8 @@ Labels parent_labels;
 static Rows<u32> state_numbers;  // maps each state's temporary id to its final number
 static Rows<StateId> level_ids;  // the ids of the states of the level to expand, by position
 static u64 level_start;          // the number of the first state of the level to expand
-static u64 expanded_count;       // the states with lower numbers have all their steps recorded
+static u64 expanded_count;       // all steps are recorded for the states whose numbers are below this
+
 // For each state, a bit mask of the labels of its steps that violate a constraint. The array ends with the last level
 // that has such a step.
 static Rows<u64> lost;
@@ -55,7 +56,8 @@ void complete_edges() {
 
 // --- while a level is explored ---------------------------------------------------------------------------------------
 
-// Ends the steps of one state in a worker's list of steps. It later becomes that state's stuttering edge.
+// A marker that ends one state's steps in a worker's list of steps. The marker later becomes that state's stuttering
+// edge.
 constexpr StateId END_OF_STEPS = RESERVED_ID;
 constexpr u64 SEGMENT_CELLS = 1 << 12;
 
@@ -67,15 +69,16 @@ struct StepSegment {
     u64 position, states;
     u64 start, end;
     u64 first_image;
-    u64 edge_count;  // the number of entries whose step satisfies the constraints
+    u64 edge_count;  // the number of graph edges that this run yields; steps that violate a constraint yield none
     u64 first_edge;
 };
 
-// Detects most steps that repeat the source, target and label of an earlier step. To fit all three into one word, the
-// source and label are combined into one number: each source state gets its own range of numbers, one for each label.
+// A small cache that detects most duplicate steps: those with the same source, target and action label as an earlier
+// step. A step must fit into one word, so its source and label are stored as a single number, `base + label`. Each
+// source state gets its own `base`.
 class RecentSteps {
 public:
-    // Start on a new source state. Return the first of the numbers that are reserved for its labels.
+    // Start on a new source state. Return a fresh base number, to which the labels of its steps are added.
     u32 next_origin() {
         if (UNLIKELY(taken > ~u32(0) - SPECIFICATION.labels)) *this = RecentSteps{};
         return std::exchange(taken, taken + SPECIFICATION.labels);
@@ -145,7 +148,8 @@ void record_steps(u64 position, u64 count, const StateId* targets, const u32* la
 
 // --- the end of a level ----------------------------------------------------------------------------------------------
 
-static std::vector<StepSegment> segments;  // the runs of steps found in the level just explored, in order
+// The ranges of steps that workers recorded in the last level, in search order.
+static std::vector<StepSegment> segments;
 // Under SYMMETRY or VIEW, the state that each step of the level just explored actually reached.
 static std::vector<const V*> level_images;
 static u64 next_segment;
@@ -164,7 +168,8 @@ void record_state(u64 position, const Origin& origin) {
     parent_labels.set(state_count + position, origin.label);
 }
 
-// Truncate a run of recorded steps after the first `steps` steps of the state at `position`.
+// Truncate a run of recorded steps, so that it ends with the state at `position` in the level. Keep only the first
+// `steps` steps of that state.
 static void shorten(StepSegment& segment, u64 position, u64 steps) {
     StateId* cells = segment.log->targets.data();
     u64 end = segment.start;
@@ -186,9 +191,10 @@ static void plan_lost_labels(u64 end) {
     std::fill(lost.data() + known, lost.data() + level_start, 0);
 }
 
-// Sort the recorded steps that come before `rank` in the search order, and allocate graph edges for them. A violation
-// or an error may end the search partway through one state's steps. If duplicate steps were dropped, the place of that
-// cut is unknown, so the state counts as unexpanded.
+// Sort the recorded steps that come before `rank` in the search order, and allocate graph edges for them.
+//
+// A violation or an error may end the search partway through one state's steps. That state counts as unexpanded. If
+// duplicate steps were dropped, it is unknown which of its recorded steps come before `rank`, so none is kept.
 static void plan_edges(u64 rank) {
     const u64 cut = parent_of_rank(rank);
     segments.clear();
@@ -409,7 +415,7 @@ void restore_graph(Loader& loader) {
     restore_ids(loader);
     restore_states(loader);
     restore_edges(loader);
-    loaded_column(loader);  // skip the parents, which `links` already holds
+    loaded_column(loader);  // skip the column of parent states, which was already restored into `links`
     const std::vector<u32> labels = loaded_labels(loader);
     parent_labels.resize(labels.size());
     for (u64 state = 0; state < labels.size(); state++) parent_labels.set(state, labels[state]);

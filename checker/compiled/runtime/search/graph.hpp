@@ -16,7 +16,7 @@ void start_graph(bool wants_all_steps);
 // An array of action labels. It uses one byte per label if the model has few enough actions.
 class Labels {
 public:
-    // A pointer into the array that a loop can keep in registers.
+    // A pointer to a label, together with the label width. A loop can keep this copy in registers.
     struct Cursor {
         u8* bytes;
         bool is_wide;
@@ -51,16 +51,16 @@ inline u32 no_label() { return SPECIFICATION.labels; }
 void record_steps(u64 position, u64 count, const StateId* targets, const u32* labels, const V* images);
 StateId id_at(u64 position);
 
-// To finish a level, call `expect_states`, then `record_state` for each new state from any worker, and then
-// `record_level`, which turns the steps up to `last_rank` in the search order into edges.
+// Finish a level in three steps. First call `expect_states`. Then call `record_state` for each new state, from any
+// worker. Finally call `record_level`, which turns the steps up to `last_rank` in the search order into edges.
 void expect_states(u64 count);
 void record_state(u64 position, const Origin& origin);
 void record_level(u64 last_rank, u32 workers);
 
 void save_graph(Saver& saver);
 void restore_graph(Loader& loader);
-// Return true if the steps of a state that were restored from a checkpoint equal the given ones. A target of NO_ID
-// means a self-loop. With `relabels`, overwrite the restored labels instead of comparing them.
+// Return true if `targets` and `labels` match the steps of `state` that were restored from a checkpoint. A target of
+// NO_ID means a self-loop. With `relabels`, overwrite the restored labels instead of comparing them.
 bool matches_steps(u64 state, const std::vector<StateId>& targets, const std::vector<u32>& labels, bool relabels);
 
 // --- the recorded graph ----------------------------------------------------------------------------------------------
@@ -75,7 +75,8 @@ struct Edges {
     u64 size() const { return targets.size(); }
     u64 stuttering(u64 state) const { return starts[state + 1] - 1; }
     bool is_step(u64 edge) const { return labels[edge] != no_label(); }
-    // Return the first edge of a state that can be a self-loop.
+    // Return where a scan for a state's self-loops must start. Unless all steps are kept, only the state's last edge
+    // can be a self-loop.
     u64 first_loop(u64 state) const { return keeps_all_steps ? starts[state] : stuttering(state); }
     u64 state_of(u64 edge) const;
     u64 end_of(u64 state, u64 edge) const;
@@ -96,18 +97,18 @@ void for_steps(Take take) {
             if (edge != edges.stuttering(state) || (!keeps_all_steps && edges.is_step(edge))) take(state, edge);
 }
 
-// Return the graph as columns, with one row per step or per state.
+// Each function returns one array that describes the graph, with one entry per step or per state.
 std::vector<u32> step_origins(), step_targets(), step_labels(), state_parents(), state_labels();
 
-// In a bit mask of action labels, the bit that all labels from 63 on share. It also stands for the unknown labels of a
-// state that was not expanded.
+// The top bit of a mask of action labels. Labels 0 to 62 have a bit each, and all higher labels share this one. It is
+// also set for an unexpanded state, whose labels are unknown.
 constexpr u64 OTHER_LABELS = u64(1) << 63;
 inline u64 bit_of_label(u32 label) { return label < 63 ? u64(1) << label : OTHER_LABELS; }
 u64 lost_labels(u64 state);  // Return a bit set of the labels of a state's steps that are missing from the graph.
 
-// Return a number for the state that an edge actually reaches (its "end"), for use with `word_at`. Normally this is the
-// target's state number. Under SYMMETRY or VIEW, a step's successor is stored separately, and the result is
-// `state_count` plus the step's number.
+// Return a number that identifies the successor state of an edge, for use with `word_at`. Normally this is the target's
+// state number. Under SYMMETRY or VIEW, the real successor may differ from the target, which is only its
+// representative. The real successor is then stored separately, with the number `state_count` plus the step's number.
 inline u64 Edges::end_of(u64 state, u64 edge) const {
     return keeps_images && edge != stuttering(state) ? state_count + edge - state : targets[edge];
 }
@@ -116,7 +117,8 @@ inline V word_at(u64 end, u32 word) {
     return end < state_count ? recorded_states.at(end, word) : images.at(end - state_count, word);
 }
 
-// Return true if a state and its successor `end` (see `Edges::end_of`) differ in any of the given words.
+// Return true if `state` and its successor `end` differ in any of the given state words. `end` is a number that
+// `Edges::end_of` returned.
 inline bool differs_at(u64 state, u64 end, const std::vector<u32>& words) {
     if (end == state) return false;
     if (!keeps_images && words.size() == SPECIFICATION.words) return true;
@@ -125,8 +127,9 @@ inline bool differs_at(u64 state, u64 end, const std::vector<u32>& words) {
     return false;
 }
 
-// Numbers the distinct values that a range of words, such as one variable, has in the graph. It records the value's
-// number for each state and, under SYMMETRY or VIEW, for the actual successor of each step.
+// The values of one variable (or another range of state words) across the graph. Each distinct value gets a number.
+// `of_states` holds that number for each state. Under SYMMETRY or VIEW, `of_images` holds it for the real successor of
+// each step.
 struct Components {
     Numbering values;
     std::vector<u32> of_states, of_images;

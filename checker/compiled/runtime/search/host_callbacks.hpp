@@ -12,14 +12,15 @@
 // Send the strings created since the last call to the parent Python process, which must order them in the same way.
 void report_new_strings();
 
-// The run statistics that TLCGet reports. They are exact if the search runs in the interpreter's order (`is_ordered`).
+// The statistics that TLCGet reports. They are exact if one worker searches in the interpreter's order (`is_ordered`).
 struct Statistics {
     u64 generated, distinct, waiting;
     bool is_filling;
     u64 initial, behaviours, longest;
 };
 
-// Accessors for the current run: its statistics, and the trace to the current state in the format of `write_step`.
+// Functions through which a host callback inspects the running search. One returns its statistics. The other writes the
+// trace to the current state, in the format of `write_step`.
 struct RunAccess {
     Statistics (*statistics)();
     void (*write_behaviour)(Text& text);

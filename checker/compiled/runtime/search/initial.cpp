@@ -1,8 +1,8 @@
 // Parallel enumeration of the initial states.
 //
-// Every worker runs Init, but skips the work of the others. The work is split at one loop depth. Each iteration of a
-// loop at that depth is an item, and so is each state generated outside such loops. Workers claim chunks of consecutive
-// items. The code around those loops is evaluated by every worker.
+// Init compiles to nested loops, such as one for each `x \in S`. One nesting depth is chosen, and each iteration of a
+// loop at that depth is a work item. A state that is generated outside those loops is a work item too. Workers claim
+// chunks of consecutive items. Every worker runs all of Init, but skips the items that it has not claimed.
 #include "initial.hpp"
 
 #include <algorithm>
@@ -78,8 +78,8 @@ bool skips_state() {
         if (pass.items > pass.wanted) throw StopEnumeration{};
         return pass.items++ != pass.wanted;
     }
-    // Ask about the state limit even if the batch of successors is not full. A worker's unit of work (chunk) can end
-    // before it fills a batch, so the limit may have been reached at the end of an earlier chunk.
+    // Test the state limit even if the batch of initial states is not full. The limit may already have been reached
+    // when this worker finished an earlier share of Init with a partly filled batch.
     if (pass.mode == InitialMode::SHARED && !is_ordered() &&
         (successors.size >= FOUND_TOGETHER || current_work->is_enough())) {
         check_generated();
@@ -94,7 +94,7 @@ bool skips_state() {
 
 // --- passes ----------------------------------------------------------------------------------------------------------
 
-// Run Init in the given mode. Return true if it ran to its end.
+// Enumerate Init once in the given mode. Return false if the enumeration was stopped early.
 static bool pass_through(InitialMode mode, u32 divided, u64 wanted) {
     initial_pass = InitialPass{mode, 0, divided, 0, wanted, 0, 0, 0};
     try {
@@ -122,7 +122,8 @@ void divide_initial(u32 workers) {
             return;
         }
     } catch (const Fault&) {
-        initial_pass.mode = InitialMode::WHOLE;  // ignore the error: the real enumeration will hit it again
+        // Ignore the error in this trial run; the real enumeration of Init will raise it again.
+        initial_pass.mode = InitialMode::WHOLE;
     }
 }
 
@@ -142,8 +143,8 @@ bool share_initial(const InitialWork& work) {
         met = fault;
     }
     initial_pass.mode = InitialMode::WHOLE;
-    // Every worker runs to the end of Init. Only the worker that claimed the last chunk of work reports the final
-    // states and any evaluation error.
+    // Every worker reaches the end of Init, and so meets the same evaluation error if there is one. Only the worker
+    // that claimed the last chunk of work reports that error and checks the remaining states.
     u64 last = initial_pass.items == 0 ? 0 : (initial_pass.items - 1) / items_per_chunk;
     if (initial_pass.chunk != last) return true;
     check_generated();

@@ -9,11 +9,12 @@ constexpr u64 NO_CHUNK = ~u64(0);
 // in the order in which Init enumerates them.
 struct InitialWork {
     u64 (*claim)();  // returns the next unclaimed chunk, or NO_CHUNK
+
     // Checks the states in `successors`. `ordinal` is the position of the first of them within the chunk.
     void (*examine)(u64 chunk, u64 ordinal);
     void (*fail)(u64 chunk, u64 ordinal, const Fault& fault);  // records an error that ended the enumeration
     void (*finish)(u64 chunk, u64 found);
-    bool (*is_enough)();  // called before each further state; true stops the enumeration
+    bool (*is_enough)();  // called before each initial state is generated; returns true to stop the enumeration
 };
 
 void divide_initial(u32 workers);

@@ -1,9 +1,9 @@
 // Checks that the values of a variable all have a consistent structure, so that TLC can compare them.
 //
-// Each variable has a tree of expected kinds (integer, string, set and so on). A node stands for the subvalues that a
-// comparison may compare with each other, such as the elements of a set. It takes the kind of the first subvalue that
-// it sees. A value fits if all its subvalues have the kinds of their nodes. Then its permutations fit too, so comparing
-// any two of them never mixes kinds.
+// Each variable has a tree of expected kinds (integer, string, set and so on). For a set of integers, the root is "set"
+// and its child is "integer". One node covers all the subvalues that may be compared with each other, and takes its
+// kind from the first one seen. If a value matches the tree, so do its symmetry permutations. Comparing two of them
+// then never mixes kinds.
 #include "kinds.hpp"
 
 #include <unordered_map>

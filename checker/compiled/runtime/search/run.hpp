@@ -26,8 +26,10 @@ struct Link {
 extern u64 level_base;    // the number of the first state of the level being expanded
 extern u64 level_number;  // the level being expanded: 1 for the initial states, 0 before they exist
 extern u64 distinct;
-extern u64 initial;                              // the number of distinct initial states
-extern std::vector<u64> generated_by, found_by;  // per action label: the states generated, and the new ones
+extern u64 initial;  // the number of distinct initial states
+
+// For each action label: how many states the action generated, and how many of them were new.
+extern std::vector<u64> generated_by, found_by;
 // How each state was first reached, indexed by state number. If evaluation order matters (`is_ordered`), `ordinal`
 // holds the action label instead of the position among the parent's successors.
 extern Rows<Link> links;
@@ -39,8 +41,8 @@ extern u64 current_position;
 // Convert an initial state's rank (see states.hpp) to its index in the order in which Init generates states.
 u32 initial_ordinal(u64 rank);
 
-// Counters for the thread that reports progress: the totals at the start of the level, and the work that was done
-// before the search resumed from a checkpoint. WorkerProgress adds each worker's share.
+// The counters that the progress thread reads. They hold the totals at the start of the level, and the work done before
+// the search resumed from a checkpoint. A report adds each worker's own counts (WorkerProgress) to these.
 struct ProgressBase {
     u64 level, distinct;
     u64 generated_before, expanded_before;
@@ -56,7 +58,7 @@ extern WorkerProgress done[MAX_WORKERS];
 struct Result {
     const char* verdict;
     Finding finding;
-    u64 parent;  // the number of the offending state's parent, or NO_STATE
+    u64 parent;  // the number of the parent of the state with the violation or error, or NO_STATE
     u64 generated;
     u64 depth;
     u64 queue;

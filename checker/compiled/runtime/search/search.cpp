@@ -1,7 +1,8 @@
 // Level-synchronous, parallel breadth-first search. For any number of workers, it reports the same counts as the
-// interpreter, which expands states one by one in the order in which they were found.  Workers claim the states of a
-// level in chunks, in order. After a violation or an error, later states need not be expanded. The earliest violation
-// or error is reported, once it is certain that its state was not also found earlier.
+// interpreter, which expands states one by one in the order in which they were found.
+//
+// Workers claim the states of a level in chunks, in order, and stop at a violation or an error. The earliest one is
+// reported. It is discarded if its state turns out to be a duplicate, and the workers then make another pass.
 #include "run.hpp"
 
 #include <algorithm>
@@ -59,8 +60,8 @@ u64 current_position;
 ProgressBase progress_base;
 WorkerProgress done[MAX_WORKERS];
 
-static u64 next_position;  // the first state of the level not yet claimed in the current pass over it
-static u64 taken_before;   // the states before this position were claimed in earlier passes over the level
+static u64 next_position;  // the position in the level of the next state that a worker can claim
+static u64 taken_before;   // states before this position were already claimed in an earlier pass over this level
 static u64 level_count;    // the number of states in the level being expanded
 static u64 generated_before;
 static Rows<u32> generated_from;  // the number of successors of each state of the level
@@ -145,11 +146,12 @@ static void expand_chunk(u64 start) {
 // Workers claim long runs of states. Neighbouring states often share successors, and a worker can drop such duplicates
 // cheaply with its own cache of recent fingerprints.
 constexpr u64 MAX_TOGETHER = 1 << 14, MIN_TOGETHER = 32;
-constexpr u64 PARTS_OF_REST = 4;  // a claim takes at most 1 / (PARTS_OF_REST * workers) of the remaining positions
+// A worker claims at most 1 / (PARTS_OF_REST * workers) of the level's unclaimed states at once.
+constexpr u64 PARTS_OF_REST = 4;
 
-// Claim a range of the level's states for this worker. Ranges shrink towards the end of the level, where workers wait
-// for each other. If the level needs another pass, that pass uses the same ranges. So the states that an earlier pass
-// expanded are a prefix of a range, and one worker expanded them.
+// Claim a range of the level's states for this worker. Ranges shrink towards the end of the level, so that workers
+// finish together. A second pass over the level yields the same ranges. Within each range, an earlier pass has
+// therefore expanded only a prefix, and has done so on a single worker.
 static std::pair<u64, u64> claimed() {
     u64 start = __atomic_load_n(&next_position, __ATOMIC_RELAXED), end;
     do {
@@ -192,7 +194,7 @@ constexpr u64 WORTH_SHARING = 4096;
 
 static u32 workers_for(u64 states) { return states < WORTH_SHARING ? 1 : options.workers; }
 
-// Fill this worker's share of the rows, so that all workers share the cost of the page faults.
+// Fill this worker's slice of `rows` with `value`, so that all workers share the cost of the page faults.
 template <class T>
 static void fill_share(Rows<T>& rows, T value, u32 worker, u32 workers) {
     std::fill(rows.data() + rows.size() * worker / workers, rows.data() + rows.size() * (worker + 1) / workers, value);
@@ -230,7 +232,7 @@ static u64 expanded_until() {
     return position;
 }
 
-// Return the number of states generated from all positions before `position`.
+// Return the total number of successors of the level's first `position` states.
 static u64 generated_before_position(u64 position) {
     u64 total = 0;
     bool is_complete = true;
@@ -252,8 +254,9 @@ static bool are_expanded_before(u64 end) {
     return true;
 }
 
-// Return true if every state of the level was expanded up to the first violation or error, the state limit, or the end.
-// There can be gaps if workers stopped at a violation or error that was later discarded.
+// Return true if no state that matters is still unexpanded. Those are the level's states before the first violation or
+// error, and within the state limit. States can be left over if workers stopped at a violation that was later
+// discarded.
 static bool is_explored(const Finding& finding) {
     u64 end = is_limit_reached() ? std::min(limit_position(), level_count) : level_count;
     return are_expanded_before(finding.what == Found::NONE ? end : std::min(end, parent_of_rank(finding.rank)));
@@ -268,7 +271,7 @@ static Finding explore_level() {
         if (is_interrupted()) return NOTHING_FOUND;
         Finding finding = first_finding(false);
         if (is_exiting() || is_explored(finding)) return finding;
-        // The violation or error that stopped the workers was discarded, so expand the remaining states.
+        // The workers stopped at a violation or error that has since been discarded. Expand the remaining states.
     }
 }
 
@@ -276,21 +279,23 @@ static Finding explore_level() {
 
 // The units of work (chunks) of Init that one worker enumerates.
 struct alignas(64) InitialShare {
-    u64 next, end;                              // the range of chunks that it has claimed but not started
+    u64 next, end;                              // the chunks of Init that this worker has claimed but not started
     std::vector<std::pair<u64, u64>> finished;  // pairs of a chunk number and its count of generated states
 };
 
 static InitialShare initial_shares[MAX_WORKERS];
 static std::vector<u64> initial_before;  // for each chunk, the number of initial states generated before it
-static bool was_cut;                     // true if the enumeration may have stopped early
+static bool was_cut;                     // true if a worker may have stopped before the end of Init
 
 constexpr u64 MAX_CHUNKS_TOGETHER = 256;
-constexpr u64 PARTS_OF_CLAIMED = 256;  // a claim is 1 / (PARTS_OF_CLAIMED * workers) of the chunks claimed so far
-constexpr u64 MAX_CHUNKS = ~u32(0);    // a chunk number must fit into the bits that a rank has for the parent
+// A worker claims 1 / (PARTS_OF_CLAIMED * workers) as many chunks of Init as were claimed before.
+constexpr u64 PARTS_OF_CLAIMED = 256;
+// An initial state's rank (states.hpp) stores its chunk of Init in place of a parent, so the chunk number must fit.
+constexpr u64 MAX_CHUNKS = ~u32(0);
 static const Fault TOO_MANY_INITIAL{FaultKind::MEMORY, "too many initial states"};
 
-// Claim the next units of work (chunks) of Init. Their total is unknown, so a claim grows with the number already
-// claimed. Every pass over Init uses the same ranges.
+// Claim the next units of work (chunks) of Init. The total number of chunks is unknown, so claims start small and grow.
+// If Init is enumerated again, it is divided into the same ranges.
 static void claim_chunks(InitialShare& own) {
     u64 start = __atomic_load_n(&next_position, __ATOMIC_RELAXED), size;
     do {
@@ -375,7 +380,7 @@ static Finding explore_initial() {
         bool is_complete = finding.what == Found::NONE ? !was_cut || is_limit_reached()
                                                        : are_expanded_before(parent_of_rank(finding.rank));
         if (is_complete) return finding;
-        // The violation or error that stopped the workers was discarded, so enumerate the remaining initial states.
+        // The workers stopped at a violation or error that has since been discarded. Enumerate the rest of Init.
     }
 }
 
@@ -400,7 +405,7 @@ static void count_labels(u64 chunks) {
 static void count_labels_until(u64 rank, bool is_inclusive) {
     u64 position = parent_of_rank(rank), first = position / chunk_size * chunk_size;
     count_labels(position / chunk_size);
-    // Evaluation has side effects, so it must not be repeated. `successors` still holds the last expansion.
+    // If evaluation has side effects, Next must not run again. `successors` still holds the last state's successors.
     if (is_ordered()) {
         for (u64 i = 0; i < ordinal_of_rank(rank) + is_inclusive; i++) generated_by[successors.labels[i]]++;
         return;
@@ -519,7 +524,8 @@ static bool is_initial_cut(const Finding& finding) {
 
 // --- checkpoints -----------------------------------------------------------------------------------------------------
 
-// A snapshot taken between two levels. It holds the only checkpoint data that changes while a level is explored.
+// A snapshot of the counters and registers, taken between two levels. A checkpoint needs it because these values change
+// while a level is explored. All other checkpoint data stays constant during a level.
 struct Boundary {
     u64 level;
     std::vector<u64> hits;
@@ -544,7 +550,8 @@ static void save(Saver& saver) {
     if (is_recorded) save_graph(saver);
 }
 
-// Map a checkpoint's per-action counts to the current label numbers, unless `audit_search` will recompute them.
+// Convert a checkpoint's per-action state counts to the current numbering of action labels. Leave the counts at 0 if
+// `audit_search` will recompute them.
 static void renumber_counts() {
     const bool lacks_points = renumbering.has_hits && boundary.hits.size() != SPECIFICATION.points * 2;
     renumbering.recomputes |= lacks_points || generated_by.size() != SPECIFICATION.labels;

@@ -16,7 +16,8 @@ constexpr u32 NO_STATE = ~u32(0);  // a state number that refers to no state
 struct Successors {
     V* states;
     u32* labels;
-    u64* fingerprints;  // filled in only if `hashes_steps` is set
+    // Each state's fingerprint; filled in only if the model has no VIEW or SYMMETRY (`hashes_steps`).
+    u64* fingerprints;
     u64 size;
     u64 capacity;
 };
@@ -25,8 +26,9 @@ extern __thread Successors successors;
 // The number of intermediate states of actions composed with `\cdot`. They count as generated states.
 extern __thread u32 composed;
 
-// Add a successor: a copy of `state` (null in Init) with `values` stored in some of its words. `step` holds the action
-// label, the coverage counter to set if anything changes, the number of assigned words, and their indices.
+// Add a successor: a copy of `state` (null in Init) in which some words are replaced by `values`. `step` is the array
+// [action label, coverage counter, n, index 1, ..., index n]. The indices say which words to replace. The coverage
+// counter is set if the step changes anything.
 void found(const V* state, const u32* step, V* values);
 // Replace the action label of the most recent successor.
 inline void relabel(V label) { successors.labels[successors.size - 1] = u32(int_of(label)); }
@@ -57,6 +59,7 @@ inline V host_callback_with_trace(u32 site, Arguments... arguments) {
 
 constexpr u32 MAX_WORKERS = 256;
 extern __thread u32 worker_index;  // the index of the calling worker thread
+
 // Run `body` on the first `workers` workers, passing each its index, and wait for them. Only worker 0 may call this.
 void run_on(u32 workers, void (*body)(u32 worker));
 
@@ -67,12 +70,13 @@ enum class InitialMode : u8 { WHOLE, COUNTING, SHARED, SEEKING };
 // Tracks one worker's progress through Init; see initial.cpp.
 struct InitialPass {
     InitialMode mode;
-    u32 nesting;  // the current depth of loops that assign variables
+    u32 nesting;  // how many of Init's loops, such as the one for `x \in S`, are currently open
     u32 divided;  // the loop depth at which work is split among workers, or 0
     u64 items;
-    // In COUNTING mode, the number of work items after which to stop. In SEEKING mode, the index of the wanted state.
+    // When counting Init's work items (mode COUNTING), the count at which to stop. When looking for one initial state
+    // (mode SEEKING), that state's index.
     u64 wanted;
-    u64 chunk;  // in SHARED mode, the number of the unit of work (chunk) being enumerated
+    u64 chunk;  // when workers share Init (mode SHARED), the number of the chunk of work being enumerated
     u64 found;  // the number of initial states that were checked in the current chunk
     u32 deepest;
 };
@@ -81,7 +85,8 @@ bool skips_item();
 bool skips_items(Each& each);
 bool skips_state();
 
-// Tracks one iteration of a loop in Init that assigns variables.
+// A scope guard for a loop in Init, such as the one for `x \in S`. It tracks the nesting depth, and tells the loop
+// which iterations belong to other workers.
 struct InitialLoop {
     bool is_divided;
     InitialLoop() {
@@ -111,9 +116,9 @@ const char* name_of_fault(FaultKind kind);
 
 // --- predicates ------------------------------------------------------------------------------------------------------
 
-// A bit mask of the words that the current step left unchanged. The predecessor state satisfies all invariants and
-// constraints, so a conjunct that reads only unchanged words is skipped. Bit 63 stands for all words from 63 on, and is
-// never set.
+// A bit mask of the state words that the current step left unchanged. The previous state satisfies all invariants and
+// constraints, so a conjunct that reads only unchanged words need not be evaluated. Words from index 63 on share bit
+// 63, which is never set, so they always count as changed.
 extern __thread u64 unchanged_words;
 
 // --- helpers for generated code --------------------------------------------------------------------------------------

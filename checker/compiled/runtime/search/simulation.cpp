@@ -46,7 +46,8 @@ struct SplitMix64 {
 };
 
 struct Visit {
-    u64 ordinal;  // the index among the successors, or the action label if evaluation order matters
+    // The state's index among its parent's successors; if evaluation order matters, the action label instead.
+    u64 ordinal;
     std::vector<V> state;
 };
 
@@ -56,7 +57,7 @@ struct Behaviour {
     Found found;
     int index;
     Fault fault;
-    std::vector<Visit> path;  // kept only if the behaviour ends in a violation or error
+    std::vector<Visit> path;  // the behaviour's states, kept only if it ends in a violation or error
 };
 
 static u64 worker_count, first_behaviour, behaviour_count, most_steps, seed;
@@ -102,7 +103,8 @@ static Verdict examine(const V* before, const V* state, bool& is_inside) {
     return {broken >= 0 ? Found::ACTION : Found::NONE, broken};
 }
 
-// End a behaviour with a violation or error. With `has_state`, append successor number `ordinal` to its path.
+// End a behaviour with a violation or error. With `has_state`, first extend the behaviour by the successor with index
+// `ordinal`.
 static void end_with(Behaviour& behaviour, Verdict verdict, const Fault& fault, u64 ordinal, bool has_state) {
     behaviour.found = verdict.found;
     behaviour.index = verdict.index;
@@ -112,7 +114,7 @@ static void end_with(Behaviour& behaviour, Verdict verdict, const Fault& fault, 
 
 static u64 current_ordinal;  // the index of the successor being checked; set only if evaluation order matters
 
-// Sets `is_checking_successor` for the lifetime of this object.
+// A scope guard that marks this worker as checking the predicates of a successor (`is_checking_successor`).
 struct CheckingScope {
     explicit CheckingScope(u64 ordinal) {
         is_checking_successor = true;
@@ -175,7 +177,8 @@ static Behaviour nothing_yet() {
     return Behaviour{0, 0, Found::NONE, 0, Fault{FaultKind::EVALUATION, ""}, {}};
 }
 
-static Behaviour* current_behaviour;  // used only if evaluation order matters (`is_ordered`)
+// The behaviour being simulated; used only if evaluation order matters (`is_ordered`).
+static Behaviour* current_behaviour;
 
 static Behaviour simulate(u64 number) {
     Behaviour behaviour = nothing_yet();
@@ -283,8 +286,8 @@ static Behaviour simulate_all() {
         }
         current_behaviour = nullptr;
         print_simulation_progress();
-        // At the memory limit, stop so that a new process can continue. If evaluation has side effects, that is not
-        // possible, because the new process would repeat those of Init.
+        // At the memory limit, stop so that a new process can continue the simulation. Keep going if evaluation has
+        // side effects, because a new process would evaluate Init again and repeat them.
         if (kept_bytes > MAX_BYTES * worker_count && !is_ordered()) break;
     }
     return nothing_yet();

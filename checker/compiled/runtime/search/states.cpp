@@ -7,10 +7,11 @@
 #include "../values/locks.hpp"
 #include "fingerprints.hpp"
 
-// Both tables are split into parts by the top bits of the fingerprint. Within a part, slots are in fingerprint order
-// except for collisions, so merging one table into the other accesses memory sequentially.
+// The seen set's two hash tables are each split into partitions by the top bits of the fingerprint. Within a partition,
+// slots are in fingerprint order except for collisions, so merging one table into the other accesses memory
+// sequentially.
 //
-// There are more parts than workers, to balance the load, but few enough that each part can use huge pages.
+// There are more partitions than workers, to balance the load, but few enough that each can use huge pages.
 constexpr int MIN_PART_BITS = 6, MAX_PART_BITS = 10;
 constexpr u64 MAX_PARTS = u64(1) << MAX_PART_BITS;
 static int part_bits = MIN_PART_BITS;
@@ -21,7 +22,8 @@ constexpr u64 FIRST_SLOTS = 64, SOME_SLOTS = 1 << 14;
 
 // A table slot starts with the 64-bit fingerprint. This many further words follow, for 128-bit or exact comparison.
 static u32 extra;
-// The number of words after the fingerprint in a slot: `extra`, plus one for the state's id if states have ids.
+// The number of words that follow the fingerprint in a table slot. They are the extra words for 128-bit or exact
+// comparison, and one word for the state's id if states have ids.
 static u32 payload_words;
 
 static StateId id_in(const u64* slot) { return payload_words == extra ? RESERVED_ID : StateId(slot[payload_words]); }
@@ -70,8 +72,9 @@ static u64 slot_in(u64 capacity, u64 fingerprint) {
     return u64((unsigned __int128)(fingerprint << part_bits) * capacity >> 64);
 }
 
-// Return the slot of a state, or the empty slot where it belongs. A slot has `width` words. Rely on `is_known` instead
-// of reading the slot again: another worker may fill an empty slot with a different state at any time.
+// Return the slot of a state, or the empty slot where it belongs, and set `is_known` if the state was found. A slot has
+// `width` words. Do not read the slot again to learn the outcome: another worker may fill an empty slot with a
+// different state at any time.
 INLINED static u64* find_slot(u64* slots, u64 capacity, u64 width, u64 fingerprint, const u64* words, bool& is_known) {
     u64 *slot = slots + slot_in(capacity, fingerprint) * width, *end = slots + capacity * width;
     for (;; slot = slots) {
@@ -184,8 +187,8 @@ void for_earlier_states(const std::function<void(const u64* known, StateId id)>&
     for_seen([&](const u64* known) { take(known, id_in(known)); });
 }
 
-// The resuming process may split the hash table into a different number of partitions. So save the number of states in
-// each partition of the finest possible split.
+// Save the seen set. The process that resumes the search may use a different number of hash table partitions, and needs
+// their sizes. So also save the state counts for the largest possible number of partitions.
 void save_seen(Saver& saver) {
     if (saver.numbers_values && !are_extra_words_values()) return;
     std::vector<u64> counts(MAX_PARTS);
@@ -197,7 +200,8 @@ void save_seen(Saver& saver) {
 // Grow each partition of the hash table to its final size before inserting. The states arrive sorted by fingerprint, so
 // they would pile up at one end of a small table.
 void restore_seen(Loader& loader) {
-    std::vector<u64> counts, known(seen_width(), RESERVED_ID);  // `give_id` assigns the real ids later
+    // Every state gets a placeholder id here; `give_id` assigns the real ids later.
+    std::vector<u64> counts, known(seen_width(), RESERVED_ID);
     loader.get_items(counts);
     if (counts.size() != MAX_PARTS) reject_checkpoint();
     u64 total = 0;
@@ -212,9 +216,9 @@ void restore_seen(Loader& loader) {
     }
 }
 
-// Tracks the smallest gap in an ascending sequence of fingerprints. `last` is 0 until a fingerprint is added.
+// Tracks the smallest gap between neighbours in an ascending sequence of fingerprints.
 struct Distances {
-    u64 first, last, least;  // `least` is the smallest gap between neighbours
+    u64 first, last, least;  // the first and last fingerprints (0 before any is added), and the smallest gap
 
     void add(u64 fingerprint) {
         if (last != 0)
@@ -227,7 +231,7 @@ struct Distances {
 
 static Distances distances_of(const Seen& part) {
     Distances found{0, 0, ~u64(0)};
-    std::vector<u64> run;  // kept sorted
+    std::vector<u64> run;  // the sorted fingerprints of the current run of occupied slots
     auto flush = [&] {
         for (u64 fingerprint : run) found.add(fingerprint);
         run.clear();
@@ -278,16 +282,20 @@ u64 table_bytes() {
 
 // --- the level being filled ------------------------------------------------------------------------------------------
 
-// A lock-free hash table for the states of the level being filled, in one range of fingerprints.  A slot is laid out as
-// in the table of earlier levels, followed by the state's rank (its place in the search order) plus one. That word is 0
-// in an empty slot. A worker claims a slot by writing the rank, and writes the fingerprint last. The rank can only
-// decrease afterwards.  When a table is outgrown, its slots are marked MOVED one by one. A worker that meets such a
-// slot retries in the larger table. The old table stays allocated for threads that may still be reading it.
+// A lock-free hash table for the newly found states of the next level, in one range of fingerprints.
+//
+// A slot has the same words as in the table of earlier levels, and then a rank word. That word holds the state's rank
+// (its place in the search order) plus one, or 0 if the slot is empty. A worker claims a slot by writing the rank word,
+// and writes the fingerprint last. The rank can only decrease afterwards.
+//
+// When a table is outgrown, its slots are marked MOVED one by one. A worker that meets such a slot retries in the
+// larger table. The old table stays allocated for threads that may still be reading it.
 struct LevelTable {
     u64 capacity;
-    u64 serial;  // unique for each table and level, so that workers notice when their slot reservations are stale
+    // Differs for each table and level, so that a worker can tell if it reserved its free slots in an older one.
+    u64 serial;
     LevelTable* smaller;
-    alignas(64) u64 reserved;  // the number of slots promised to workers
+    alignas(64) u64 reserved;  // the number of slots that workers have reserved, whether filled yet or not
     alignas(64) u64 slots[8];
 };
 
@@ -370,8 +378,9 @@ static bool is_almost_full(const LevelTable* table) {
     return table->capacity >= SOME_SLOTS && is_full(reserved + table->capacity / 32, table->capacity);
 }
 
-// Partition `than` of the hash table is being grown by another worker. Instead of waiting, grow another nearly full
-// partition, since all fill up at about the same time. Return true if one was grown.
+// Grow some nearly full partition of the hash table other than partition `than`. A worker does this instead of waiting
+// while another worker grows `than`, because all partitions fill up at about the same time. Return true if a partition
+// was grown.
 static bool grow_another(u64 than) {
     for (u64 i = 1; i < part_count(); i++) {
         u64 part = (than + i) % part_count();
@@ -424,8 +433,8 @@ static bool has_allowance(LevelTable* table, u64 part) {
     return true;
 }
 
-// Update the stored search-order position of a known state if `rank` is earlier. Set `is_moved` if the slot has moved
-// to a larger table.
+// A state was found again: store `rank` as its position in the search order if that is earlier than the stored one. Set
+// `is_moved` if the slot has moved to a larger table.
 static Novelty lower_rank(u64* slot, u64 rank, bool& is_moved) {
     u64 known = __atomic_load_n(rank_in(slot), __ATOMIC_RELAXED);
     do {
@@ -437,7 +446,7 @@ static Novelty lower_rank(u64* slot, u64 rank, bool& is_moved) {
 }
 
 #ifndef GIVE_WAY
-#define GIVE_WAY  // tests define this to yield to other workers, which provokes races
+#define GIVE_WAY  // Tests define this macro to yield the processor to other workers, which provokes races.
 #endif
 
 // Try to claim and fill an empty slot. Return false if another worker got there first or the slot has moved.
@@ -454,8 +463,8 @@ static bool claim_slot(u64* slot, const StateKey& known, Origin& origin) {
     return true;
 }
 
-// Insert a state, or update its search-order position (rank) if the new one is earlier. If `is_moved` is set
-// afterwards, nothing was changed, and the caller must retry in the larger table.
+// Insert a state into the table. If it is already there, keep the earlier of the two ranks (positions in the search
+// order). If this call sets `is_moved`, it has changed nothing, and the caller must retry in the larger table.
 static Novelty put_in(LevelTable* table, const StateKey& known, Origin& origin, bool& is_moved) {
     is_moved = false;
     for (;;) {
@@ -517,7 +526,8 @@ u64 level_size() {
     return size;
 }
 
-// Call `body` on each occupied slot. Call `expect` with the fingerprint a few slots ahead, so that it can prefetch.
+// Call `body` on each occupied slot of a partition. Also pass each fingerprint to `expect` a few slots in advance, so
+// that the caller can prefetch memory.
 template <class E, class F>
 static void for_level_slots(u64 part, E expect, F body) {
     constexpr u64 AHEAD = 16;

@@ -16,17 +16,19 @@
 // whether the new discovery comes later or earlier in the search order than the stored one.
 enum class Novelty : u8 { NEW, LATER, EARLIER };
 
-// The behaviour graph must refer to a state before its final number is known. So the first worker that finds a state
-// gives it an id. Ids depend on timing and have gaps. In a search without ids, every state has RESERVED_ID.
+// The behaviour graph must refer to a state before the state's final number is known. So the first worker that finds a
+// state gives it a temporary id. Ids depend on timing and have gaps. If the search needs no ids, every state gets the
+// placeholder RESERVED_ID.
 constexpr StateId NO_ID = 0, RESERVED_ID = 1;
-u64 id_limit();  // an exclusive upper bound on all ids
+u64 id_limit();  // Return a number that is greater than every state id.
 
 void start_states(u32 workers, bool gives_ids);
 void prefetch_in_level(u64 fingerprint);
 // Return a state's id if the level being filled has found it at or before `rank` in the search order, else NO_ID.
 StateId found_before(const StateKey& known, u64 rank);
 void prefetch_in_earlier_levels(u64 fingerprint);
-// Add a state that is in no earlier level, and set `origin.id`.
+// Add a state to the level being filled, and store the state's id in `origin.id`. The state must not be in an earlier
+// level.
 Novelty add_state(const StateKey& known, Origin& origin, const V* state);
 // Return true if the earliest discovery of this state in the level being filled is at `rank` in the search order.
 bool is_found_at(u64 fingerprint, u64 rank);

@@ -14,7 +14,8 @@
 #include "violations.hpp"
 
 __thread u64 unchanged_words;
-static bool only_new_states_count;  // true if the constraints need testing only on new states
+// True if duplicates can be dropped first, and the constraints tested only on new states.
+static bool only_new_states_count;
 bool interns_new_states_only, hashes_steps;
 u64 stop_position;
 InOrder in_order;
@@ -25,8 +26,9 @@ InOrder in_order;
 // would take most of the time and memory. So each worker measures how many states are excluded. If there are many, it
 // tests the constraints before interning for a while.
 struct ConstraintTrial {
-    u64 tested, outside, interned_before;  // counts for the current measuring period
-    u64 tests_left;                        // the number of tests after which the worker goes back to interning first
+    // For the current sample: the states tested, the states excluded, and `interned_count` at its start.
+    u64 tested, outside, interned_before;
+    u64 tests_left;  // how many more states this worker tests against the constraints before interning them
 };
 
 static bool may_test_constraints_first;
@@ -54,7 +56,7 @@ static void update_constraint_trial() {
 // Call `take` with the value of each variable that has not been interned yet.
 template <class F>
 static void for_deferred(const V* state, F take) {
-    V* components = const_cast<V*>(state);  // the state is a row of `successors`, which is writable
+    V* components = const_cast<V*>(state);  // safe, because the state is stored in the writable buffer `successors`
     for (u32 i = 0; i < SPECIFICATION.words; i++)
         if (!is_canonical(components[i])) take(components[i]);
 }
@@ -104,7 +106,7 @@ struct Candidate {
     bool is_known;  // true if the state was already found earlier in the search order
     u64 fingerprint;
     const u64* words;  // the words that identify the state besides its fingerprint, or null
-    u64 index;         // its index in `successors`
+    u64 index;         // the state's index in the buffer `successors`
 };
 
 static bool has_any(PredicateKind kind) { return SPECIFICATION.predicate_counts[kind] != 0; }
@@ -226,7 +228,8 @@ struct Recent {
     static constexpr u64 SIZE = 1 << 13;  // fits into the L2 cache
     u64 round;
     u64 known[SIZE];
-    // If the graph is recorded, the id of each cached state as of the last batch. The last entry is a dummy.
+    // The id of each cached state, updated after each batch of successors. It is used only if the graph is recorded.
+    // The extra last entry is a dummy for successors that have no cache slot.
     StateId ids[SIZE + 1];
 
     void start(u64 of_search) {
@@ -239,7 +242,8 @@ struct Recent {
 };
 
 static __thread Recent recent;
-// Counts the passes over levels. A worker generates states in search order only within one pass.
+// Incremented for each pass that the workers make over a level. A worker's cache of recent fingerprints is valid only
+// within one pass, because only then does the worker generate states in search order.
 static u64 round_of_search;
 
 void note_expanded(u64 position, u64 fingerprint) {
@@ -252,18 +256,18 @@ struct Pending {
     V* befores;
     u64 size;
     Expanded states[BATCH];
-    u32 checked[128];  // a hash table of recent successors whose action properties were checked, by index
+    u32 checked[128];  // a hash table of the indices of recent successors whose action properties were already checked
     u64 capacity;
-    // Each of the following three arrays has room for all successors of the batch.
+    // `candidates`, `ids` and `recent_slots` each have room for all successors of the batch.
     Candidate* candidates;
     StateId* ids;
-    u32* recent_slots;  // each successor's slot in `recent`, or Recent::SIZE
+    u32* recent_slots;  // each successor's slot in the cache of recent fingerprints, or Recent::SIZE if it has none
 };
 
 static __thread Pending pending;
 
-// A placeholder id for a successor that was found in the cache `recent`. Its real id may not be known yet, because the
-// earlier occurrence may be in the same batch.
+// A placeholder id for a duplicate successor that was found in the cache of recent fingerprints. Its real id may not be
+// known yet, because the first occurrence may be in the same batch.
 constexpr StateId AS_RECENT = ~StateId(0);
 
 static bool is_same_state(const V* a, const V* b) {
@@ -315,11 +319,12 @@ static void start_pending() {
     pending.capacity = successors.capacity;
 }
 
-// Initialise the state id and the slot in the cache `recent` for each successor in the batch. This is needed only when
-// the graph is recorded.
+// Give each successor in the batch a provisional state id, and note its slot in the cache of recent fingerprints. This
+// is needed only when the graph is recorded.
 static void expect_ids() {
     const u64 count = successors.size;
-    const bool passes_recent = only_new_states_count && !is_ordered();  // see `filter_recent`
+    // True if `filter_recent` will run every successor through the cache of recent fingerprints.
+    const bool passes_recent = only_new_states_count && !is_ordered();
     std::fill_n(pending.ids, count, passes_recent ? AS_RECENT : NO_ID);
     if (passes_recent)
         std::transform(successors.fingerprints, successors.fingerprints + count, pending.recent_slots,
@@ -328,8 +333,8 @@ static void expect_ids() {
         std::fill_n(pending.recent_slots, count, Recent::SIZE);
 }
 
-// Record the batch's steps in the graph. First replace the placeholder ids (AS_RECENT) by real ones, by replaying the
-// batch's updates of the cache `recent`.
+// Record the batch's steps in the graph. Duplicates that were found in the cache of recent fingerprints still have the
+// placeholder id AS_RECENT. So first go through the batch in order, and give each the id of its earlier occurrence.
 static void record_pending() {
     StateId *ids = pending.ids, *recent_ids = recent.ids;
     const u32* slots = pending.recent_slots;
@@ -367,8 +372,8 @@ INLINED static bool identify_one(const Expanded& from, u64 i, Candidate& candida
     return true;
 }
 
-// A fast path of `identify` for successors whose fingerprints are already known. To avoid mispredictions, the loop has
-// no conditional jump that depends on a fingerprint.
+// Append the successors that are not in the cache of recent fingerprints to the candidate list. This fast path applies
+// if all fingerprints are already computed. To avoid mispredictions, no jump depends on a fingerprint.
 static Candidate* filter_recent(const Expanded& from, Candidate* end) {
     const Successors all = successors;
     u64 rank = rank_of_state(from.position, from.ordinal), words = SPECIFICATION.words;
@@ -382,8 +387,8 @@ static Candidate* filter_recent(const Expanded& from, Candidate* end) {
     return end;
 }
 
-// Return true if the same step was just checked. Many actions produce one successor for several choices, and an action
-// property without side effects gives the same result each time.
+// Return true if an identical step was just checked, so that its action properties need no second check. An action
+// often produces the same successor for several choices of its bound variables.
 static bool repeats_step(const Candidate& candidate) {
     if (!SPECIFICATION.has_pure_predicates || SPECIFICATION.counts_all) return false;
     u64 hash = 0;
@@ -399,8 +404,8 @@ INLINED static void check_step_once(const Candidate& candidate) {
         without_fault(candidate, 1, [&] { check_step(candidate); });
 }
 
-// Check the action properties on the steps from one state, and append the successors that may be new to the candidate
-// list. Stop at the first evaluation error. Return the new end of the list.
+// Check the action properties on the steps from one state. Append each successor that may be new to the candidate list,
+// which ends at `end`, and return the list's new end. Stop at the first evaluation error.
 static Candidate* identify(const Expanded from, Candidate* end) {
     if (only_new_states_count && from.before != nullptr) {
         if (has_any(STEPS))
@@ -415,7 +420,8 @@ static Candidate* identify(const Expanded from, Candidate* end) {
     return end;
 }
 
-// Drop the successors that `find` locates in a table of seen states. Return the new end of the candidate list.
+// Look up each candidate successor in a table of seen states, using `find`. Remove those that are found from the
+// candidate list, and return the list's new end.
 template <class Prefetch, class Find>
 INLINED static Candidate* look_up(Candidate* first, Candidate* end, Prefetch prefetch, Find find) {
     for (Candidate* candidate = first; candidate != end; candidate++)
@@ -447,7 +453,7 @@ static Novelty novelty_of(const Candidate& candidate) {
 static void examine(Candidate& candidate) {
     if (only_new_states_count) {
         if (!tests_constraints_first) intern_deferred(candidate.state);
-        candidate.is_inside = false;  // if the constraints raise an error, it is recorded for an excluded state
+        candidate.is_inside = false;  // if evaluating the constraints fails, the state counts as outside the model
         if (!without_fault(candidate, 0, [&] { candidate.is_inside = holds_constraints(candidate); })) return;
         if (tests_constraints_first && candidate.is_inside) intern_deferred(candidate.state);
     }
@@ -545,8 +551,8 @@ static bool is_before(const Finding& a, const Finding& b) {
     return a.rank != b.rank ? a.rank < b.rank : a.phase < b.phase;
 }
 
-// Repeat a check that raised an error, this time skipping the predicates that are now known to be violated earlier in
-// the search order. Return true if the error occurs again.
+// Repeat the check of a successor that raised an evaluation error, and return true if the error recurs. It may not: a
+// predicate is skipped after its first violation, and another worker may since have found an earlier violation.
 static bool fails_again(const Finding& finding, bool is_initial) {
     const V* before = is_initial ? nullptr : state_at(parent_of_rank(finding.rank));
     Candidate candidate{before, finding.state, finding.rank, finding.label, false, false, 0, nullptr, 0};
@@ -574,8 +580,8 @@ static bool is_confirmed(const Finding& finding, bool is_initial) {
     return fails_again(finding, is_initial);
 }
 
-// Move each violation or error to the earliest discovery of its state. Another worker may have found the state earlier
-// in the search order after it was checked.
+// Update the search-order position of each violation or error to that of its state's earliest discovery. After one
+// worker has checked a state, another may find the same state at an earlier position.
 static void move_findings() {
     for (Finding& finding : findings)
         if (finding.is_stored) finding.rank = rank_found(finding.fingerprint, extra_words_of(finding.state));

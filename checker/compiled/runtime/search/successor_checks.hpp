@@ -1,6 +1,8 @@
-// Checks each successor against the constraints, the seen set, the invariants and the action properties.  A violation,
-// deadlock or evaluation error is a "finding". The search reports the first finding in the search order (the one with
-// the least rank), once it is certain that its state was not also found earlier. Later states need not be checked.
+// Checks each successor against the constraints, the seen set, the invariants and the action properties.
+//
+// A violation, deadlock or evaluation error is a "finding". The search reports the finding that a single worker would
+// meet first (the one with the least rank), so later states need not be checked. A finding is discarded if its state
+// turns out to be a duplicate of an earlier one.
 #pragma once
 
 #include "answer.hpp"
@@ -9,10 +11,12 @@
 struct Finding {
     Found what;
     u64 rank;
-    u8 phase;        // orders the errors of one successor: 0 for a state check, 1 for an action property
-    int index;       // the index of the violated predicate
-    u32 label;       // the action label; used only if evaluation order matters
-    bool is_stored;  // if true, this counts only if `rank` is the earliest discovery of the state
+    u8 phase;   // 0 if found by a state predicate, 1 if by an action property; orders two errors of one successor
+    int index;  // the index of the violated predicate
+    u32 label;  // the action label; used only if evaluation order matters
+
+    // True if the state is in the seen set; the finding is then discarded if the state was also found before `rank`.
+    bool is_stored;
     u64 fingerprint;
     V* state;
     Fault fault;
@@ -21,6 +25,7 @@ struct Finding {
 constexpr Finding NOTHING_FOUND{Found::NONE, ~u64(0), 0, 0, 0, false, 0, nullptr, Fault{}};
 
 extern bool interns_new_states_only;  // true if no predicate reads a duplicate state, so duplicates need no interning
+
 // True while this worker interns only the states that satisfy the constraints.
 extern __thread bool tests_constraints_first;
 // True if the model has neither VIEW nor SYMMETRY. A successor's fingerprint is then computed incrementally, from the
@@ -33,14 +38,16 @@ void stop_after(u64 position);
 void note_enumeration(Found what, u64 position, u64 ordinal, const Fault& fault);
 
 // A round is one pass in which the workers expand the states of a level in order. A violation or error ends the round.
-// If it is later discarded, another round expands the remaining states.
+// If that violation or error is later discarded, another round expands the remaining states.
 void start_round();
 void join_round();  // each worker calls this at the start of a pass over a level
-// Return the level's first violation or error that still counts, and drop those before it that do not.
+
+// Return the level's earliest valid violation or error. Discard the earlier ones that have turned out to be invalid,
+// for example because their state is a duplicate.
 Finding first_finding(bool is_initial);
 
-// The next two functions check the states of a restored checkpoint (audit.hpp), outside the normal search. `before` is
-// null for an initial state.
+// `is_in_model` and `satisfies_predicates` check the states of a restored checkpoint (audit.hpp), outside the normal
+// search. `before` is the previous state, or null for an initial state.
 bool is_in_model(const V* before, const V* state);
 bool satisfies_predicates(const V* before, const V* state, u64 rank, u32 label, bool checks_state);
 
@@ -50,8 +57,8 @@ bool satisfies_predicates(const V* before, const V* state, u64 rank, u32 label, 
 struct Expanded {
     const V* before;
     u64 position;
-    u64 ordinal;     // the position of the first of these states among all that its parent or Init chunk generates
-    u64 first, end;  // their index range in `successors`
+    u64 ordinal;     // how many states the same parent (or chunk of Init) generated before this group
+    u64 first, end;  // the index range of this group of states in the buffer `successors`
 };
 
 constexpr u64 BATCH = 64;  // the maximum number of expanded states in a batch
@@ -69,6 +76,6 @@ struct InOrder {
     const V* state;  // the state being checked, or null
     u32 label;
     u64 noted;  // the number of violations and errors among the successors of the current state
-    u64 held;   // 1 if the state is new but not queued yet; a successor is queued once its predicates hold
+    u64 held;   // 1 while a new state is being checked, otherwise 0; a state is queued only once its predicates hold
 };
 extern InOrder in_order;

@@ -12,7 +12,8 @@
 bool keeps_going;
 
 constexpr u64 NOWHERE = ~u64(0);
-static std::vector<Violation> first[PREDICATE_KINDS];  // indexed by predicate; `rank` is NOWHERE if it has no violation
+// The first violation of each predicate, by kind and index. A predicate without one has the rank NOWHERE.
+static std::vector<Violation> first[PREDICATE_KINDS];
 static std::vector<Violation> settled;
 static pthread_mutex_t first_lock = PTHREAD_MUTEX_INITIALIZER;
 

@@ -20,8 +20,8 @@ struct Violation {
 
 void start_violations();
 
-// Return a flag for each predicate of a kind. It is set if the predicate must be skipped, because it was violated
-// before `rank` in the search order.
+// Return an array with one flag for each predicate of the given kind. A set flag means that the predicate must be
+// skipped, because it was already violated before position `rank` in the search order.
 u8* skipped_predicates(PredicateKind kind, u64 rank);
 void note_violation(PredicateKind kind, u32 index, u64 rank, u32 label, const V* state);
 

@@ -66,7 +66,8 @@ void run_on(u32 workers, void (*body)(u32 worker)) {
 }
 
 pthread_t start_thread(void* (*body)(void*), void* argument) {
-    constexpr u64 STACK_BYTES = u64(512) << 20;  // reserved but mostly untouched; recursive definitions can go deep
+    // Recursive definitions need a deep stack; untouched pages cost no memory.
+    constexpr u64 STACK_BYTES = u64(512) << 20;
     pthread_attr_t attributes;
     pthread_attr_init(&attributes);
     pthread_attr_setstacksize(&attributes, STACK_BYTES);

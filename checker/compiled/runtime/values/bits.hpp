@@ -4,7 +4,7 @@
 
 #include "value.hpp"
 
-constexpr u64 WORD_BITS = 60;  // the number of payload bits in a packed state word
+constexpr u64 WORD_BITS = 60;  // the number of bits of a state word that can hold packed data
 constexpr u32 MAX_WORDS = 4;   // the maximum number of words in a bit set
 
 // A bit set of N words. Its operators are unrolled by hand, because that compiles faster than loops.
@@ -94,12 +94,12 @@ struct CodesIn {
     }
 };
 
-// Return the index of a number in a table that starts at `low`, clamped to the first and last entries.
+// Return `number - low`, clamped to the index range of a table with `count` entries.
 INLINED u64 place_between(i64 number, i64 low, u64 count) {
     return number <= low ? 0 : u64(number) - u64(low) < count ? u64(number) - u64(low) : count - 1;
 }
 
-// Return the index of a number in a table that starts at `low`, or `count` if it is out of range.
+// Return `number - low` if that is an index into a table with `count` entries. Otherwise return `count`.
 INLINED u64 place_or_last(i64 number, i64 low, u64 count) {
     u64 place = u64(number) - u64(low);
     return place < count ? place : count;

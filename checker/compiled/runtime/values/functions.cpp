@@ -58,7 +58,7 @@ NOINLINE i64 search_domain(const Domain* domain, V key) {
         const V* items = object_of(key)->items();
         if (is_canonical(items[0]) && is_canonical(items[1])) return search_pair(domain, key, items[0], items[1]);
     }
-    // A loop over a domain asks for the same key again or for the next one, so try those before hashing.
+    // In a loop over a domain, the key is usually the last one looked up or the next. Try those before hashing.
     static __thread u32 last;
     for (u32 position : {last, last + 1, 0u})
         if (position < domain->size && same(domain->keys[position], key)) return last = position;
@@ -232,7 +232,7 @@ V updated(V function, V argument, V item, u32 hit) {
 
 V domain_set(V function) {
     if (is_kind(function, LAZY_FUNCTION)) {
-        // Return the domain interned, like the domain of a function that is stored as an array. The result must not
+        // Intern the domain, because a function that is stored as an array has an interned domain. The result must not
         // depend on whether this lazy function has been converted to an array yet.
         V domain = static_cast<LazyFunction*>(object_of(function))->domain_set;
         return is_kind(domain, INTERVAL) || !is_finite(domain) ? domain : intern(domain);

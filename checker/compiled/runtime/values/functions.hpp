@@ -7,15 +7,17 @@
 struct Domain {
     u32 size;
     u32 number;   // a unique 32-bit identifier
-    u8 lookup;    // the Lookup strategy that `find_in` uses
-    u64 base;     // the encoding of the least key, if the keys are scalars of one kind
-    u64 places;   // the size of the direct lookup table: `span` for BY_PLACE, otherwise 0
-    u64 span;     // the width of the key range, or the number of slots for BY_HASH
+    u8 lookup;    // how a key's position is found; a value of the enum Lookup
+    u64 base;     // the 64-bit word of the least key, if the keys are scalars of one kind
+    u64 places;   // the size of `positions` if a key's offset from the least key indexes it (BY_PLACE), otherwise 0
+    u64 span;     // the width of the key range or, if keys are looked up by hash, the number of hash slots
     Object* set;  // the keys as a set
     const V* keys;
-    const u64* mixes;      // the scrambled hash (`key_mix`) of each key
-    const u16* positions;  // 1-based key positions, by offset (BY_PLACE) or by hash slot (BY_HASH)
-    const u64** permuted;  // cached `mixes` under each permutation of the symmetry group
+    const u64* mixes;  // each key's hash, scrambled by `key_mix` for use in a function's hash
+
+    // Maps a key to its 1-based position. The index is the key's offset from the least key, or its hash slot.
+    const u16* positions;
+    const u64** permuted;  // unused; always null
 };
 
 enum Lookup : u8 { BY_PLACE, BY_RANGE, BY_HASH, BY_SEARCH };
@@ -23,12 +25,12 @@ enum Lookup : u8 { BY_PLACE, BY_RANGE, BY_HASH, BY_SEARCH };
 // Return the Domain whose keys are the elements of `set`. The set must not be 1..n, and its elements must be
 // comparable.
 const Domain* domain_of(V set);
-const Domain* domain_of_keys(const V* keys, u32 size);  // The keys must be sorted.
+const Domain* domain_of_keys(const V* keys, u32 size);  // Return the Domain with these keys, which must be sorted.
 i64 search_domain(const Domain* domain, V key);
 
-// Return a key's offset from the least key of the domain. The low bits of a value are its type tag, and the
-// subtraction's low bits are rotated to the top. A key of another type therefore gets a huge offset, which is out of
-// range.
+// Return a key's offset from the least key of the domain. A key of another type gets a huge offset, which is out of
+// range. This works because the low bits of a value are its type tag, and they are rotated to the top of the
+// difference.
 INLINED u64 offset_in(const Domain* domain, V key) {
     u64 difference = u64(key) - domain->base;
     return difference >> TAG_BITS | difference << (64 - TAG_BITS);
@@ -69,7 +71,8 @@ inline Object* new_function(const Domain* domain) {
 }
 
 V make_sequence(const V* items, u64 size);
-V make_record(const Domain* domain, const V* items);  // `items` must be in the order of the domain's keys.
+// Build a record. `items` holds the field values, in the order of the domain's keys.
+V make_record(const Domain* domain, const V* items);
 
 // Allocates a function over a set that is known only at run time. The caller fills in the values.
 struct FunctionBuilder {
@@ -107,7 +110,7 @@ V merged_functions(V a, V b, F combine) {
 
 // Return true if the argument of an EXCEPT is in the function's domain. Throw if TLC cannot decide this.
 bool is_updated(V function, V argument);
-// Like `is_updated`, but for a sequence: throw if the argument is not an integer.
+// Return true if the argument of an EXCEPT is an index of the sequence. Throw if the argument is not an integer.
 bool is_sequence_updated(V function, V argument);
 // Evaluate `[function EXCEPT ![argument] = item]`. `argument` must be in the domain.
 V updated(V function, V argument, V item);
@@ -126,7 +129,7 @@ V require_tuple(V value, u32 size);  // Check that a value matches a tuple patte
 // --- sequences -------------------------------------------------------------------------------------------------------
 
 V as_sequence(V v);
-V spelled(V v);  // Like `as_sequence`, but split a string into its characters, as some TLC operators do.
+V spelled(V v);  // Return a value as a sequence. A string is split into its characters, as some TLC operators do.
 i64 length_slow(V v);
 inline i64 length(V v) { return LIKELY(is_kind(v, SEQUENCE)) ? object_of(v)->size : length_slow(v); }
 V head(V sequence);

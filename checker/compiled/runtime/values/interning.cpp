@@ -12,7 +12,7 @@
 
 // --- values ----------------------------------------------------------------------------------------------------------
 
-constexpr int SHARD_BITS = 5;  // few shards, so that each is large enough for huge pages
+constexpr int SHARD_BITS = 5;  // the intern table has few shards, so that each is large enough for huge pages
 constexpr u64 FIRST_CAPACITY = 64;
 
 struct Slot {
@@ -42,8 +42,8 @@ static Slots*& table_of(u64 hash) { return tables[hash >> (64 - SHARD_BITS)]; }
 
 static Object* object_in(const Slot& slot) { return __atomic_load_n(&slot.object, __ATOMIC_ACQUIRE); }
 
-// Return the interned object equal to `v`, or null. Set `at` to its slot, or to the empty slot that ended the probe. Do
-// not read that slot again: another worker may fill it with a different value at any time.
+// Return the interned object equal to `v`, or null. Set `at` to the object's slot, or to the empty slot that ended the
+// probe. Do not read an empty slot again: another worker may fill it with a different value at any time.
 static Object* find_in(Slots* table, V v, u64 hash, u64& at) {
     at = hash & (table->capacity - 1);
     for (;; at = (at + 1) & (table->capacity - 1)) {
@@ -191,8 +191,8 @@ V intern_slow(V v) {
 __thread bool defers_interning;
 static __thread Arena waiting;
 
-// Copy a value so that it can be interned later. The original is in scratch memory, which is reset before then. A
-// subvalue whose interning could fail is interned at once.
+// Copy a value out of scratch memory, so that it survives the next reset and can be interned later. A subvalue whose
+// interning could fail is interned at once.
 V defer_interning(V v) {
     const Object* object = object_of(v);
     if (!defers_interning || object->kind > FUNCTION || (object->flags & UNORDERED)) return intern_slow(v);

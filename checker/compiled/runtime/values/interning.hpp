@@ -12,7 +12,9 @@ V interned_like(V v);
 // interned copy, because some operators distinguish `[a: {1}, b: {}]` from the equal `{}`.
 bool is_fully_explicit(V v);
 V written_out(V v);  // Expand all lazy parts of a value. Return `v` unchanged if that fails, as for an infinite part.
-V shared_constant(V v);  // Intern a computed constant, unless that could change how operators treat it.
+
+// Intern a computed constant. Return it unchanged if operators could tell the interned copy from the original.
+V shared_constant(V v);
 
 inline V interned_if_known(V v) {
     V known = interned_like(v);
@@ -29,8 +31,8 @@ inline V intern(V v) {
 V interned_with_element(const Object* base, V element);
 void prefetch_interned(V v);  // Prefetch the table slot that `intern` will read.
 
-// While this is set, successors are hashed first and their values are interned only if the state turns out to be
-// needed.
+// While this is true, a successor's values are not interned at once. The successor is hashed first, and its values are
+// interned only if the search still needs the state.
 extern __thread bool defers_interning;
 
 extern __thread u64 interned_count;  // the number of objects that this worker has interned
@@ -67,6 +69,6 @@ u64 known_names();  // the number of strings and model values known at compile t
 u64 made_names();   // the number of strings created at run time
 V string_of(const char* text, u64 size);
 
-i64 string_length(V string);                 // in characters
-V substring(V string, u64 first, u64 last);  // `first` and `last` count characters, not bytes
+i64 string_length(V string);                 // Return the length in characters, not bytes.
+V substring(V string, u64 first, u64 last);  // the positions `first` and `last` count characters, not bytes
 V joined_strings(V a, V b);

@@ -11,7 +11,8 @@
 // --- construction ----------------------------------------------------------------------------------------------------
 
 static u64 made = 0;
-constexpr u64 TABLE_BITS = 16;  // layouts of up to this many bits cache every decoded value
+// A layout of up to this many bits has a table that caches every value that it has unpacked.
+constexpr u64 TABLE_BITS = 16;
 
 static u8 bits_for(u64 count) { return count <= 1 ? 0 : u8(64 - __builtin_clzll(count - 1)); }
 

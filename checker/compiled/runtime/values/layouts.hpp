@@ -1,8 +1,8 @@
-// Packed layouts. A layout says how a variable's value is encoded as a small integer (its "code"), or as bit fields of
-// such integers.
+// Packed layouts. A layout says how a variable's value is encoded as a small integer (its "code"), or as several such
+// integers in bit fields.
 //
-// A state stores the code with the tag PACKED. That word is not a TLA+ value: it has a meaning only together with its
-// variable's layout, which the code generator chooses. Equal values have equal codes.
+// A state stores the code in a word with the tag PACKED. Such a word is not a TLA+ value: it can be decoded only with
+// the variable's layout, which the code generator chooses. Equal values have equal codes.
 #pragma once
 
 #include "bits.hpp"
@@ -20,19 +20,21 @@ struct Code {
 struct Layout {
     Form form;
     u8 bits;  // the number of bits in a packed value
+
     // The number of values (for ENUMERATION), of possible elements (for BIT_SET) or of fields (for ARRAY).
     u32 size;
-    i64 low;    // RANGE: the lowest integer
-    u64 count;  // RANGE: the number of integers
-    // For ENUMERATION, the list of values. For a small BIT_SET or ARRAY, a cache of unpacked values. Both are indexed
-    // by the packed value.
+    i64 low;    // for an integer range, the lowest integer
+    u64 count;  // for an integer range, the number of integers
+
+    // Maps a packed value to the TLA+ value. For an ENUMERATION layout, this is the complete list of values. For a
+    // small BIT_SET or ARRAY layout, it is a cache.
     V* values;
-    Code* codes;                 // ENUMERATION: a hash table that maps each value to its index
-    u64 mask;                    // the size of `codes` minus one
-    const Layout* element;       // BIT_SET: the layout of the elements
-    const Layout* const* parts;  // ARRAY: the layout of each field
-    const Domain* domain;        // ARRAY: the domain, or null for a tuple
-    V keys;                      // ARRAY: the domain as a set
+    Code* codes;                 // for an enumeration, a hash table that maps each value to its index
+    u64 mask;                    // the number of slots in the hash table `codes`, minus one
+    const Layout* element;       // for a bit set, the layout of the elements
+    const Layout* const* parts;  // for a packed function, the layout of each of its values
+    const Domain* domain;        // for a packed function, the domain; null for a tuple
+    V keys;                      // for a packed function, the domain as a TLA+ set
     u64 number;                  // a unique identifier
 };
 
@@ -84,8 +86,8 @@ INLINED u64 place_in_range_or_fault(const Layout& layout, u64 code, i64 key, i64
 constexpr u8 NO_CODE = 255;                   // marks a missing entry in a table of enumeration indices
 constexpr i64 NO_NUMBER = i64(u64(1) << 63);  // marks a missing entry in a table of integers
 
-// Return a record's or tuple's index in an enumeration, or NO_CODE if it has none. `place` combines the positions of
-// its field values into one index into `table`.
+// Return a record's or tuple's index in an enumerated list of values, or NO_CODE if it is not in the list. `table` has
+// an entry for each combination of field values, and `place` is the number of the wanted combination.
 INLINED u64 element_at(const u8* table, u64 place, u64 places) { return place < places ? table[place] : NO_CODE; }
 
 INLINED u64 checked_code(u64 code) {
@@ -108,8 +110,8 @@ INLINED u64 with_field(u64 code, u64 shift, u64 ones, u64 field) {
 // Evaluate `v \in set` for a bit set, with the same errors as `member`.
 bool is_in_bit_set(const Layout& layout, u64 mask, V v);
 
-// Return the bit that represents the element `v`, or 0 if the layout has no bit for it. Throw if TLC cannot compare `v`
-// with the elements of the bit set `mask`.
+// Return the bit that represents the element `v` in a bit set, or 0 if the layout has no bit for `v`. Throw if TLC
+// cannot compare `v` with the elements of the set that `mask` represents.
 u64 bit_of(const Layout& layout, u64 mask, V v);
 
 // --- multi-word bit sets ---------------------------------------------------------------------------------------------
@@ -118,7 +120,8 @@ u64 bit_of(const Layout& layout, u64 mask, V v);
 template <u32 N>
 INLINED Bits<N> bits_at(const V* component) EACH_WORD(code_of(component[i]))
 template <u32 N>
-INLINED Bits<N> bits_given(const V* component) {  // Like `bits_at`, but throw if the variable is not assigned yet.
+// Load a variable's bit set. Throw if the variable is not assigned yet.
+INLINED Bits<N> bits_given(const V* component) {
     if (UNLIKELY(is_unset(component[0]))) unassigned();
     return bits_at<N>(component);
 }
@@ -155,7 +158,7 @@ inline Bits<N> bit_of(const Layout& layout, const Bits<N>& mask, V v) {
 
 void make_booleans(Layout& layout);
 void make_numbers(Layout& layout, i64 low, u64 count);
-void make_enumeration(Layout& layout, V values);  // `values` is a sequence
+void make_enumeration(Layout& layout, V values);  // `values` is a TLA+ sequence that lists all possible values
 void make_bit_set(Layout& layout, const Layout& element);
 void make_array(Layout& layout, V keys, const Layout* const* parts, u32 size);
 

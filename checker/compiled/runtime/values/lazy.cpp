@@ -64,8 +64,8 @@ void init_filtered_set(FilteredSet* set, V source) {
 
 [[noreturn]] COLD static void ill_typed() { fault("cannot test membership in a set of values of a different kind"); }
 
-// Prepare a value for a membership test in a set of functions. Return UNSET for an untyped model value, which is never
-// a member, and throw for any other non-function.
+// Convert a value to a function, before testing it for membership in a set of functions. Return UNSET for an untyped
+// model value, which is never a member. Throw for any other value that is not a function.
 static V as_member_function(V value) {
     if (is_function(value)) return as_function(value);
     if (is_untyped_model(value)) return UNSET;
@@ -86,8 +86,8 @@ static bool each_member(V function, const V* sets) {
     return true;
 }
 
-// Return false for a function with the wrong domain. Like TLC, throw instead if one of its keys is not of the expected
-// type `tag`.
+// Finish a membership test of a function that is known to have the wrong domain: return false. Like TLC, throw instead
+// if one of the function's keys does not have the type `tag`.
 static bool differs_in_domain(V function, u64 tag) {
     const Object* object = object_of(function);
     bool is_sequence = object->kind == SEQUENCE;
@@ -154,7 +154,7 @@ static bool member_of_united(V value, const Object* set) {
 static bool member_of_combined(V value, Object* set) {
     V a = set->items()[0], b = set->items()[1];
     switch (set->detail) {
-        case UNION:  // TLC tests the explicit operand first
+        case UNION:  // if the right operand is an explicit set or an interval, TLC tests it first
             return is_reducible(b) ? member(value, b) || member(value, a) : member(value, a) || member(value, b);
         case INTERSECTION: return member(value, a) && member(value, b);
         default: return member(value, a) && !member(value, b);
@@ -323,9 +323,9 @@ struct ProductElements : Generator {
     u32 count;
     Object** sets;
     u32* at;
-    const Domain* domain;  // null for sequences
+    const Domain* domain;  // the domain of the enumerated functions; null if they are sequences
     bool is_started, is_over;
-    i64 more_lengths;  // SHORT_SEQUENCES: the number of longer lengths still to enumerate
+    i64 more_lengths;  // for sequences of bounded length, how many greater lengths remain to be enumerated
 
     V element() const {
         Object* made = domain != nullptr ? new_function(domain) : new_object(SEQUENCE, count);

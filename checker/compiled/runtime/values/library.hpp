@@ -13,17 +13,17 @@ V select_sequence(V sequence, Op* test);
 
 // --- TLC -------------------------------------------------------------------------------------------------------------
 
-V single(V key, V item);  // key :> item
-V merge(V a, V b);        // a @@ b
-V evaluated(V v);         // TLCEval
+V single(V key, V item);  // Evaluate `key :> item`.
+V merge(V a, V b);        // Evaluate `a @@ b`.
+V evaluated(V v);         // Evaluate `TLCEval(v)`.
 V permutations(V set);
 V sort_sequence(V sequence, Op* before);
 V to_string(V v);
-V print_value(V v);                      // PrintT
-V print_and_return(V out, V v);          // Print
-bool assert_equal(V a, V b);             // AssertEq
-bool fails(Thunk* expression);           // AssertError
-inline V first_of(V v, V) { return v; }  // TLCCache
+V print_value(V v);                      // Evaluate `PrintT(v)`.
+V print_and_return(V out, V v);          // Evaluate `Print(out, v)`.
+bool assert_equal(V a, V b);             // Evaluate `AssertEq(a, b)`.
+bool fails(Thunk* expression);           // Implement AssertError: return true if evaluating the expression fails.
+inline V first_of(V v, V) { return v; }  // Implement TLCCache, which returns its first argument.
 
 // --- bags ------------------------------------------------------------------------------------------------------------
 

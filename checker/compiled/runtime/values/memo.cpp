@@ -51,8 +51,9 @@ INLINED static auto with_size(u32 size, F body) {
     return size == 1 ? body(1) : size == 2 ? body(2) : size == 3 ? body(3) : body(size);
 }
 
-// Look up a definition's result. A row holds its lifetime, then the value, then the key. The lifetime is 0 for an empty
-// row, FOREVER, or the value of `epoch` during which the row is valid.
+// Look up a definition's result in a memo table. Each row is [lifetime, value, key]. The lifetime is 0 for an empty
+// row, and FOREVER for a row that never expires. Any other row is valid while its lifetime equals `epoch`, which
+// changes whenever scratch memory is reset.
 FLATTENED V definition_lookup(Memo& memo, const V* key, u32 size) {
     if (is_bypassed(memo)) return UNSET;
     auto word = [key](u32 i) { return key[i]; };
@@ -77,7 +78,8 @@ void definition_store(Memo& memo, const V* key, u32 size, V value) {
     count_miss(memo, TRIAL_LENGTH / 16);
 }
 
-// Evaluate a predicate through a memo table. No value is encoded as 0, so a zeroed row never matches a key.
+// Evaluate a predicate through a memo table. An empty row is all zeros. It never matches a key, because 0 is not the
+// encoding of any TLA+ value.
 template <class Key, class Test>
 INLINED static bool cached_test(Memo& memo, u32 size, Key key, Test test) {
     if (is_bypassed(memo)) return test();
@@ -110,8 +112,9 @@ bool holds(Memo& memo, const u32* reads, bool (*test)(const V*, const V*), const
 
 static V interned_or_unset(V value);
 
-// Write the interned values of a refinement mapping to `key`. Return false if one cannot be evaluated or interned. That
-// is not an error, because the action property may not need that value.
+// Evaluate the state functions of a refinement mapping, and write their interned values to the memo key `key`. Return
+// false if one of them cannot be evaluated or interned. Such a failure is not reported, because the action property may
+// not need that value.
 static bool write_mapped(void (*mapping)(const V*, V*), const V* state, V* key, u32 size) {
     try {
         mapping(state, key);
@@ -199,8 +202,8 @@ static bool is_large_filtered_set(V value) {
     return is_large_filtered_set(source) || (!is_kind(source, FILTERED) && cardinality(source) > MAX_TESTED);
 }
 
-// Intern a value. Return UNSET if operators could distinguish the interned copy from the original, or if interning
-// fails. A failure is not an error yet, because the value may never reach a state.
+// Intern a value for a memo table. Return UNSET if operators could distinguish the interned copy from the original, or
+// if interning fails. Such a failure is not reported, because the value may never become part of a state.
 static V interned_or_unset(V value) {
     try {
         if (is_large_filtered_set(value)) return UNSET;
@@ -214,7 +217,8 @@ static V interned_or_unset(V value) {
     }
 }
 
-// Store the value that `make` returns, if memoising is worthwhile. Return the stored value, or UNSET if there is none.
+// If memoising is worthwhile, call `make` and store its result under `key`. Return the stored value, or UNSET if
+// nothing was stored.
 template <u32 N, class Make>
 INLINED static V store_if_useful(MemoSite& site, const V (&key)[N], Make make) {
     if (site.bypass_left > 0) {
@@ -238,8 +242,9 @@ V memo_store(MemoSite& site, const V (&key)[N], V evaluated) {
     return is_unset(value) ? evaluated : value;
 }
 
-// Return the elements of a small set of functions, records, tuples or subsets as an interned sequence, otherwise UNSET.
-// Errors are ignored here. The loop over the set throws them later, unless it exits before it reaches them.
+// Return the elements of a small lazy set of functions, records, tuples or subsets as an interned sequence. Return
+// UNSET for any other set, or if enumerating it fails. The caller's loop over the set then raises that error itself,
+// unless it exits earlier.
 static V enumerated_elements(V set) {
     constexpr i64 MAX_LISTED = 1 << 10;
     if (!is_kind(set, FUNCTION_SET) && !is_kind(set, RECORD_SET) && !is_kind(set, PRODUCT) && !is_kind(set, SUBSET))

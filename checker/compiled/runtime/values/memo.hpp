@@ -8,10 +8,11 @@
 
 // Check a memo table's hit rate after this many misses (one "trial"). If it is too low, bypass the table for a while.
 #ifndef TRIAL_MISSES
-#define TRIAL_MISSES 1024  // tests use a smaller value
+#define TRIAL_MISSES 1024  // tests define a smaller number of misses
 #endif
 constexpr u32 TRIAL_LENGTH = TRIAL_MISSES, BYPASS_LOOKUPS = 32 * TRIAL_LENGTH;
-constexpr u32 MAX_DOUBLINGS = 8;  // the most times that the period for which a table is bypassed may double
+// A table that keeps missing is bypassed for twice as long each time, up to this many doublings.
+constexpr u32 MAX_DOUBLINGS = 8;
 
 constexpr u64 FIRST_ROWS = 1 << 9, MAX_ROWS = 1 << 15;
 enum Outcome : u64 { UNKNOWN, HOLDS, FAILS };
@@ -23,7 +24,7 @@ inline bool is_long_lived(V v) { return !is_pointer(v) || (object_of(v)->flags &
 // hits.
 struct Memo {
     V* rows;
-    u32 mask, misses;   // `mask` is the number of rows minus one; `misses` counts since the table last grew
+    u32 mask, misses;   // the number of rows minus one, and the number of misses since the table last grew
     u32 hits, missed;   // the hits and misses since the hit rate was last checked
     u32 bypass_left;    // the number of lookups that still bypass the table
     u32 failed_trials;  // how many hit rate checks in a row found a very low rate
@@ -52,12 +53,12 @@ struct MemoSite {
     V* rows;  // each row is a value (0 if empty) followed by its key
     u64 mask;
     u32 hits, misses;   // the hits and misses since the hit rate was last checked
-    u32 bypass_left;    // the number of misses that still bypass the table
+    u32 bypass_left;    // while the table is bypassed, how many more results go unstored
     u32 failed_trials;  // how many hit rate checks in a row found a very low rate
 };
 
-// Return `function[argument]` for use in a memo key, or UNSET if there is no such entry. Keys with UNSET are not
-// stored.
+// Return `function[argument]` for use in a memo key, or UNSET if the function has no such entry. A result whose key
+// contains UNSET is not memoised.
 V part_of(V function, V argument);
 
 // Return true if an operator's result is small enough to memoise.
@@ -69,7 +70,8 @@ V memo_lookup(MemoSite& site, const V (&key)[N]);  // Return the memoised value,
 template <u32 N>
 V memo_store(MemoSite& site, const V (&key)[N], V evaluated);  // Memoise a value, and return it, interned if possible.
 
-// Memoise a set that a loop iterates over, as a sequence of its elements. Only `memo_elements` may read the result.
+// Memoise a set that a loop iterates over. The set is stored as a sequence of its elements, so the returned value may
+// be used only as an argument of `memo_elements`.
 template <u32 N>
 V memo_store_elements(MemoSite& site, const V (&key)[N], V set);
 Each memo_elements(V stored);

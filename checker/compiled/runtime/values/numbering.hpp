@@ -20,7 +20,7 @@ public:
     }
     u32 number(u64 key) { return number(&key); }
 
-    // Number a batch of keys that are expected to be new.
+    // Give consecutive numbers to a batch of keys. The table first grows as if all of them were new.
     void add_all(const std::vector<u64>& added) {
         make_room(added.size() / width);
         for_all(added.data(), added.size() / width, [&](const u64* key, u64 at) { number_at(at, key); });
@@ -90,7 +90,8 @@ private:
         }
         INLINED u64 place(const u64* key) const { return place(key, start(key)); }
 
-        // Call `take` with each key and its slot. Each stage prefetches the memory that the next stage reads.
+        // Call `take` with each key and its slot. Keys are handled in groups: first their slots are prefetched, then
+        // the stored keys that those slots refer to, and only then are they looked up.
         template <class Take>
         INLINED void for_all(const u64* wanted, u64 total, Take take) const {
             constexpr u64 GROUP = 128;
@@ -137,7 +138,7 @@ private:
         for (u64 i = 0; i < count; i++) {
             if (i + AHEAD < count) prefetch_line(&slots[known.start(&keys[(i + AHEAD) * width])]);
             u64 at = known.start(&keys[i * width]);
-            while (slots[at] != 0) at = (at + 1) & (size - 1);  // the keys are distinct, so none needs comparing
+            while (slots[at] != 0) at = (at + 1) & (size - 1);  // all keys are distinct, so just find a free slot
             slots[at] = u32(i + 1);
         }
     }

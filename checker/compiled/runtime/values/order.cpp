@@ -57,7 +57,7 @@ bool equal_values(V a, V b) {
     return true;
 }
 
-// Throw if TLC cannot compare two unequal functions. The first pair of differing values decides this.
+// Given two unequal functions, throw if TLC cannot compare them. As in TLC, only the first difference is examined.
 static void functions_differ(Object* a, Object* b) {
     if (a->size != b->size) return;
     // Fast path: the first difference is between two scalars of the same type, which TLC can always compare.
@@ -86,8 +86,8 @@ static void functions_differ(Object* a, Object* b) {
     }
 }
 
-// Throw if two sets that look different might still be equal: one is infinite, and they are not both built-in sets such
-// as Nat.
+// Throw if the equality of two differently written sets cannot be decided. It can be decided only if both sets are
+// finite, or if both are built-in infinite sets such as Nat.
 static void require_decidable(const Object* a, const Object* b) {
     if (is_finite(value_of(a)) && is_finite(value_of(b))) return;
     if (a->kind != INFINITE || b->kind != INFINITE)
@@ -155,7 +155,8 @@ NOINLINE bool equal_slow(V a, V b) {
 bool equal(V a, V b) {
     if (tag_of(a) == tag_of(b) && !is_pointer(a) && (tag_of(a) != MODEL || is_untyped_model(a))) return same(a, b);
     if (same(a, b)) return true;
-    if (is_kind(a, SET) && is_kind(b, SET)) {  // often a test for the empty set
+    if (is_kind(a, SET) && is_kind(b, SET)) {
+        // A fast path for sets of different sizes, as in the common test `S = {}`.
         const Object *x = object_of(a), *y = object_of(b);
         if (x->size != y->size && !((x->flags | y->flags) & UNORDERED)) return false;
     }

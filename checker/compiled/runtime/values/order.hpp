@@ -6,8 +6,8 @@
 // Set by `compare` when it meets values that TLC cannot compare. It then orders them arbitrarily but consistently.
 extern __thread bool met_incomparable;
 
-// The type letter of each typed model value, indexed like the table of strings and model values. It is 0 for untyped
-// model values and for strings.
+// The type of each typed model value, which is the letter that starts its name (`n` for `n_1`). The array is indexed
+// like the table of strings and model values. Its entry is 0 for an untyped model value or a string.
 extern const char* model_types;
 
 bool equal_values(V a, V b);  // structural equality, without TLC's comparability error

@@ -164,8 +164,8 @@ bool found_in(V value, const Object* set) {
 
 static u64 lifetime_of(const Object* set) { return set->flags & PERMANENT ? FOREVER : epoch; }
 
-// Return true if the type structure (shape) of `value` shows that TLC can compare it with the set's first elements. A
-// positive answer is cached for the lifetime of the set.
+// Return true if TLC can certainly compare `value` with the first few elements of the set, judging by their type
+// structures (shapes.hpp). A positive answer is cached for the lifetime of the set.
 static bool compares_with_first(V value, Object* set) {
     struct Pair {
         const Object* set;
@@ -215,9 +215,11 @@ struct MemberAnswer {
 struct SetIndex {
     static constexpr u32 SLOTS = 256, ASKED_BEFORE = 8, SHAPES = 16;
     const Object *set, *candidate;
-    u32 asked;               // the number of consecutive queries on `candidate`
-    u16 comparable[SHAPES];  // the type structures (shapes.hpp) known to be comparable with the elements
-    u8 positions[SLOTS];     // 1-based element positions, by hash slot
+    u32 asked;  // how many queries in a row went to `candidate`, the set that may be indexed next
+
+    // A cache of the type structures (shapes.hpp) of values that TLC can compare with the set's elements.
+    u16 comparable[SHAPES];
+    u8 positions[SLOTS];  // the hash table: each slot holds an element's 1-based position in the set, or 0
 
     static u8 slot_of(V value) { return u8(u64(value) * SET_SALT >> 56); }
 
@@ -235,7 +237,7 @@ struct SetIndex {
         }
     }
 
-    // Test membership of an interned value.
+    // Return true if the indexed set contains `value`, which must be interned.
     bool has(V value) {
         for (u8 slot = slot_of(value); positions[slot] != 0; slot++)
             if (same(set->items()[positions[slot] - 1], value)) return true;
@@ -481,14 +483,14 @@ static V filter(V set, F keeps) {
     return found.filtered();
 }
 
-// Return the elements of `side` whose membership in `other` equals `is_kept`. As in TLC, `other` is used only for
+// Return `side \cap other` if `is_kept` is true, and `side \ other` otherwise. As in TLC, `other` is used only for
 // membership tests.
 static V filtered_by(V side, V other, bool is_kept) {
     if (explicit_set(side)->size > 0) require_set(other);
     return filter(side, [other, is_kept](V value) { return member(value, other) == is_kept; });
 }
 
-// Return the elements of `x` whose membership in `y` equals `is_kept`.
+// Return `x \cap y` if `is_kept` is true, and `x \ y` otherwise. Both sets are stored as arrays.
 static V chosen(Object* x, const Object* y, bool is_kept) {
     require_one_kind(x, y);
     Object* made = new_object(SET, x->size);

@@ -1,32 +1,33 @@
 // Sets, either explicit (arrays in TLC's order) or lazy (stored as a formula), with membership and iteration.
 //
-// A lazy set stores its operands in its items:
+// A lazy set is an Object whose items are the operands of its formula:
 //
-// | kind            | items                                             | detail        |
-// |-----------------|---------------------------------------------------|---------------|
-// | INTERVAL        | low, high                                         |               |
-// | SUBSET          | base                                              |               |
-// | FUNCTION_SET    | domain, range                                     |               |
-// | RECORD_SET      | the set of field names, then a set for each       |               |
-// | PRODUCT         | the factors                                       |               |
-// | SEQUENCES       | base                                              |               |
-// | SHORT_SEQUENCES | base, greatest length                             |               |
-// | SIZED_SUBSETS   | base, size                                        |               |
-// | INFINITE        |                                                   | InfiniteName  |
-// | COMBINED        | left, right                                       | Combination   |
-// | UNITED          | base, of UNION                                    |               |
-// | FILTERED        | source (and a closure: FilteredSet)               |               |
+// | kind            | TLA+ set                              | items                                            |
+// |-----------------|---------------------------------------|--------------------------------------------------|
+// | INTERVAL        | a..b                                  | a, b                                             |
+// | SUBSET          | SUBSET S                              | S                                                |
+// | FUNCTION_SET    | [S -> T]                              | S, T                                             |
+// | RECORD_SET      | [f: S, g: T]                          | the set of field names, then S, T                |
+// | PRODUCT         | S \X T                                | the factors                                      |
+// | SEQUENCES       | Seq(S)                                | S                                                |
+// | SHORT_SEQUENCES | the sequences over S up to length n   | S, n                                             |
+// | SIZED_SUBSETS   | the subsets of S with k elements      | S, k                                             |
+// | INFINITE        | Nat, Int, STRING or Any               | none; `detail` says which set (InfiniteName)     |
+// | COMBINED        | S \cup T, S \cap T or S \ T           | S, T; `detail` says which operator (Combination) |
+// | UNITED          | UNION S                               | S                                                |
+// | FILTERED        | {x \in S : P(x)}                      | S; the predicate is a closure in FilteredSet     |
 #pragma once
 
 #include "functions.hpp"
 
 enum InfiniteName : u16 { NAT, INTEGERS, STRINGS, ANYTHING };
 enum Combination : u16 { UNION, INTERSECTION, DIFFERENCE };
-// A value of `Object::detail` for the lazy set kinds from SUBSET to PRODUCT. It records that a loop has already tested
-// whether the set is small enough to store as an array.
+// Stored in `Object::detail` of a lazy set of subsets, functions, records or tuples. It records that a loop has already
+// tested whether the set is small enough to expand into an array.
 constexpr u16 SIZE_TESTED = 1;
 
 constexpr u64 SET_LIMIT = 1000000;  // the maximum size of an expanded lazy set (TLC's -maxSetSize)
+
 // The maximum size of a set that is built element by element, as in the interpreter.
 constexpr u64 BUILT_LIMIT = 2000000;
 
@@ -35,8 +36,10 @@ constexpr u64 BUILT_LIMIT = 2000000;
 
 // --- construction ----------------------------------------------------------------------------------------------------
 
-V make_set(V* items, u64 size);          // Accepts any order and duplicates. Sorts `items` in place.
-V sorted_set(Object* object, u64 size);  // The first `size` items must already be sorted and distinct.
+// Build a set from `items`, in any order and perhaps with duplicates. Sorts `items` in place.
+V make_set(V* items, u64 size);
+// Finish a set object whose first `size` items are already sorted and distinct.
+V sorted_set(Object* object, u64 size);
 V empty_set();
 V singleton(V element);
 V interval(i64 low, i64 high);
@@ -50,7 +53,7 @@ V infinite(InfiniteName name);
 // --- queries ---------------------------------------------------------------------------------------------------------
 
 Object* explicit_set(V set);  // Return the set as an array, expanding it if it is lazy.
-Object* ordered_set(V set);   // Like `explicit_set`, but throw if the elements are not comparable.
+Object* ordered_set(V set);   // Return the set as an array. Throw if its elements are not comparable.
 bool member_slow(V value, V set);
 bool member_of_lazy(V value, Object* set);
 bool is_finite(V set);
@@ -58,10 +61,11 @@ bool is_finite_set(V set);  // IsFiniteSet. Like TLC, throw if that is undecidab
 i64 cardinality(V set);
 bool is_subset(V a, V b);
 bool found_in(V value, const Object* set);  // membership without TLC's comparability error
+
 // Given a non-member, throw if TLC cannot compare it with the elements. Otherwise return false.
 bool not_found(V value, Object* set);
 bool all_found(const Object* a, const Object* b);
-// Return true if TLC applies set operators to this set eagerly (Reducible.java).
+// Return true if TLC computes `\cup`, `\cap` and set difference on this set at once, not lazily (Reducible.java).
 inline bool is_reducible(V v) { return is_kind(v, SET) || is_kind(v, INTERVAL); }
 // Throw if TLC could not normalise the set because some elements are incomparable.
 inline void require_comparable(const Object* set) {
@@ -99,8 +103,9 @@ struct Generator {
 
 Generator* generator_of(V set);
 
-// Implement `Generator::next` for a type whose `advance` moves to the next element and whose `element` builds it.
-// `advance` must keep returning false at the end, because a loop that skipped the last element calls it once more.
+// Implement `Generator::next` for a class T. `T::advance` moves to the next element, and `T::element` builds that
+// element. `advance` may be called again after it has returned false, by a loop that skipped past the last element. It
+// must then return false again.
 template <class T>
 bool next_of(Generator* generator, V& value) {
     T* self = static_cast<T*>(generator);
@@ -156,7 +161,8 @@ struct Each {
     }
 };
 
-// Stack storage for the records of a set that remain after a test of one field. A loop then iterates over just those.
+// A filtered copy of a set of records, stored on the stack. If a loop's body starts with a test such as
+// `m.type = "req"`, the loop iterates over just the records that can pass that test.
 struct FieldPrefilter {
     static constexpr u32 LIMIT = 64;
     Object left;
@@ -169,7 +175,7 @@ struct FieldPrefilter {
 
 // Accumulates the elements of a new set or sequence.
 struct Collector {
-    static constexpr u64 FEW = 8;  // the inline capacity
+    static constexpr u64 FEW = 8;  // this many elements fit into the object itself, without an allocation
     V* items;
     u64 size;
     u64 capacity;

@@ -4,7 +4,8 @@
 
 #include "functions.hpp"
 
-constexpr u16 FIRST_OF_OBJECTS = 1 << 12;  // smaller shape numbers belong to scalars
+// The least shape number of a set or function; smaller numbers belong to scalars.
+constexpr u16 FIRST_OF_OBJECTS = 1 << 12;
 constexpr u64 MAX_SHAPES = 1 << 15;
 constexpr u16 EMPTY_SET_SHAPE = FIRST_OF_OBJECTS - 1;
 

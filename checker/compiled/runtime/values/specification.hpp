@@ -5,15 +5,18 @@
 
 enum PredicateKind : u8 { INVARIANTS, INITIAL, STEPS, CONSTRAINTS, STEP_CONSTRAINTS, PREDICATE_KINDS };
 
-// The inputs that evaluation depends on: only the state, also the search level, or also earlier evaluations. ORDER
-// selects an "ordered search": one worker visits states in the interpreter's order and evaluates nothing twice.
+// What the results of evaluating the specification can depend on. STATE: only the state. LEVEL: also the search depth.
+// ORDER: also earlier evaluations, through TLCSet for example. ORDER requires an "ordered search", in which one worker
+// visits states in the interpreter's order and evaluates nothing twice.
 enum class Dependence : u8 { STATE, LEVEL, ORDER };
 
 // The entry points and tables of a compiled specification.
 //
-// A state is an array of words in variable order. A "component" is the value of one variable: usually one word, but
-// several for a large bit set. A predicate function returns the index of the first predicate that is FALSE, or -1. It
-// does not evaluate predicate i if `skipped[i]` is set.
+// A state is an array of 64-bit words, in the order of the TLA+ variables. A "component" is the value of one variable:
+// usually one word, but several for a large bit set.
+//
+// Functions such as `invariants` evaluate a list of predicates. They return the index of the first one that is FALSE,
+// or -1. They do not evaluate predicate i if `skipped[i]` is set.
 struct Specification {
     u32 variables;
     const u32* starts;  // the first word of each variable, followed by the total number of words
@@ -22,7 +25,7 @@ struct Specification {
     u32 labels;
     const Name* names;
     u64 name_count;
-    const char* types;      // the type letter of each model value, indexed like `names`
+    const char* types;      // for each entry of `names`, its type if it is a typed model value (`n` for `n_1`)
     const char* constants;  // the constants, serialised as in text.hpp
     u64 constant_count;
     V* constant_values;  // receives the decoded constants at start-up
@@ -36,6 +39,7 @@ struct Specification {
     int (*step_constraints)(const V* state, const V* next_state, const u8* skipped);
     u32 predicate_counts[PREDICATE_KINDS];
     V (*view)(const V* state);  // null if the model has no VIEW
+
     // If the VIEW is a tuple of variables, a flag for each variable that says whether it is in the VIEW. Otherwise
     // null.
     const u8* viewed;
@@ -46,6 +50,7 @@ struct Specification {
     u32 permuted_places;  // the length of a row of `permutations`
     u32 points;           // the number of expressions that have coverage counters
     bool counts_all;      // true if coverage counts every evaluation, so none may be skipped or repeated
+
     // The predicates that liveness checking evaluates on the recorded states and steps; see search/graph.hpp.
     bool (*const* state_tests)(const V* state, u32 number);
     bool (*const* step_tests)(const V* state, const V* next_state, u32 number);
@@ -61,8 +66,8 @@ inline bool is_ordered() { return SPECIFICATION.dependence == Dependence::ORDER;
 // --- coverage --------------------------------------------------------------------------------------------------------
 
 constexpr u32 NO_HIT = ~u32(0);
-// The coverage counters. Each covered expression has two, for TRUE and for FALSE. They are counts if `counts_all` is
-// set, and may otherwise be just flags.
+// The coverage counters. Each covered expression has two, for TRUE and for FALSE. If the specification's `counts_all`
+// is set, they count every evaluation. Otherwise they may only show that an outcome occurred.
 extern __thread u64 hits[];
 
 // Count the outcome of a test for coverage, and return it.

@@ -98,12 +98,13 @@ bool Subsets::add_condition(ConditionKind kind, V operand, u64* marks) {
         elements = static_cast<SubsetElements*>(generator_of(subset_of(base)));
         return seek(tested);
     }
-    // The current subset satisfies the earlier conditions. Test it again with the new one.
+    // The current subset satisfies the earlier conditions. Keep it if it also satisfies the one just added.
     if (satisfies(tested)) return true;
     return seek(tested);
 }
 
-// Restrict the enumeration by a condition. Return false if the condition might fail with an error for some subset.
+// Use a condition to prune the enumeration of subsets. Return false if that is unsafe, because evaluating the condition
+// might raise an error for some subset.
 bool Subsets::try_prune(const Condition& condition) {
     try {
         switch (condition.kind) {
@@ -112,7 +113,8 @@ bool Subsets::try_prune(const Condition& condition) {
             case HAVING: return keep_having(condition.operand);
             default: has_empty = false; return true;
         }
-    } catch (const Fault&) {  // ignore the error: testing each subset throws it again if it is really reached
+    } catch (const Fault&) {
+        // Fall back to testing each subset, which raises the error again if the loop gets that far.
         return false;
     }
 }

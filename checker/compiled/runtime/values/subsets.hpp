@@ -4,14 +4,15 @@
 
 #include "sets.hpp"
 
-// Enumerates subsets of `base` by size, then lexicographically, advancing `chosen` like an odometer. `fixed` lists the
-// positions of the elements that every subset has, and `free` those of the optional elements. The subsets come in the
-// same relative order as in a full enumeration, because shared elements do not affect how two subsets compare.
+// Enumerates subsets of `base` by size, then lexicographically. `fixed` lists the positions of the elements that every
+// subset must have, and `free` those of the optional elements. `chosen` selects among the optional elements, and
+// advances like an odometer. The subsets come in the same relative order as in `SUBSET base`, because shared elements
+// do not affect how two subsets compare.
 struct SubsetElements : Generator {
     Object* base;
     u32* free;
     u32* fixed;
-    u32* chosen;  // indices into `free`
+    u32* chosen;  // the optional elements in the current subset, as indices into `free`
     u64 free_count, fixed_count;
     u64 size, most;  // the current and the maximum number of chosen elements
     bool is_started;
@@ -24,20 +25,20 @@ SubsetElements* subset_elements(V base, i64 least, i64 most);  // Enumerate the 
 
 // A per-worker cache of the subsets of a constant set.
 struct KnownSubsets {
-    V* made;  // indexed by a bit mask of element positions; 0 if not built yet
+    V* made;  // each subset, indexed by the bit mask of its elements; 0 if it is not built yet
     bool is_checked, is_one_kind;
 };
 
-// A loop over the subsets that satisfy a list of conditions.
+// A loop over those subsets s of a set that satisfy a list of conditions, such as `s \subseteq T` or `x \in s`.
 //
-// Generated code adds a condition only if some subset satisfies the earlier ones. An operand must be the same for all
-// subsets. If a condition could fail with an error for some subset, the loop falls back to testing every subset.
+// Generated code adds a condition only if some subset satisfies the earlier ones. A condition's operand (T or x) must
+// not depend on s. If a condition could raise an error for some subset, the loop falls back to testing every subset.
 //
-// `marks` points to a condition's two coverage counters, for TRUE and FALSE.
+// The parameter `marks` points to a condition's two coverage counters, for TRUE and FALSE.
 struct Subsets : Generator {
     explicit Subsets(V base, KnownSubsets* known = nullptr);
 
-    // Each of these adds a condition, and returns true if any subset remains.
+    // Each of these methods adds a condition on the subsets, and returns true if some subset satisfies all conditions.
     bool within(V superset, u64* marks = nullptr) { return add_condition(WITHIN, superset, marks); }
     bool containing(V part, u64* marks = nullptr) { return add_condition(CONTAINING, part, marks); }
     bool having(V element, u64* marks = nullptr) { return add_condition(HAVING, element, marks); }

@@ -1,9 +1,16 @@
-// Serialises values for the Python host process. Each value is a type letter and its operands. Numbers end with `;`.
-// It is the counterpart of `compiled/notation.py`.
+// Serialises values for the parent Python process, whose side of the format is in `compiled/notation.py`. A value is
+// written as one character for its kind, followed by its operands. Numbers end with `;`. In these examples, a, b, S, T,
+// k and n stand for serialised values, and the spaces are not written:
 //
-//   i5;  b1  s12;  m3;  {2;xy  <2;xy  (1;kv   integer, Boolean, string, model value, set, sequence, function
-//   I lo hi   P base   F domain range   R 1;names sets…   X 2;factors…   Q base   N0;   K base size   H base length
-//   x2;6162   a string that was created at run time: its length in bytes, then the bytes in hexadecimal
+//   i5;       the integer 5                           I a b        a..b
+//   b1        TRUE                                    P S          SUBSET S
+//   s12;      string 12 of the name table             F S T        [S -> T]
+//   m3;       model value 3 of the name table         R 1; a S     [f: S], where a is the set of field names
+//   {2; a b   the set {a, b}                          X 2; S T     S \X T
+//   <2; a b   the sequence <<a, b>>                   Q S          Seq(S)
+//   (1; a b   the function a :> b                     N0;          infinite set 0 of InfiniteName, which is Nat
+//   K S k     the subsets of S with k elements        H S n        the sequences over S up to length n
+//   x2;6162   the string "ab", created at run time: its length in bytes, then the bytes in hexadecimal
 #pragma once
 
 #include "sets.hpp"

@@ -44,7 +44,8 @@ constexpr int TAG_BITS = 3;
 
 constexpr V FALSE_VALUE{BOOL};
 constexpr V TRUE_VALUE{(1u << TAG_BITS) | BOOL};
-constexpr V UNSET{MARK};  // Marks a value that is not evaluated yet, or a variable that has no next value yet.
+// Marks a value that is not evaluated yet, or a TLA+ variable that has no next-state value yet.
+constexpr V UNSET{MARK};
 
 inline u64 tag_of(V v) { return u64(v) & TAG_MASK; }
 inline bool is_pointer(V v) { return tag_of(v) == POINTER; }
@@ -60,9 +61,10 @@ inline bool bool_of(V v) { return u64(v) >> TAG_BITS; }
 
 // --- faults ----------------------------------------------------------------------------------------------------------
 
-// The reasons why an evaluation can fail. For EVALUATION, the interpreter repeats the evaluation to produce the
-// location and message. The other kinds are specific to the compiled engine. FOREIGN is a value that cannot be passed
-// to or from the Python interpreter. CONTRADICTION is a broken internal invariant, that is, a bug in Comitia.
+// The reasons why an evaluation can fail. EVALUATION is an error in the specification: the interpreter repeats the
+// evaluation to produce the location and message. The other kinds are specific to the compiled engine. FOREIGN means
+// that a value cannot be passed to or from the Python interpreter. CONTRADICTION means that an internal invariant is
+// broken, which is a bug in Comitia.
 enum class FaultKind : u8 {
     EVALUATION,
     OVERFLOW,
@@ -122,8 +124,8 @@ enum Kind : u8 {
 };
 
 enum Flag : u8 {
-    HASHED = 1,     // `sum` is valid
-    INTERNED = 2,   // this is the unique object with its value
+    HASHED = 1,     // the object's hash is cached in its field `sum`
+    INTERNED = 2,   // the object is the interned copy of its value, so it can be compared by address
     UNORDERED = 4,  // a set with elements that TLC cannot compare, so it has no defined order
     PERMANENT = 8,  // lives in the permanent arena, which is never reset
     PLAIN = 16,     // a sorted array of scalars and interned objects, so interning it cannot fail
@@ -178,13 +180,16 @@ struct Arena {
     u64 reserved;
 };
 
-extern __thread Arena arena;        // scratch memory, reset for each state
-extern __thread Arena permanent;    // memory that is never released
-extern __thread bool is_permanent;  // true while a PermanentScope redirects `arena` to `permanent`
-extern __thread u64 epoch;          // incremented whenever scratch memory becomes invalid
-extern u64 arena_limit;             // the maximum number of bytes that one arena may reserve
+extern __thread Arena arena;      // scratch memory, reset for each state
+extern __thread Arena permanent;  // memory that is never released
 
-// Marks a cache entry that never expires. It is stored where other entries store the `epoch` in which they are valid.
+// True while scratch allocations are redirected to the permanent arena (see PermanentScope).
+extern __thread bool is_permanent;
+extern __thread u64 epoch;  // incremented whenever scratch memory becomes invalid
+extern u64 arena_limit;     // the maximum number of bytes that one arena may reserve
+
+// The lifetime of a cache entry that never expires. Any other entry's lifetime is the value of `epoch` when the entry
+// was stored, so the entry expires when scratch memory is reset.
 constexpr u64 FOREVER = ~u64(0);
 
 COLD void* allocate_slow(Arena& from, u64 size);
@@ -200,8 +205,8 @@ inline void* allocate_in(Arena& from, u64 size) {
 inline void* allocate(u64 size) { return allocate_in(arena, size); }
 void reset(Arena& used);
 
-// Allocate zeroed, cache-line-aligned memory for a table. Every page is written at once. A page that is read before it
-// is written costs a TLB shootdown on its first write, and never becomes part of a huge page.
+// Allocate zeroed, cache-line-aligned memory for a table, and write to every page immediately. If a page were read
+// first, its first write would cost a TLB shootdown, and it would never become part of a huge page.
 void* zeroed(u64 bytes);
 
 // Free `old` and return `size` zeroed rows.
@@ -265,7 +270,7 @@ constexpr u64 FUNCTION_SALT = 0x165667b19e3779f9u;
 constexpr u64 PLACE_FACTOR = 0x27d4eb2f165667c5u;
 constexpr u64 VALUE_FACTOR = 0x85ebca77c2b2ae63u;
 
-u64 compute_sum(Object* object);  // Compute and cache `sum`, expanding any lazy elements.
+u64 compute_sum(Object* object);  // Compute and cache the sum of the elements' hashes. Lazy elements are expanded.
 
 inline u64 sum_of(Object* object) {
     return LIKELY(object->flags & HASHED) ? object->sum : compute_sum(object);
