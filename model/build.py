@@ -81,9 +81,10 @@ def build_problem(module: ResolvedModule, config: ModelConfig) -> Problem:
 
 
 def _needed_stand_ins(module: ResolvedModule, config: ModelConfig) -> list[tuple[str, str]]:
-    """List the (module, name) of each overridden operator that needs a placeholder definition to override.
+    """List the (module, name) of each operator that the configuration overrides but that has no definition to override.
 
-    These are built-in operators, and definitions reached through an INSTANCE in a LET.
+    These are built-in operators, and definitions reached through an INSTANCE in a LET. Each gets a placeholder
+    definition, which is overridden instead.
     """
     names = [(line.name, line.module) for line in (*config.assignments, *config.replacements)]
     rows = [key for name in names if (key := _builtin_key(module, *name)) is not None]
@@ -91,9 +92,10 @@ def _needed_stand_ins(module: ResolvedModule, config: ModelConfig) -> list[tuple
 
 
 def _let_keys(module: ResolvedModule, name: str, home: str | None) -> list[tuple[str, str]]:
-    """List the keys of the placeholder definitions needed to override `name` where an INSTANCE in a LET uses it.
+    """List the (module, name) keys of the placeholder definitions needed to override the definition `name`.
 
-    As in TLC, the imported copy `I!name` is overridden only if the configuration names the module (`home`).
+    An INSTANCE in a LET makes private copies of definitions, so an override can reach them only through a placeholder.
+    As in TLC, the imported copy `I!name` is overridden only by the form `name <- [Module] …`. `home` is that module.
     """
     keys: list[tuple[str, str]] = []
     if home is not None:
@@ -104,9 +106,10 @@ def _let_keys(module: ResolvedModule, name: str, home: str | None) -> list[tuple
 
 
 def _builtin_key(module: ResolvedModule, name: str, home: str | None) -> tuple[str, str] | None:
-    """If `name` is a built-in operator, return the key of the placeholder definition that lets it be overridden.
+    """Return the (module, name) key of the built-in operator `name`, or None if `name` is not built in.
 
-    Otherwise return None. `home` limits the lookup to one module.
+    The key identifies a placeholder definition that the configuration overrides in place of the operator. `home` limits
+    the lookup to one module.
     """
     if home is None:
         row = module.operators.get(name)
@@ -182,7 +185,7 @@ def _kind(module: ResolvedModule, name: str) -> str | None:
 
 
 def _lookup(problem: Problem, name: str, span: Span, use: str, *, is_value: bool = False) -> ir.Definition:
-    """Return the definition of `name`, or the one that overrides it. With `is_value`, `name` may also be built in."""
+    """Return the definition of `name`, or the one that overrides it. With `is_value`, accept a built-in name too."""
     module = problem.module
     if name not in module.definitions:
         row = module.operators.get(name)
@@ -279,8 +282,8 @@ def _keys(problem: Problem, name: str, home: str | None, span: Span) -> Sequence
 def _applies_to_copies(key: Key, home: str | None) -> TypeGuard[ir.Definition]:
     """Test whether overriding a definition also overrides its copies in all instances of its module.
 
-    As in TLC, if the configuration names a copy that an INSTANCE imported into the root module, only that copy is
-    overridden.
+    Each INSTANCE imports its own copy of a definition. As in TLC, if the configuration names such a copy, as in
+    `I!Op <- Other`, only that copy is overridden.
     """
     return isinstance(key, ir.Definition) and (home is not None or not key.is_instanced)
 
@@ -306,7 +309,10 @@ def _ignoring_arguments(value: object, key: Key) -> object:
 
 
 def _with_instance_params(replacement: ir.Definition, key: Key) -> ir.Definition:
-    """Add unused leading parameters to `replacement`, to match a definition from an instance with parameters."""
+    """Add unused leading parameters to `replacement`, so that it takes the same arguments as the definition `key`.
+
+    With `I(p) == INSTANCE M`, each definition of M takes `p` before its own parameters, but its replacement does not.
+    """
     if not isinstance(key, ir.Definition) or key.leading == replacement.leading:
         return replacement
     params = tuple(ir.Local(p.name, p.arity, p.span) for p in key.params)
@@ -446,7 +452,10 @@ def _replace(problem: Problem, replacement: Replacement, replaced: dict[str, Rep
 
 
 def _check_independent(problem: Problem, replacement: Replacement, definition: ir.Definition) -> None:
-    """Reject `name <- definition` if the definition uses a variable or constant that an INSTANCE in a LET replaces."""
+    """Reject `name <- definition` if the definition uses a name that an INSTANCE in a LET substitutes.
+
+    For example, the definition must not use x if the specification has `LET I == INSTANCE M WITH x <- e`.
+    """
     for declared in (*problem.module.variables, *problem.module.constants.values()):
         if declared.span in problem.module.substituted_in_let and _Cycle(problem, declared).path(definition):
             raise UnsupportedModelError(
@@ -498,7 +507,10 @@ def _check_constants(problem: Problem, config: ModelConfig) -> None:
 
 
 def _overridden(problem: Problem, name: str, span: Span) -> ir.Definition:
-    """Return the definition to override for a name of the root module, or a placeholder for a built-in operator."""
+    """Return the definition that the configuration overrides when it names `name` in the root module.
+
+    A built-in operator has no definition, so return the placeholder definition that stands for it.
+    """
     module = problem.module
     if name in module.definitions:
         return module.definitions[name]
@@ -511,7 +523,10 @@ def _overridden(problem: Problem, name: str, span: Span) -> ir.Definition:
 
 
 def _of_module(problem: Problem, name: str, home: str, span: Span) -> list[ir.Definition]:
-    """Return the definitions to override for `name` in module `home`, or a placeholder for a built-in operator."""
+    """Return the definitions that the configuration overrides when it names `name` in module `home`.
+
+    A built-in operator has no definition, so return the placeholder definition that stands for it.
+    """
     module = problem.module
     if home not in module.module_names:
         raise ConfigError(
@@ -563,7 +578,10 @@ def _restrictions(problem: Problem, config: ModelConfig) -> None:
 
 
 def _add_possible(problem: Problem, name: ConfigName) -> None:
-    """Add a predicate of TLC's _POSSIBLE statement after all constraints, as TLC's `processConfigPossible` does."""
+    """Add one predicate of TLC's _POSSIBLE statement to `problem`. Some state or step must satisfy the predicate.
+
+    It is checked as an extra constraint after all the others, as in TLC's `processConfigPossible`.
+    """
     predicate = _named(problem, name, "_POSSIBLE", Level.ACTION).expr
     level = problem.levels.level_of(predicate)
     if level == Level.CONSTANT:
@@ -575,7 +593,8 @@ def _add_possible(problem: Problem, name: ConfigName) -> None:
         start, consequent = (
             ir.Builtin(span, track, (ir.Literal(span, holds), ir.Literal(span, name.name))) for holds in (False, True)
         )
-        constraints.append(Possible(name.name, start, name.span))  # the count is 0 until the predicate holds
+        # This extra constraint gives the predicate a count of 0 if it has not been TRUE yet.
+        constraints.append(Possible(name.name, start, name.span))
     possible = Possible(name.name, ir.Builtin(span, LANGUAGE_OPERATORS["=>"], (predicate, consequent)), name.span)
     problem.possible.append(possible)
     constraints.append(possible)

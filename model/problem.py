@@ -24,11 +24,11 @@ POSSIBLE_REGISTER = "s:_possible"
 
 
 class Possible(NamedExpr, frozen=False):
-    """A predicate from TLC's _POSSIBLE statement: at least one state or step of the model must satisfy it.
+    """A predicate P from TLC's _POSSIBLE statement: at least one state or step of the model must satisfy it.
 
-    It is checked as one more constraint, `predicate => TRUE`, which is stored in `expr`. That constraint excludes
-    nothing, and is evaluated only if all others hold. The engine records when its left side is TRUE. If the
-    specification can read POSSIBLE_REGISTER, the right side is an update of that register instead of TRUE.
+    P is checked as one more constraint, `P => TRUE`, which is stored in `expr`. This constraint excludes nothing, and
+    is evaluated only if all other constraints hold. The engine records when P is TRUE. If the specification can read
+    the count in POSSIBLE_REGISTER, the right side of `=>` is an update of that count instead of TRUE.
     """
 
     @property

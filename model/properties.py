@@ -159,7 +159,10 @@ def add_property(problem: Problem, formula: ir.Expr, name: ConfigName) -> None:
 
 
 class _Part(Struct):
-    """The name under which a conjunct of a property is reported: the property's, or that of a definition it calls."""
+    """The name under which a conjunct of a PROPERTY is reported.
+
+    This is the name of the property, or of a definition that the conjunct calls.
+    """
 
     name: str
     is_conjunct: bool = False
@@ -247,10 +250,10 @@ def _quantified(node: ir.Quantifier, wrap: Wrap) -> Wrap:
 
 
 def _wrapped_step(square: ir.ActionSubscript, wrap: Wrap) -> ir.Expr:
-    """Wrap `[A]_v` in its enclosing quantifiers and LETs.
+    r"""Wrap `[A]_v` in the quantifiers and LETs that enclose it in the property.
 
-    If v uses none of the names that they bind, they move inside the brackets: `\\A x : [A]_v` becomes `[\\A x : A]_v`,
-    a form that engines can cache.
+    If v uses none of the names that they bind, wrap only A: `\A x : [A]_v` becomes `[\A x : A]_v`. Engines can cache
+    the results of that form.
     """
     if set(free_names(square.subscript)) <= set(free_names(wrap(square.subscript))):
         return replace(square, action=wrap(square.action))

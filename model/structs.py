@@ -40,9 +40,10 @@ def _initialise(self: object, *values: object, **named: object) -> None:
 
 @cache
 def _template(has_factories: tuple[bool, ...]) -> CodeType:
-    """Compile an `__init__` for fields f0, f1, ...; `has_factories` says which have a default factory.
+    """Compile an `__init__` whose fields have the generic names f0, f1, ...
 
-    Classes share these templates, because renaming the fields in a code object is faster than compiling.
+    `has_factories` says which fields have a default factory. Classes share these templates, because renaming the fields
+    in a code object is faster than compiling.
     """
     names = [f"f{index}" for index in range(len(has_factories))]
     lines = [

@@ -14,7 +14,7 @@ from .values import show
 
 
 def tabulated(problem: Problem, lines: Sequence[Assignment], values: Sequence[object], arity: int) -> ir.Definition:
-    """Build a CASE definition from configuration lines such as `F(1) = 2`.
+    """Build a definition whose body is a CASE, from configuration lines such as `F(1) = 2`.
 
     The first line that matches the arguments gives the result; if none does, the call is an error. `values` has the
     right side of each line, a TLA+ value or a definition. Raises ConfigError if a line does not have `arity` arguments.

@@ -2,7 +2,7 @@
 
 - Every name is bound, and no binder is bound again within its own scope.
 - The level and the read variables that the analyses report are upper bounds, with overrides applied.
-- Within the ENABLED of an instanced module, each next value belongs to one variable of that module.
+- Within the ENABLED of an instanced module, each next-state value belongs to one variable of that module.
 
 The verifier shares no code with the analyses that it checks: it expands each call instead of using summaries.
 """
@@ -29,7 +29,10 @@ class InvalidIr(AssertionError):
 
 
 class Use(NamedTuple):
-    """A reference to a name, and the variables of instanced modules that the reference was substituted for."""
+    """A reference to the name `target`.
+
+    If it came from INSTANCE substitutions such as `x <- target`, then `stands_for` lists the variables `x`.
+    """
 
     target: object
     stands_for: tuple[ir.Variable, ...]
@@ -90,9 +93,10 @@ class Verifier:
         return found
 
     def verify_next_values(self, action: ir.Expr, own: Collection[ir.Variable]) -> None:
-        """Verify the action of an ENABLED in an instanced module, after its next values were given auxiliary variables.
+        """Verify the action of an ENABLED in an instanced module, after `semantics.enabled` has rewritten it.
 
-        `own` has the variables of that module.
+        `own` has the variables of that module. Each x' of these must have become a primed variable that stands for x
+        alone.
         """
         owners: dict[object, ir.Variable | None] = {}
         for target, stands_for in self._evaluate(action).primed:
@@ -146,7 +150,7 @@ class Verifier:
                 found = self._apply(self._meaning_of(referent(node), env), args)
                 own = {Use(referent(node), node.stands_for)} if node.stands_for else ()
                 return found._replace(reads=found.reads.union(own))
-            case ir.Lambda() | ir.OperatorRef():  # an argument of a built-in operator
+            case ir.Lambda() | ir.OperatorRef():  # an operator that is passed as an argument to a built-in operator
                 return self._apply(self._meaning(node, env), ())
             case ir.Let():
                 inner = dict(env)
@@ -181,8 +185,8 @@ class Verifier:
     def _apply(self, operator: _Meaning, args: tuple[_Meaning, ...]) -> Effects:
         """Compute the level of a call and the variables that it reads.
 
-        A recursive call contributes nothing. Cached results may therefore be partial, and are valid for one expression
-        only.
+        A recursive call is counted as a constant, so a cached result may be incomplete. The cache is therefore valid
+        only while one expression is verified.
         """
         if isinstance(operator, Effects):
             return operator

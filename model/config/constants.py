@@ -130,10 +130,10 @@ class Constants:
         self._config.assignments.append(assignment)
 
     def _record_words(self, first: int, *, is_expression: bool) -> None:
-        """Record the names and strings in the tokens from `first` to the cursor, to give them a place in the string
-        order.
+        """Record the names and strings of a value whose syntax TLC does not accept in a configuration.
 
-        This is for values whose syntax TLC does not accept in a configuration.
+        Strings sort by first appearance, so these must be recorded too. The value's tokens run from index `first` to
+        the cursor.
         """
         from ..syntax.build import unescape
 

@@ -81,10 +81,10 @@ class ModelConfig(Struct, eq=True, frozen=False):
     model_values: list[str] = field(default_factory=list)
     """The model values among `identifiers`. Expressions may refer to them."""
     expression_names: list[str] = field(default_factory=list)
-    """The names inside assigned values whose syntax TLC does not accept, such as `N = M + 1`.
+    """The names inside assigned values whose syntax TLC does not accept, such as `M` in `N = M + 1`.
 
-    In the sort order of strings, they come just before the root module's names. TLC would put them there if a module
-    that extends the root defined these values.
+    TLC sorts strings by first appearance, even as a name. These names count as appearing just before those of the root
+    module, as they would in TLC if the values were defined in a module that extends the root.
     """
     expression_strings: list[str] = field(default_factory=list)
     """The strings inside assigned values whose syntax TLC does not accept. They sort after all modules' strings."""

@@ -158,7 +158,7 @@ def _instanced_by(closure: Closure, name: str) -> list[tree.Ident]:
 
 
 def _not_inherited(closure: Closure, module: tree.Module, wanted: list[tree.Ident]) -> list[tree.Ident]:
-    """Return the module names in `wanted`, except those of inner modules that `module` inherits through EXTENDS."""
+    """Filter the module names in `wanted`: drop each that names an inner module of a module that `module` extends."""
     reached = [module]
     for one in reached:
         parents = (closure.modules.get(ident.name) for ident in one.extends)
@@ -168,9 +168,10 @@ def _not_inherited(closure: Closure, module: tree.Module, wanted: list[tree.Iden
 
 
 def _check_order(closure: Closure) -> None:
-    """Reject cyclic dependencies, and an inner module that has the name of a module that SANY analyses earlier.
+    """Reject cyclic dependencies between modules, and name clashes between inner and top-level modules.
 
-    The modules are visited in SANY's order, each after its dependencies.
+    The modules are visited in SANY's order, each after its dependencies. An inner module must not have the name of a
+    module that was visited earlier.
     """
     done: set[str] = set()
 

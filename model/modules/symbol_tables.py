@@ -26,9 +26,9 @@ class Kind(Enum):
     VALUE = auto()
     """A definition without parameters."""
     OTHER = auto()
-    """Any other name that an INSTANCE imports, such as an operator with parameters or a named theorem."""
+    """A name of no other kind that an INSTANCE can import, such as an operator with parameters or a named theorem."""
     INSTANCE = auto()
-    """The `I` of `I == INSTANCE M`. Another module imports this name only through an INSTANCE that is named too."""
+    """The `I` of `I == INSTANCE M`. If module N has it, `J == INSTANCE N` imports `I`, but `INSTANCE N` does not."""
     MODULE = auto()
 
 
@@ -40,7 +40,7 @@ class Entry(NamedTuple):
     position: int
     is_local: bool = False
     table: Table | None = None
-    """If the entry is an inner module, that module's symbol table. A module that extends it inherits the table."""
+    """For an inner module, its symbol table. A module that extends the inner module inherits the table."""
 
 
 Table = dict[str, Entry]
@@ -142,7 +142,8 @@ class SymbolTables:
     def _entries(self, unit: tree.Unit, inner: Mapping[str, Table]) -> Iterator[tuple[str, Kind, Entry | None]]:
         """Yield (name, kind, origin) for each name that a declaration, definition or INSTANCE adds to a symbol table.
 
-        `origin` is the existing entry under which TLC has already evaluated the name, or None.
+        TLC may already have evaluated an imported name at start-up, as part of the module that defines it. `origin` is
+        then the name's entry in that module's table, and otherwise None.
         """
         match unit:
             case tree.Variables():

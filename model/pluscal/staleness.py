@@ -79,7 +79,10 @@ def _words(text: str, start: int) -> Iterator[re.Match[str]]:
 
 
 def _is_label(tokens: list[re.Match[str]], at: int) -> bool:
-    """Test whether the token at `at` is a label. The translation may lack it: a process's only label is omitted."""
+    """Test whether `tokens[at]` is a PlusCal label.
+
+    Labels need not appear in the translation: the translator omits a process's label if it is the only one.
+    """
     return at + 1 < len(tokens) and tokens[at + 1][0] == ":"
 
 
@@ -104,7 +107,7 @@ def _tokens(text: str, start: int) -> Iterator[re.Match[str]]:
 
 
 def _closing(tokens: list[re.Match[str]], at: int, opening: str, closing: str) -> int:
-    """Return the index of the bracket that closes the one at `at`, or `at - 1` if none opens there."""
+    """Return the index of the token that closes the bracket `tokens[at]`, or `at - 1` if that is no opening bracket."""
     depth = 0
     for index in range(at, len(tokens)):
         depth += (tokens[index][0] == opening) - (tokens[index][0] == closing)

@@ -49,12 +49,14 @@ class Elaborator:
     def _instanced(self, symbol: Defined, original: Defined) -> ir.Definition:
         """Return the copy of a definition that an INSTANCE imports.
 
-        It is a copy so that a configuration can replace it without affecting calls inside the instanced module.
+        Calls inside the instanced module use the original, so a configuration can replace the copy without affecting
+        them.
         """
         if symbol.definition is None:
             definition = self.definition(original)
             if definition.body is None:
-                return definition  # still being resolved: it calls itself through an operator passed to the INSTANCE
+                # The original has no body to copy yet: it calls itself through an operator passed to the INSTANCE.
+                return definition
             symbol.definition = replace(definition, is_instanced=True)
             self.state.pending.append(symbol.definition)
         return symbol.definition
@@ -119,7 +121,7 @@ class Elaborator:
     def substituted_definition(self, symbol: Substituted) -> ir.Definition:
         """Return a definition `I!x == e` for the substitution `x <- e` of an INSTANCE.
 
-        This is not needed if `e` is just a name.
+        Uses of `x` become calls of this definition. If `e` is just a name, they can refer to that name directly.
         """
         if symbol.definition is not None:
             return symbol.definition

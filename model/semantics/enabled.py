@@ -1,6 +1,6 @@
-"""Rewrites ENABLED in an instanced module, where it binds the next values of that module's own variables.
+"""Rewrites ENABLED in an instanced module, where it quantifies over that module's own primed variables.
 
-ENABLED A means that some next values satisfy A. Inside an instanced module, ENABLED quantifies over the next values of
+ENABLED A means that some next-state values satisfy A. Inside an instanced module, these are the next-state values of
 that module's own variables. So a substitution `x <- e` does not turn x' into e' there, as it does elsewhere (Lamport,
 Specifying Systems, section 17.8). The rewriting gives such an x' a separate, auxiliary variable.
 """
@@ -22,12 +22,14 @@ def with_own_variables(
     resolve: Callable[[object], object],
     variable: Callable[[ir.Variable], ir.Variable],
 ) -> ir.Expr:
-    """Rewrite the action of an ENABLED so that the next values of the `own` variables use auxiliary variables.
+    """Rewrite the action of an ENABLED in an instanced module, replacing x' with an auxiliary variable where needed.
 
-    `own` has the variables of the instanced module. `resolve` applies the configuration's replacements, and `variable`
-    returns the auxiliary variable for one of `own`. No auxiliary variable is needed for `x <- y` if the action uses the
-    state variable y only as x, since renaming a bound variable changes nothing. The free names of `action` must be
-    bound to values.
+    Here x is any variable of the instanced module; `own` holds these variables. `variable(x)` returns the auxiliary
+    variable for x, and `resolve` applies the configuration's replacements. The free names of `action` must be bound to
+    values.
+
+    If the substitution is `x <- y` for a state variable y, and the action refers to y only through x, then y' can stand
+    for x' and no auxiliary variable is needed.
     """
     references = _References(own, resolve)
     references.add(action)
@@ -49,7 +51,7 @@ class _References:
         The set also holds None if the action uses y directly.
         """
         self.substituted: set[ir.Variable] = set()
-        """The instanced module's variables x whose substitution `x <- e` has more than a state variable as `e`."""
+        """The instanced module's variables x with a substitution `x <- e` where `e` is not just a state variable."""
         self._seen: set[ir.Definition] = set()
 
     def add(self, node: ir.Node) -> None:
@@ -66,7 +68,7 @@ class _References:
             self.add(child)
 
     def own_variable(self, node: ir.Node) -> ir.Variable | None:
-        """Return the instanced module's variable that stood in place of this reference before substitution.
+        """Return the instanced module's variable x if `node` came from an INSTANCE substitution `x <- node`, else None.
 
         With nested instances, prefer the variable of the innermost one.
         """
@@ -80,9 +82,9 @@ class _References:
         return target if isinstance(target, ir.Definition) else None
 
     def needing_auxiliaries(self) -> Set[ir.Variable]:
-        """Return the instanced module's variables that need an auxiliary variable to hold their next value.
+        """Return the instanced module's variables x for which x' needs an auxiliary variable.
 
-        These are the ones that cannot simply be renamed to a state variable.
+        None is needed if x is substituted by a state variable that the action refers to only through x.
         """
         shared = (one for known in self.variables.values() if len(known) > 1 for one in known if one is not None)
         return self.substituted.union(shared)
@@ -122,7 +124,7 @@ def _uses_next_state(node: ir.Node) -> bool:
 
 
 class _Rewriting:
-    """Replaces the next values of the variables in `separated` with auxiliary variables."""
+    """Replaces x' with an auxiliary variable, for each variable x in `separated`."""
 
     def __init__(
         self, references: _References, separated: Set[ir.Variable], variable: Callable[[ir.Variable], ir.Variable]
@@ -140,7 +142,7 @@ class _Rewriting:
         return one if one in self.separated else None
 
     def is_affected(self, node: ir.Node, *, primed: bool) -> bool:
-        """Return True if the node may refer to the next value of a variable in `separated`."""
+        """Return True if the node may refer to x' for some variable x in `separated`."""
         return (primed or self._primes.is_in(node)) and self._mentions.is_in(node)
 
     def rewrite(self, value: Any, *, primed: bool) -> Any:
@@ -155,7 +157,8 @@ class _Rewriting:
             case ir.Call() if target is not None and not target.is_recursive:
                 return self.rewrite(unfold(value, target), primed=primed)
             case ir.Call() if target is not None:
-                # A recursive operator cannot prime its parameters (see `levels`), so the arguments are plain values.
+                # A recursive operator cannot prime its parameters (see `levels`), so its arguments can be rewritten
+                # without looking at its body.
                 arguments = self.rewrite(value.args, primed=primed)
                 return ir.Call(value.span, self._copy(target, primed=primed), arguments)
             case ir.OperatorRef() if target is not None and target.is_recursive:

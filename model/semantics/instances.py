@@ -58,7 +58,10 @@ def imported_instance(state: State, unit: tree.Instance, universe: Universe, nam
 
 
 def _imported_into_let(symbol: Symbol) -> Symbol:
-    """Copy a definition that an INSTANCE in a LET imports, so that replacing the original does not affect the copy."""
+    """Copy a definition that an INSTANCE in a LET imports.
+
+    A configuration can then replace the original without affecting the imported copy.
+    """
     if not isinstance(symbol, Defined) or symbol.universe.let_definitions is None:
         return symbol
     return replace(symbol, definition=None, is_resolved=False, is_imported=True)
@@ -89,8 +92,8 @@ def _universe(site: Site, unit: tree.Instance) -> Universe:
             let_definitions=outer.let_definitions,
             param_limits=dict(outer.param_limits),
         )
-    # This INSTANCE is in a LET. The enclosing definition's instance arguments (its frame) are all parameters of that
-    # definition, so the cast is safe.
+    # This INSTANCE is in a LET. `frame` holds the parameters that the enclosing definition gets from instances, like
+    # `p` of `I(p) == INSTANCE M`. They are all `ir.Local`s, so the cast is safe.
     captured = cast("tuple[ir.Local, ...]", site.resolver.frame)
     return Universe(prefix, captured, unit.params, let_definitions=site.resolver.let_definitions)
 
@@ -156,10 +159,10 @@ def _check(
     is_constant: bool,
     own: dict[ir.Local, tree.Parameter],
 ) -> None:
-    """Check that a substitution exists and has the arity and level that the declaration requires.
+    """Check that a substitution `x <- e` exists and has the arity and level that the declaration of x requires.
 
-    If the level of the substituted expression depends on a parameter, limit the level of the arguments that may be
-    passed for that parameter.
+    In `I(p) == INSTANCE M WITH x <- e`, the level of e may depend on p. In that case, also limit the level of the
+    arguments that may be passed for p.
     """
     levels = resolver.state.levels
     value = substituted.value

@@ -93,9 +93,9 @@ class Literal(Node):
 class VariableRef(Node):
     """A reference to a state variable.
 
-    If an INSTANCE substituted this reference for variables of instanced modules, `stands_for` lists those variables,
-    innermost instance last. `LocalRef` and `Call` have the same field. The module `enabled` needs it to rewrite
-    ENABLED.
+    If this reference to y came from `INSTANCE M WITH x <- y`, then `stands_for` holds M's variable x. With nested
+    instances it holds several variables, innermost instance last. `LocalRef` and `Call` have the same field. The module
+    `enabled` needs it to rewrite ENABLED.
     """
 
     variable: Variable
@@ -260,8 +260,9 @@ class Unchanged(Node):
 
 
 class Enabled(Node):
-    """`ENABLED A`. In an instanced module, `own` holds that module's variables, whose next values ENABLED binds.
+    """`ENABLED A`.
 
+    In an instanced module, ENABLED quantifies over the next-state values of that module's variables, which `own` holds.
     See the module `enabled`.
     """
 

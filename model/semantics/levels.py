@@ -55,12 +55,14 @@ Parameter = ir.Local
 
 
 class Info(Struct, frozen=False):
-    """The level of an expression, and its constraints on the parameters of the enclosing definitions.
+    """The level of an expression, and the limits that the expression puts on parameters of enclosing definitions.
 
-    `level` is the expression's level when all arguments are constants. A higher-level argument for one of `params`
-    raises it. `limits` is the highest level allowed for each parameter. For an operator parameter F,
-    `argument_limits[F, k]` is the level that the operator passed for F must accept as its k-th argument, and `(F, k,
-    p)` is in `argument_params` if parameter p occurs in that argument.
+    `level` is the expression's level when all arguments are constants. It rises to the level of any argument that is
+    passed for one of `params`. `limits` is the highest level allowed for each parameter.
+
+    The `argument_` fields describe calls of an operator parameter F. The operator passed for F must accept a k-th
+    argument of level `argument_limits[F, k]`. `argument_params` contains `(F, k, p)` if parameter p occurs in F's k-th
+    argument.
     """
 
     level: Level
@@ -101,7 +103,10 @@ class OperatorInfo(Struct, frozen=False):
 
 
 class Part(Struct, frozen=False):
-    """A subexpression, with the highest level allowed for it. If `counts`, its level can raise that of its parent."""
+    """An operand of an expression, with the highest TLA+ level allowed for it.
+
+    `counts` is True if the operand's level can raise the level of the whole expression.
+    """
 
     info: Info
     node: ir.Node
@@ -205,7 +210,8 @@ class Levels:
                 return found
             self._estimates[definition] = found
             while len(self._known) > count:
-                self._known.popitem()  # discard levels that were computed from the previous estimate
+                # Discard the cached levels that were computed from this definition's previous estimate.
+                self._known.popitem()
 
     def _check_unprimed(self, definition: ir.Definition, known: OperatorInfo) -> None:
         """Reject a recursive operator that primes a parameter, since a recursive call could prime it twice."""
@@ -227,9 +233,9 @@ class Levels:
         return OperatorInfo(params, info, limits, weights)
 
     def _operator_argument(self, node: ir.OperatorRef | ir.Lambda) -> tuple[Info, OperatorInfo | Parameter | None]:
-        """Return the level of an operator that is passed as an argument, and the level limits on its own parameters.
+        """Return the level of an operator that is passed as an argument, and the levels that it accepts as arguments.
 
-        The second result is None if there are no limits.
+        The second result is None if the operator accepts every level.
         """
         if isinstance(node, ir.Lambda):
             known = self._operator(node.params, node.body)
@@ -338,9 +344,10 @@ class _Application:
         argument_limits: dict[tuple[Parameter, int], Level],
         argument_params: set[tuple[Parameter, int, Parameter]],
     ) -> None:
-        """Require the operator passed for parameter `op` to accept a k-th argument of level `level`.
+        """Check that the operator passed for parameter `op` accepts a k-th argument of level `level`.
 
-        That argument also contains `params`, so the operator's limit on its level is applied to them.
+        The parameters in `params` occur in that argument. Limit each of them to the highest level that the operator
+        accepts there.
         """
         position = self.index.get(op)
         actual = op if position is None else self.operators[position]

@@ -40,16 +40,16 @@ class Target(Struct, frozen=False):
     symbol: Symbol | ir.Expr
     frame: Frame
     extra: tuple[ir.Argument, ...] = ()
-    """For a subexpression name such as `Op(a)!1`, the arguments of `Op` and of the selectors."""
+    """For a subexpression name such as `Op(a)!1!(b)`, the arguments written inside the name: `a` and `b`."""
     is_selection: bool = False
-    """True for a subexpression name whose final arguments are already in `extra`."""
+    """True for a subexpression name such as `Op!(b)` whose trailing arguments (`b`) were already put in `extra`."""
     open_params: tuple[ir.Local, ...] = ()
     """Fresh parameters that stand for omitted arguments of an instance.
 
     With `I(p) == INSTANCE M`, the name `I!Op` may be passed as an operator without an argument for `p`.
     """
     stands_for: tuple[ir.Variable, ...] = ()
-    """The variables of instanced modules that an INSTANCE replaced with this symbol."""
+    """If the name reached this symbol through INSTANCE substitutions such as `x <- symbol`, the variables `x`."""
 
 
 def reference(r: Resolver, name: tree.Name, args: tuple[tree.Argument, ...], scope: Scope, span: Span) -> ir.Expr:
@@ -59,7 +59,8 @@ def reference(r: Resolver, name: tree.Name, args: tuple[tree.Argument, ...], sco
     if target.is_selection:
         args = ()
     if isinstance(symbol, ir.Node):
-        # An INSTANCE substitutes a literal for this name. The literal already has the source location of this use.
+        # The name is a constant for which an INSTANCE substitutes a literal, as in `N <- 3`. The literal already has
+        # the source location of this use of the name.
         check_arity(printed(name), 0, len(args), span, None)
         return symbol
     if isinstance(symbol, InstanceName):
@@ -241,8 +242,8 @@ def _substituted(r: Resolver, symbol: Substituted, span: Span) -> Target:
     elif isinstance(value, tree.Number | tree.String) and not symbol.is_variable:
         literal = substitution_resolver(r.elaborator, symbol, site_frame).expr(value, symbol.scope)
         return Target(replace(literal, span=span), r.frame)
-    # Put the substituted expression in a definition. For a variable this is done even if the expression is a literal,
-    # so that ENABLED can tell which variable the expression stands for (see the module `enabled`).
+    # For the substitution `x <- e`, wrap e in a definition. If x is a variable, do so even if e is a literal, so that
+    # the rewriting of ENABLED can tell that e stands for x (see the module `enabled`).
     r.elaborator.substituted_definition(symbol)
     return Target(symbol, r.frame)
 

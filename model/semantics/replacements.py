@@ -24,8 +24,8 @@ Copy = tuple[ir.Definition, ir.Definition | None]
 def copies(elaborator: Elaborator, root: tree.Module, names: ModuleNames) -> Callable[..., list[Copy]]:
     """Return a function that lists the copies of a definition, one for each instance of its module.
 
-    The function pairs each copy with what replaces it: the root module's definition `replacement`, with the
-    substitutions of that instance applied.
+    For `definition <- replacement` in a configuration, the function pairs each copy with its own version of
+    `replacement`. That version is the root module's definition with the substitutions of the copy's INSTANCE applied.
     """
 
     def found(definition: ir.Definition, replacement: str | None = None) -> Iterator[Copy]:
@@ -54,7 +54,7 @@ def in_module(elaborator: Elaborator) -> Callable[[str, str], list[ir.Definition
 
     def found(home: str, name: str) -> list[ir.Definition]:
         universes = (elaborator.state.root, elaborator.state.shared, *elaborator.state.instances)
-        if not any(home in one.modules for one in universes):  # only an INSTANCE in a LET uses the module
+        if not any(home in one.modules for one in universes):  # module `home` is used only by an INSTANCE in a LET
             universes = tuple(elaborator.state.standalone)
         symbols = [one.modules[home].scope.names.get(name) for one in universes if home in one.modules]
         definitions = [elaborator.definition(symbol) for symbol in symbols if isinstance(symbol, Defined)]
@@ -69,7 +69,8 @@ def _resolved_in_instance(
 ) -> ir.Definition | None:
     """Resolve the root module's definition `name` with the substitutions of one INSTANCE applied to it.
 
-    Only substitutions for constants and variables that the root module shares with the instanced module apply.
+    A substitution `x <- e` applies only if the root module and the instanced module share the declaration of x, for
+    example because both extend the module that declares it.
     """
     declared = elaborator.state.root.declared
     substitutions = {

@@ -94,8 +94,8 @@ def resolve(
         again = resolve(root, modules, home_of, companions, made)
         return replace(module, **{name: getattr(again, name) for name in resolved})
 
-    # The fields that hold IR. `with_stand_ins` resolves the module again and replaces only these. The other fields do
-    # not change, and some of them are set later by the loader.
+    # The fields of `ResolvedModule` that hold IR. `with_stand_ins` resolves the module a second time and replaces only
+    # these fields. It keeps the others, because they do not change and the loader sets some of them later.
     resolved: dict[str, Any] = {
         "constants": state.constants,
         "variables": state.variables,

@@ -63,8 +63,8 @@ class ResolvedModule(Struct, frozen=False):
     define: Callable[[str, tree.Expr, Mapping[str, ir.Constant | ir.Local]], ir.Definition] = _no_scope
     """`define(name, body, more)` resolves `name == body` as if it were at the end of the root module.
 
-    `more` adds names to the scope. A local name in it is always added, but a constant only if the module does not
-    already use that name. Raises SemanticError or UnsupportedError.
+    `more` maps extra names that `body` may use to locals or constants. A constant in `more` is ignored if the module
+    already uses its name; a local never is. Raises SemanticError or UnsupportedError.
     """
     copies: Callable[..., list[tuple[ir.Definition, ir.Definition | None]]] = _no_copies
     """Lists a definition's copies, one per instance of its module, each with the definition that replaces it.
@@ -72,7 +72,7 @@ class ResolvedModule(Struct, frozen=False):
     See `replacements.copies`.
     """
     in_module: Callable[[str, str], list[ir.Definition]] = _no_definitions
-    """`in_module(module, name)` returns the definition in each instance of the module, even if it is LOCAL."""
+    """`in_module(module, name)` lists the copies of definition `name`, one per instance of `module`, even if LOCAL."""
     instanced_in_let: Collection[tuple[str, str]] = ()
     """The definitions that an INSTANCE in a LET uses, by module and name."""
     substituted_in_let: Collection[Span | None] = ()

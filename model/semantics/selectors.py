@@ -26,7 +26,10 @@ class _Path(Struct, frozen=False):
 
     node: Any
     is_open: bool
-    """True if the arguments of the operator and of bound variables are omitted, as in `Op!@` passed as an operator."""
+    """True if the name omits all arguments because it is passed as an operator, as in `F(Op!@)`.
+
+    The omitted arguments are those of `Op` and the values of the bound variables that the selectors pass.
+    """
     lets: list[tree.Let] = field(default_factory=list)
     bound: list[tree.Ident] = field(default_factory=list)
     args: list[tree.Argument] = field(default_factory=list)
@@ -50,10 +53,11 @@ def select(
     span: Span,
     is_open: bool,
 ) -> tuple[Defined, list[tree.Argument]]:
-    """Return a definition for the subexpression of `symbol` that `steps` select, and the arguments to call it with.
+    """Wrap a subexpression such as `Op!1!(a)` in a definition. Return the definition and the arguments for its call.
 
-    The arguments are the values for the variables that are bound around the subexpression. With `is_open` the steps
-    give no arguments, and the caller supplies them later. `selections` caches the results.
+    `symbol` is `Op`, and `steps` are the selectors. The arguments (here `a`) are the values of the variables that are
+    bound around the subexpression. With `is_open` the selectors have no arguments, and the caller supplies them later.
+    `selections` caches the results.
     """
     if symbol.unit is None or symbol.local_frame is not None:
         raise UnsupportedError(f"a part of `{symbol.name}` cannot be selected here", span)

@@ -22,7 +22,10 @@ from .symbols import (
 
 
 class Site(Struct, frozen=False):
-    """The module or LET whose definitions are being resolved. For a LET, `resolver` is the enclosing definition's."""
+    """The module or LET whose definitions are being resolved.
+
+    For a LET, `resolver` is the resolver of the definition that contains the LET.
+    """
 
     elaborator: Elaboration
     universe: Universe

@@ -17,12 +17,15 @@ from . import ir
 from .operators import BUILT_IN_MODULES, Operator
 
 Key = tuple[str, str]
-"""The (module, name) that identifies a placeholder definition.
+"""The (module, name) that identifies the placeholder definition of an overridden operator.
 
-The module is the one that defines the operator or, for `name <- [Module] …`, the one in which it is replaced.
+For `name <- [M] …` in the configuration, the module is M. Otherwise it is the module that defines the operator.
 """
 IMPORTED = "!"
-"""A prefix for the name in a `Key`. It selects the copy that an INSTANCE in a LET imports instead of the original."""
+"""A prefix for the name in a `Key`, for a definition `Op` that is reached through `LET I == INSTANCE M`.
+
+With the prefix, the key identifies the imported copy `I!Op`. Without it, the key identifies the `Op` that M calls.
+"""
 
 
 def as_definition(row: Operator, span: Span) -> ir.Definition:
@@ -40,7 +43,8 @@ def as_arguments(params: Sequence[ir.Local], span: Span) -> tuple[ir.Argument, .
 def make_stand_in(key: Key, declared: Sequence[tree.Parameter] | None, span: Span) -> ir.Definition:
     """Make a placeholder definition for a configuration to override.
 
-    It has the `declared` parameters. If `declared` is None, it wraps the built-in operator that `key` names.
+    `declared` lists its parameters. If `declared` is None, the placeholder wraps the built-in operator that `key`
+    names.
     """
     if declared is None:
         return as_definition(_row_of(key), span)

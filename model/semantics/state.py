@@ -96,8 +96,8 @@ class State:
     def require_module(self, ident: tree.Ident) -> None:
         """Raise a SemanticError unless `ident` names a module that was read from a file.
 
-        The caller has already tried the inner modules in scope. So the error says that the name is an inner module that
-        is defined later.
+        The caller has already tried the inner modules in scope. Any other name must belong to an inner module that is
+        defined too late, and the error says so.
         """
         if ident.name not in self.modules:
             raise SemanticError(

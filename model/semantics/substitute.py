@@ -29,15 +29,18 @@ def unfold(call: ir.Call, definition: ir.Definition | None = None) -> ir.Expr:
 def substitute(
     expr: ir.Expr, values: Mapping[ir.Local, ir.Argument], renamed: Mapping[Any, Any] | None = None
 ) -> ir.Expr:
-    """Copy `expr` with `values` in place of parameters. `renamed` gives replacements for its other free names."""
+    """Copy `expr`, replacing each parameter with its argument in `values`.
+
+    `renamed` maps other free names of `expr` to their replacements.
+    """
     return _Copy(values, renamed or {}).copy(expr)
 
 
 def _standing_for(value: ir.Argument, parameter: ir.LocalRef) -> ir.Argument:
-    """Return the argument `value` that replaces a reference to `parameter`.
+    """Return the argument `value`, prepared to replace the reference `parameter`.
 
-    If that reference stood for variables of an instanced module (`stands_for`), mark the argument as standing for them
-    too. The module `enabled` needs this.
+    If the reference came from an INSTANCE substitution `x <- parameter`, its field `stands_for` lists the variable x.
+    Carry that list over to the argument, because the module `enabled` needs it to rewrite ENABLED.
     """
     if not parameter.stands_for or isinstance(value, ir.Lambda | ir.OperatorRef):
         return value

@@ -31,9 +31,10 @@ class Universe(Struct, frozen=False):
     prefix: str
     """The prefix of the names that are defined in this module instance: `""`, `"I!"` or `"I!J!"`."""
     captured: tuple[ir.Local, ...] = ()
-    """For an INSTANCE in a LET, the instance parameters of the definition that contains the LET.
+    """For an INSTANCE in a LET, the parameters that the definition around the LET gets from enclosing instances.
 
-    The imported definitions refer to them directly, instead of receiving them as arguments.
+    An example is `p` of `I(p) == INSTANCE M`, if the LET is in M. The definitions that the inner INSTANCE imports refer
+    to `p` directly, instead of receiving it as an argument.
     """
     params: tuple[tree.Parameter, ...] = ()
     """The instance parameters, like `p` in `I(p) == INSTANCE M`, which every definition takes before its own."""
@@ -42,11 +43,14 @@ class Universe(Struct, frozen=False):
     let_definitions: list[ir.Definition] | None = None
     """For an INSTANCE in a LET, that LET's list of definitions. The instance's definitions are appended to it."""
     param_limits: dict[tree.Parameter, ir.Level] = field(default_factory=dict)
-    """The highest level allowed for each of `params`, as required by the substitutions that use it."""
+    """The highest TLA+ level allowed for each instance parameter, like `p` in `I(p) == INSTANCE M WITH c <- p`.
+
+    The limit comes from the substitutions: if `c` must be constant, so must `p`.
+    """
     substitutions: dict[str, Substituted] | None = None
     """The substitution for each declared name. None if the module is not instanced."""
     variables: Set[ir.Variable] = frozenset()
-    """The variables that this instanced module, and the instanced modules around it, declare."""
+    """The variables declared by this instanced module and, with nested instances, by the outer instanced modules."""
     declared: dict[str, ir.Variable | ir.Constant] = field(default_factory=dict)
     """The declared constants and variables. As in TLC, declarations of one name in two modules are the same symbol."""
     modules: dict[str, ModuleNames] = field(default_factory=dict)
@@ -54,7 +58,7 @@ class Universe(Struct, frozen=False):
 
     @property
     def depth(self) -> int:
-        """The number of parameters that come from enclosing instances, both captured and passed."""
+        """The number of parameters that come from enclosing instances, like `p` of `I(p) == INSTANCE M`."""
         return len(self.captured) + len(self.params)
 
 
@@ -175,7 +179,8 @@ class Scope:
         self.redefinable: frozenset[str] = frozenset()
         """The names in this scope that may be defined again without an error.
 
-        They are the names that a module bundled with Comitia re-exports, and instance names that an INSTANCE imports.
+        These are of two kinds: names that a module bundled with Comitia re-exports from another module, and the `I` of
+        an `I == INSTANCE M` that was itself imported by an INSTANCE.
         """
 
     def define(self, name: str, symbol: Symbol, *, is_redefinable: bool = False) -> None:

@@ -58,7 +58,7 @@ def elaborate_module(
 
 
 def outermost() -> tuple[Scope, dict[str, InnerModule]]:
-    """Return the enclosing scope and visible inner modules for a top-level module."""
+    """Return the context in which a top-level module starts: the language's own operators, and no inner modules."""
     return LANGUAGE_SCOPE, {}
 
 
@@ -148,11 +148,11 @@ def _extend(site: Site, extended: tree.Ident) -> None:
 
 
 def _is_reexport(site: Site, module: str, symbol: Symbol) -> bool:
-    """Return True if a module bundled with Comitia re-exports the symbol, as SequencesExt does with Min of
-    FiniteSetsExt.
+    """Return True if `module` is bundled with Comitia and re-exports `symbol` from another module.
 
-    Some versions of these modules export such names and others do not. To accept specifications written for either, the
-    name is available but may be redefined.
+    For example, SequencesExt re-exports Min from FiniteSetsExt. Some published versions of these modules export such
+    names and others do not. To accept specifications written for either, Comitia exports the name but lets it be
+    redefined.
     """
     return module in site.state.companions and module_of(symbol) not in (None, module)
 
@@ -366,8 +366,8 @@ def _instance(site: Site, unit: tree.Instance) -> None:
     found = _resolve_instance(site, unit)
     if unit.name is None:
         for name, symbol in found.exported.items():
-            # If the instanced module has `I == INSTANCE M`, SANY imports the definitions `I!Op`, but still allows `I`
-            # to be defined again.
+            # An instance name is imported but may be redefined. If the instanced module has `I == INSTANCE M`, SANY
+            # imports the definitions `I!Op`, but still allows `I` to be defined again.
             if not isinstance(symbol, InstanceName) and not _is_reexport(site, unit.module.name, symbol):
                 site.add(name, symbol, unit.span, unit.is_local)
             elif site.scope.lookup(name) is None:
@@ -375,7 +375,7 @@ def _instance(site: Site, unit: tree.Instance) -> None:
                 site.scope.define(name, symbol, is_redefinable=True)
         return
     earlier = site.scope.names.get(unit.name.name)
-    # an earlier instance of this name keeps its `I!Op`, even if it was redefinable
+    # If `I` already names an instance, `I!Op` keeps referring to that one, even if `I` was marked as redefinable.
     if isinstance(earlier, InstanceName):
         site.scope.define(unit.name.name, earlier)
     site.add(unit.name.name, found, unit.name.span, unit.is_local)

@@ -60,9 +60,9 @@ def ident(token: Token) -> tree.Ident:
 
 
 def spanned(method: Callable[[Any, Children, Span], Any]) -> Callable[[Any, Children], Any]:
-    """Decorate a builder method to receive plain nodes instead of `Operand` wrappers, and the span that they cover.
+    """Decorate a `Builder` method so that it receives its children as plain nodes, plus the span that they cover.
 
-    The span includes any parentheses around the nodes.
+    The decorator removes the `Operand` wrappers that record parentheses. The span includes those parentheses.
     """
 
     @wraps(method)

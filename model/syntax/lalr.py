@@ -29,9 +29,9 @@ NONE = -(1 << 30)
 class Tables(NamedTuple):
     """The LALR(1) tables.
 
-    `actions[state][symbol]` is the next state or, for a terminal, `~rule` to reduce by that rule. Each of `rules` is
-    (left-hand symbol, length of the right-hand side, name of the `Builder` method). `starts` and `ends` give the
-    initial and the accepting state for each start symbol.
+    `actions[state][symbol]` is the next state, or a negative number `~i` that means "reduce by `rules[i]`". Only
+    terminals have reductions. Each of `rules` is (left-hand symbol, length of the right-hand side, name of the
+    `Builder` method). `starts` and `ends` give the initial and the accepting state for each start symbol.
     """
 
     actions: list[dict[str, int]]
@@ -84,9 +84,10 @@ class Parser:
         raise AssertionError("the end of the text is either accepted or rejected")
 
     def _accepted(self, tokens: Sequence[Token], start: str) -> frozenset[str]:
-        """Return the terminals that may follow `tokens`.
+        """Return the terminals that may follow `tokens`, for the message of a syntax error.
 
-        The tokens are parsed again, because the parser may already have reduced on the unexpected token.
+        The tokens are parsed again from the start, because the unexpected token may have triggered reductions that
+        changed the parser's stack.
         """
         states = [self.tables.starts[start]]
         for token in tokens:

@@ -121,7 +121,7 @@ class Frame:
         self.outer_list: Frame | None = None
 
     def begins_function(self) -> bool:
-        """Test whether this is an open `[` that a following `|->` would make a function or record constructor."""
+        r"""Test whether this is an open `[` that may begin `[x \in S |-> e]` or `[a |-> e]`."""
         return self.kind == "LSQUARE" and not self.follows_operand and not self.has_except
 
 
@@ -266,7 +266,10 @@ class Layout:
                 self.frames.append(Frame(OPENS[kind], output, index, previous in ENDS_OPERAND))
 
     def end_lists(self, token: Token) -> None:
-        """Close the bulleted lists before `token`. A `|->` also marks its `[` as a record or function constructor."""
+        """Close the bulleted lists that `token` ends.
+
+        If `token` is `|->`, also mark the enclosing `[` as the start of a record or function constructor.
+        """
         hard = self.close_soft(token)
         if token.type == "EXCEPT" and hard is not None:
             hard.has_except = True
@@ -274,10 +277,10 @@ class Layout:
             hard.token.type = "LSQUARE_RECORD" if self.peek(hard.index, 2) == "MAPSTO" else "LSQUARE_FUNCTION"
 
     def is_misread(self, bracket: Frame, end: int) -> bool:
-        """Test whether SANY would misread the bracket that closes at `end`, because its content starts with `x \\in`.
+        r"""Test whether SANY would misread `bracket` because its content starts with `x \in`.
 
-        SANY looks no further than that. It takes `[x \\in S => P]_v` for a function and `{<<x, y>> \\in S}` for a set
-        filter, and then rejects both.
+        SANY decides from those first tokens alone. It takes `[x \in S => P]_v` for a function and `{<<x, y>> \in S}`
+        for a set filter, and then rejects both. `end` is the index of the closing token.
         """
         first = bracket.index + 1
         if bracket.token.type == "LBRACE":
@@ -296,10 +299,10 @@ class Layout:
         )
 
     def close(self, index: int, token: Token) -> None:
-        """Emit a closing token, such as `)` or THEN, and close the construct that it matches.
+        r"""Emit a closing token, such as `)` or THEN, and close the construct that it matches.
 
-        A mismatch is left for the parser to report. A `:` or `->` that closes nothing shows what the enclosing bracket
-        is: a set filter, a set of records or a set of functions, for example.
+        A mismatch is left for the parser to report. A `:` or `->` may close nothing, as in `{x \in S : P}`, `[a : S]`
+        and `[S -> T]`. It then determines the token type of the enclosing bracket.
         """
         kind = token.type
         hard = self.close_soft(token)

@@ -44,7 +44,8 @@ def unwrap(child: Any) -> Any:
 class _Folder:
     r"""Builds an expression tree with the shunting-yard algorithm.
 
-    Each operand on the stack records the n-ary operator that built it, if any, so that `a /\ b /\ c` becomes one node.
+    An operand on the stack that was built by an n-ary operator such as `/\` records that operator. A further `/\` then
+    extends the same node, so `a /\ b /\ c` becomes one node.
     """
 
     def __init__(self) -> None:

@@ -1,4 +1,4 @@
-"""Type rules for actions: the next values that Next assigns, and the initial values that Init assigns.
+"""Type rules for actions: the next-state values that Next assigns, and the initial values that Init assigns.
 
 As in TLC, on each path the first `x' = e`, `x' \\in S`, `x' \\subseteq S` or UNCHANGED assigns x, and later ones only
 test it. Paths split at a disjunction and merge after it, where a variable's types from all paths are joined.
@@ -40,8 +40,7 @@ def junction(interpreter: Interpreter, node: ir.Junction, env: Env) -> Env | Non
 
 @actions(ir.Quantifier)
 def quantifier(interpreter: Interpreter, node: ir.Quantifier, env: Env) -> Env | None:
-    """Analyse a quantified action. `\\A` is the conjunction of its instances, so over an empty set it assigns
-    nothing."""
+    r"""Analyse an action `\E x \in S : A` or `\A x \in S : A`. If S is empty, the `\A` form assigns no variable."""
     if node.is_forall:
         instances = _instances(interpreter, node, env)
         if instances is not None:
@@ -134,7 +133,7 @@ def local(interpreter: Interpreter, node: ir.LocalRef, env: Env) -> Env | None:
 
 
 def _enter_lazy(interpreter: Interpreter, lazy: Lazy, env: Env) -> Env | None:
-    """Analyse an action that is referred to by a parameter or a LET name, in the environment where it was written."""
+    """Analyse the action that a parameter or LET name stands for, using the bindings in scope where it was written."""
     inner = env.changed(locals=lazy.env.locals, primed=env.primed or lazy.env.primed)
     found = interpreter.act(lazy.expr, inner)
     return found and found.changed(locals=env.locals, primed=env.primed)
@@ -171,7 +170,10 @@ def _resolved(interpreter: Interpreter, expr: ir.Expr, env: Env) -> tuple[ir.Exp
 
 
 def _not_followed(interpreter: Interpreter, node: ir.Expr, env: Env) -> Env:
-    """Approximate a recursive action: give type Any to every variable that is not yet certainly assigned."""
+    """Approximate a recursive action without analysing its body.
+
+    Each variable that is not yet assigned on all paths gets a next-state value of type Any.
+    """
     for index, next_type in enumerate(env.next):
         if next_type is None or index in env.unsure:
             env = env.with_next(index, interpreter.unknown(RECURSIVE, node))
@@ -186,11 +188,14 @@ def _only_argument(function: ir.FunctionConstructor) -> ir.Local | None:
     return bound.locals[0] if len(bound.locals) == 1 and not bound.is_tuple else None
 
 
-# --- next values -----------------------------------------------------------------------------------------------------
+# --- next-state values -----------------------------------------------------------------------------------------------
 
 
 def assigned(interpreter: Interpreter, index: int, t: Type, env: Env) -> Env | None:
-    """Assign a next value of type `t` to variable `index`, on the action's paths that have not assigned it yet."""
+    """Assign a next-state value of type `t` to the state variable at position `index` of the state.
+
+    Paths through the action that have already assigned the variable keep their value, so the types are joined.
+    """
     if t is NEVER:
         return None
     before = env.next[index]
@@ -226,7 +231,7 @@ def relation(interpreter: Interpreter, node: ir.Builtin, env: Env) -> Env | None
 
 
 def assignable(interpreter: Interpreter, node: ir.Argument, env: Env) -> int | None:
-    """Return the index of the variable whose next value `node` denotes, or None."""
+    """Return the index of the variable whose next-state value `node` denotes, or None."""
     if isinstance(node, ir.Prime):
         return variable_of(interpreter, node.expr, env)
     if env.primed:
@@ -244,7 +249,10 @@ def variable_of(interpreter: Interpreter, node: ir.Argument, env: Env) -> int | 
 
 
 def _behind_name(interpreter: Interpreter, node: ir.Argument, env: Env) -> tuple[ir.Expr, Env] | None:
-    """Return the expression behind a parameter, parameterless definition or LET, with its scope. Else return None."""
+    """Return the expression that `node` stands for, with its environment.
+
+    `node` may be a parameter, a call of a definition without parameters, or a LET. For any other node, return None.
+    """
     if isinstance(node, ir.Let):
         return node.body, interpreter.enter_let(node, env)
     if isinstance(node, ir.LocalRef):

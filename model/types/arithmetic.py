@@ -58,7 +58,7 @@ def _multiply(a: IntType, b: IntType) -> Type:
 
 
 def _divide(a: IntType, b: IntType) -> Type:
-    """Return the range of a floor division. A positive divisor moves the value towards 0, or -1 if negative."""
+    r"""Return the range of `a \div b`. A positive `b` moves a positive `a` towards 0, and a negative one towards -1."""
     if b.low is None or b.low < 0:
         return INT
     least = max(b.low, 1)

@@ -40,7 +40,7 @@ Args = Sequence[ir.Argument]
 Rule = Callable[[Interpreter, ir.Builtin, Env], Type]
 Key = tuple[str | None, str]
 UNIVERSE_LIMIT: Final = 1 << 12
-"""The most values of a set's element type that are counted to get an upper bound on the set's cardinality."""
+"""A set has no more elements than its element type has values. Those values are counted only up to this limit."""
 
 
 @values(ir.Builtin)

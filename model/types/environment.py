@@ -17,11 +17,11 @@ Name = ir.Local | ir.Definition
 class Lazy(Struct, frozen=False):
     """An operator argument or a parameterless LET definition, evaluated on demand in its own environment.
 
-    `types` has the narrower types that guards have shown the expression to have, keyed by False for the current state
-    and True for the next. Each such guard creates a new `Lazy` with the same `origin`.
+    A guard such as `arg > 0` narrows the expression's type. It creates a new `Lazy` with the same `origin`, and stores
+    the narrower type in `types`: under the key False for the current state, and True for the next state.
 
-    `found` caches the expression's type together with the path through the action on which it was computed. On another
-    path, variables may have other next values.
+    `found` caches the expression's type together with the environment in which it was computed. The environment is
+    needed because another path through the action may give the variables other next-state values.
     """
 
     expr: ir.Expr
@@ -31,7 +31,7 @@ class Lazy(Struct, frozen=False):
     found: dict[bool, tuple[Env, Type]] = field(default_factory=dict)
 
     def narrowed(self, t: Type, primed: bool) -> Lazy:
-        """Return a copy of this binding that records that its current or next value has type `t`."""
+        """Return a copy of this binding that records that its current or next-state value has type `t`."""
         return Lazy(self.expr, self.env, {**self.types, primed: t}, self.origin or self)
 
 
@@ -52,11 +52,14 @@ Binding = Type | Lazy | Closure | Scope
 
 
 class Env(Struct, frozen=False):
-    """The bindings of local names, and the types of the variables in the current and next state (None: unassigned).
+    r"""The bindings of local names, and the types of the state variables in the current and the next state.
 
-    `unsure` has the variables that are assigned on only some paths through the action. `primed` is true under a prime
-    and in Init, where a variable's name denotes its next value. `everywhere` maps each variable bound by `\\A` over a
-    constant set to that set: whatever a guard shows for such a variable holds for every element of the set.
+    A variable's entry in `next` is None until the action assigns it. `unsure` has the variables that are assigned on
+    only some paths through the action. `primed` is true under a prime and in Init, where a variable's name denotes its
+    next-state value.
+
+    Inside `\A i \in S` with a constant S, `everywhere` maps i to S. A guard such as `f[i] > 0` then narrows the type of
+    f at every key in S.
     """
 
     locals: Mapping[Name, Binding]
@@ -84,39 +87,42 @@ class Env(Struct, frozen=False):
     def leaving(self, inner: Env) -> Env:
         """Return the environment after leaving the nested scope `inner`.
 
-        The names that only `inner` binds are dropped. All other names and the variables keep the types found in
-        `inner`.
+        The names that only `inner` binds are dropped. The remaining local names and the state variables keep the types
+        that they have in `inner`.
         """
         names = {name: inner.locals[name] for name in self.locals}
         return inner.changed(locals=names, primed=self.primed, everywhere=self.everywhere)
 
     def with_now(self, index: int, t: Type) -> Env:
-        """Return a copy in which variable `index` currently has type `t`."""
+        """Return a copy in which the state variable at position `index` has type `t` in the current state."""
         return self.changed(now=(*self.now[:index], t, *self.now[index + 1 :]))
 
     def with_next(self, index: int, t: Type) -> Env:
-        """Return a copy in which variable `index` is assigned a next value of type `t` on all paths."""
+        """Return a copy in which the state variable at position `index` has a next-state type of `t` on all paths."""
         next_types = (*self.next[:index], t, *self.next[index + 1 :])
         return self.changed(next=next_types, unsure=self.unsure - {index})
 
     def with_next_of(self, path: Env) -> Env:
-        """Return a copy in which the variables' next values are taken from the environment `path`."""
+        """Return a copy that takes the next-state types of all variables from the environment `path`."""
         if path.next is self.next and path.unsure is self.unsure:
             return self
         return self.changed(next=path.next, unsure=path.unsure)
 
     def under_prime(self) -> Env:
-        """Return a copy in which variable names denote their next values."""
+        """Return a copy in which variable names denote their next-state values."""
         return self if self.primed else self.changed(primed=True)
 
     def everywhere_too(self, names: Mapping[ir.Local, frozenset[Value]]) -> Env:
-        """Return a copy that also records these variables as bound by `\\A`, each over the given constant set."""
+        r"""Return a copy for the body of `\A i \in S`, where S is constant. `names` maps each such i to its S.
+
+        A guard such as `f[i] > 0` can then narrow the type of f at every key in S.
+        """
         return self.changed(everywhere={**self.everywhere, **names}) if names else self
 
     def anywhere(self) -> Env:
-        """Return a copy that forgets which variables are bound by `\\A`.
+        r"""Return a copy that forgets which names are bound by an enclosing `\A i \in S`.
 
-        Use it where a guard may hold for only some elements of the quantifier's set.
+        Use it where a guard such as `f[i] > 0` may hold for only some i, and so must not narrow f at every key in S.
         """
         return self.changed(everywhere={}) if self.everywhere else self
 

@@ -90,9 +90,10 @@ def step_or_behaviour(interpreter: Interpreter, node: ir.Expr, env: Env) -> Type
 
 
 def _before_step(interpreter: Interpreter, env: Env) -> Env:
-    """Return the environment in which to analyse a separate step, with no next values assigned.
+    """Return the environment in which to analyse a nested action, such as the A of `ENABLED A`.
 
-    The step starts from the current state of `env`, or from its next state if `env` is under a prime.
+    No variable has a next-state value yet. The action starts from the current state of `env`, or from its next state if
+    `env` is under a prime.
     """
     now = tuple([interpreter.variable(index, env) for index in range(len(env.now))])
     return env.changed(now=now, next=(None,) * len(now), unsure=frozenset(), primed=False)
@@ -143,9 +144,9 @@ def bound_scope(interpreter: Interpreter, bounds: Sequence[ir.Bound], env: Env) 
 
 
 def bind_elements(interpreter: Interpreter, bound: ir.Bound, element: Type, names: dict[Name, Binding]) -> Type:
-    """Add the variables of one `x, y \\in S` to `names`, given the type `element` of the elements of S.
+    r"""Bind the names x and y of one `x, y \in S` in `names`, given the type `element` of the elements of S.
 
-    Return `element`, or the empty type NEVER if a variable can have no value.
+    Return `element`, or the empty type NEVER if one of the names can have no value.
     """
     least = element
     for position, name in enumerate(bound.locals, 1):
@@ -159,7 +160,10 @@ def bind_elements(interpreter: Interpreter, bound: ir.Bound, element: Type, name
 
 
 def element_after(bound: ir.Bound, element: Type, env: Env | None) -> Type:
-    """Return the type of the elements that pass a set filter. In `env`, the filter's predicate is TRUE."""
+    r"""Return the type of the elements that pass a set filter `{x \in S : P}`.
+
+    `env` is the environment in which P is TRUE, so the type of x in it is already narrowed.
+    """
     if env is None:
         return NEVER
     if bound.is_tuple:
@@ -258,7 +262,8 @@ def _exact_product(factors: Sequence[Value]) -> Type:
 def make_record(interpreter: Interpreter, fields: Sequence[tuple[str, Type]]) -> Type:
     """Return the type of a record with these field types.
 
-    The field types are also recorded, to choose later which field tells the variants of such records apart.
+    The field types are also logged in the interpreter. Inference later uses the log to choose the field, like `type` in
+    a message, that tells the variants of such records apart.
     """
     types = dict(fields)
     domain = domain_of(frozenset(types))

@@ -60,7 +60,7 @@ def _apply_part(part: Type, key: Type) -> Type:
 
 
 def matching(part: StructType, key: Type) -> list[tuple[Value, Type]]:
-    """List the keys in a function's known domain that have type `key`, each with the type of the value at that key."""
+    """List the keys of the function type `part` that belong to the type `key`, each with its result type."""
     value = exact_value(key)
     if value is not UNKNOWN:
         result = part.at(value)
@@ -171,9 +171,10 @@ def tuple_of(elements: Sequence[Type]) -> Type:
 
 
 def sequences(t: Type) -> list[Type]:
-    """List the types of the values of `t` that are sequences.
+    """List the sequence types that a value of type `t` may have.
 
-    Besides tuple and sequence types, these come from Any and from function types whose domain may be 1..n.
+    Tuple and sequence types are listed as they are. Any, and each function type whose domain may be 1..n, is converted
+    to a sequence type.
     """
     found: list[Type] = []
     for part in parts_of(t):
@@ -236,8 +237,8 @@ def concatenate(a: Type, b: Type) -> Type:
     if _may_be_string(a) and _may_be_string(b):
         left, right = exact_value(a), exact_value(b)
         joined = left + right if type(left) is str and type(right) is str else None
-        # Strings are ordered by when they are first created. A string that the search has not created yet has no place
-        # in that order, so no type may list it.
+        # TLC orders strings by when they are first created. If the joined string does not exist yet, listing it in a
+        # type would give it a place in that order too early, so use the type of all strings.
         found.append(StrType(frozenset((joined,))) if joined is not None and has_rank(joined, string_count()) else STR)
     for left in sequences(a):
         for right in sequences(b):

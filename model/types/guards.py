@@ -99,7 +99,7 @@ def quantifier(interpreter: Interpreter, node: ir.Quantifier, env: Env) -> Outco
     else:
         scope = scope.anywhere()
     when_true, when_false = interpreter.guard(node.body, scope)
-    # If `\A` is FALSE, only some element fails the body, so nothing follows about the types of all elements.
+    # If `\A x \in S : P` is FALSE, P may fail for just one x, so no type can be narrowed for all of S.
     on_false = None if when_false is None else env.anywhere()
     if is_inhabited:
         return when_true and env.leaving(when_true), on_false
@@ -198,7 +198,10 @@ def _enter_closure(interpreter: Interpreter, closure: Closure, args: Sequence[Bi
 def leave(
     interpreter: Interpreter, node: ir.Call, params: Sequence[ir.Local], inner: Env, after: Env | None, env: Env
 ) -> Env | None:
-    """Return the caller's environment after a call. If the call narrowed a parameter's type, narrow its argument's."""
+    """Return the caller's environment after a call that was analysed as a guard.
+
+    If the callee's body narrowed the type of a parameter, narrow the type of the corresponding argument too.
+    """
     if after is None:
         return None
     is_same_scope = isinstance(node.target, ir.Definition) and interpreter.is_let_bound(node.target)
@@ -222,7 +225,10 @@ def leave(
 
 @guards(ir.FunctionApplication, ir.LocalRef, ir.VariableRef)
 def by_path(interpreter: Interpreter, node: ir.Expr, env: Env) -> Outcome:
-    """Analyse a formula such as `x` or `r.flag`: its type is TRUE where it holds, and FALSE where it fails."""
+    """Analyse a guard that is just a Boolean name or field, such as `x` or `r.flag`.
+
+    Narrow its type to TRUE in the environment where the guard holds, and to FALSE in the other.
+    """
     when_true, when_false = interpreter.by_value(interpreter.value(node, env), env)
     return (
         when_true and narrow(interpreter, node, when_true, lambda t: meet(t, IS_TRUE)),
@@ -291,7 +297,10 @@ def inclusion(interpreter: Interpreter, left: ir.Expr, right: ir.Expr, env: Env)
 
 
 def ordering(interpreter: Interpreter, left: ir.Expr, right: ir.Expr, env: Env, *, gap: int) -> Outcome:
-    """Analyse `left + gap <= right`. If it is FALSE, then `right + (1 - gap) <= left`."""
+    """Analyse an integer comparison, given in the form `left + gap <= right`: `gap` is 1 for `<` and 0 for `<=`.
+
+    Where the comparison is FALSE, `right + (1 - gap) <= left` holds.
+    """
     a, b = integers(interpreter.value(left, env)), integers(interpreter.value(right, env))
     if a is None or b is None:
         return NOWHERE
@@ -378,7 +387,7 @@ TESTS: Final[dict[tuple[str | None, str], Callable[..., Outcome]]] = {
     ("Naturals", r"\geq"): _greater_or_equal,
     ("TLC", "Assert"): _assert,
 }
-"""Maps the built-in Boolean operators that reveal something about their operands' types to their analyses."""
+"""Maps each built-in Boolean operator that can narrow its operands' types to the function that analyses it."""
 
 
 @guards(ir.Builtin)

@@ -100,7 +100,10 @@ class Types(Struct, eq=True, frozen=False):
     _interpreter: Interpreter | None = None
 
     def type_of_state_function(self, expr: ir.Expr) -> Type:
-        """Return the type, over all generated states, of a state-level expression without free names."""
+        """Return a type that covers the values of a state-level expression in all generated states.
+
+        The expression must have no free names.
+        """
         assert self._interpreter is not None
         none: tuple[Type | None, ...] = (None,) * len(self.variables)
         with _deep_recursion():
@@ -146,9 +149,10 @@ def _deep_recursion() -> Iterator[None]:
 def choose_tags(records: Mapping[Domain, set[tuple[Type, ...]]]) -> Tags:
     """Choose the tag of each kind of record: the field that tells its variants apart, like `type` in a message.
 
-    Only sets of field names that are constructed in several places can have a tag. For each field, its strings and
-    model values are grouped into classes, so that each record constructor uses only one class. The field with the most
-    classes is the tag, provided that the other fields' types differ between classes, ignoring integer bounds.
+    A kind of record is a set of field names. It can have a tag only if the specification constructs it in several
+    places. For each field, `_classes` groups the field's strings and model values so that each record constructor uses
+    only one group. The field with the most groups becomes the tag, provided that the types of the other fields differ
+    between those groups. Integer bounds do not count as a difference.
     """
     tags: dict[Domain, Value] = {}
     for domain, made in records.items():
@@ -163,10 +167,10 @@ _Class = tuple[frozenset[Value], tuple[Type, ...]]
 
 
 def _classes(place: int, made: Iterable[tuple[Type, ...]]) -> list[_Class]:
-    """Group the strings and model values of one record field, so that each record constructor uses only one group.
+    """Partition the strings and model values that one record field can hold.
 
-    Return each group with the types of the other fields. Return [] if the field holds any other kind of value, or too
-    many values.
+    Two values are in the same group if one record constructor can give the field either of them. Return each group with
+    the types of the other fields. Return [] if the field holds any other kind of value, or too many values.
     """
     classes: list[_Class] = []
     for results in made:
@@ -205,7 +209,10 @@ def unbounded(t: Type) -> Type:
 
 
 class _Analysis:
-    """One fixpoint computation of the variables' types, given the fields (tags) that tell record variants apart."""
+    """One fixpoint computation of the variables' types.
+
+    It uses a fixed choice of tags: the fields, like `type` in a message, that tell the variants of a record apart.
+    """
 
     def __init__(self, problem: Checked, constant_value: ConstantValue | None, tags: Tags) -> None:
         self.problem = problem
@@ -245,9 +252,10 @@ class _Analysis:
         return self.interpreter.widened(old, new, self.passes, variable.span)
 
     def _narrow(self, smaller: tuple[Type, ...]) -> tuple[Type, ...] | None:
-        """Try to undo excess widening: adopt the `smaller` variable types if they are still closed under Init and Next.
+        """Try to undo excess widening by replacing the variables' types with `smaller`.
 
-        Return the types that Init and Next produce from `smaller`, or None if `smaller` was not adopted.
+        The replacement is kept only if Init and Next produce no value outside `smaller`. In that case, return the types
+        that they produce. Otherwise return None.
         """
         previous = self.interpreter.variables
         smaller = tuple([new if find_any(old) is None else old for old, new in zip(previous, smaller, strict=True)])
@@ -269,13 +277,14 @@ class _Analysis:
         source: Env | None = self.start(primed=False)
         for constraint in self.problem.constraints:
             source = source and self.interpreter.guard(constraint.expr, source)[0]
-        # Analyse Next with the variable types that the constraints narrowed, but without the constraints' local names.
+        # Only states that satisfy the constraints are explored, so Next starts from the types that they narrowed. The
+        # constraints' local names are dropped.
         if source is None:
             return first
         return tuple(map(join, first, self._after(self.problem.next, source.changed(locals={}))))
 
     def start(self, *, primed: bool) -> Env:
-        """Return an environment that holds only the variables' types. Use `primed` to evaluate Init."""
+        """Return an environment with the state variables' types and no local names. Set `primed` to analyse Init."""
         none: tuple[Type | None, ...] = (None,) * len(self.variables)
         return Env({}, self.interpreter.variables, none, primed=primed)
 

@@ -1,9 +1,9 @@
 """The abstract interpreter, which computes the type of an expression from the types of the names in it.
 
 Other modules register rules for each class of node. A `values` rule gives the type of a value. A `guards` rule gives
-the environments in which a formula is TRUE and FALSE. An `actions` rule gives the next values that a formula assigns. A
-definition is analysed once per combination of argument types; a recursive one is iterated until its argument and result
-types are stable.
+the environments in which a formula is TRUE and FALSE. An `actions` rule gives the next-state values that a formula
+assigns. A definition is analysed once per combination of argument types; a recursive one is iterated until its argument
+and result types are stable.
 """
 
 from __future__ import annotations
@@ -57,7 +57,7 @@ MAX_ROUNDS: Final = 60
 """The number of iterations after which a fixpoint computation gives up."""
 
 SMALL_UNIVERSE: Final = 1 << 12
-"""A constant definition is evaluated only if the sets in its type have at most this many possible elements."""
+"""A constant definition is evaluated to get its exact type only if its sets can have at most this many elements."""
 
 TOO_DEEP: Final = "the expression is nested too deeply"
 NO_END: Final = "the types of a recursive definition do not converge"
@@ -76,7 +76,7 @@ class Model(Protocol):
 
 
 ConstantValue = Callable[[ir.Expr], Value | None]
-"""A function that evaluates an expression without free names. It returns None if there are some, or on an error."""
+"""A function that evaluates a constant expression. It returns None if the expression has free names or fails."""
 
 
 class Records(Struct, frozen=False):
@@ -150,14 +150,18 @@ class Interpreter:
         return found
 
     def known_constant(self, node: ir.Call, definition: ir.Definition) -> Type | None:
-        """Evaluate a constant definition to get its exact type. Return None if that is slow or gains nothing."""
+        """Evaluate a constant definition to get its exact type.
+
+        Return None if the evaluation may be slow, or if it would not improve on the inferred type.
+        """
         if self._constant_value is None or node.args or definition.level > ir.Level.CONSTANT:
             return None
         if definition in self._constants:
             return self._constants[definition]
         if definition in self._let_bound or definition in self._valueless:
             return None
-        self._valueless.add(definition)  # mark it as having no value for now, so that a self-reference does not recurse
+        # Mark the definition as having no value for now, so that a self-reference does not recurse.
+        self._valueless.add(definition)
         none: tuple[Type | None, ...] = (None,) * len(self.variables)
         inferred = self.value(definition.body, Env({}, self.variables, none))
         if exact_value(inferred) is not UNKNOWN or not is_small(inferred):
@@ -195,16 +199,16 @@ class Interpreter:
         return outcome
 
     def by_value(self, t: Type, env: Env) -> Outcome:
-        """Return the environments in which a formula is TRUE and FALSE, judging only by its type `t`.
+        """Return the pair of environments in which a formula of type `t` is TRUE and FALSE, without narrowing anything.
 
-        Each is `env` if `t` allows that truth value, and None otherwise.
+        Each of the two is `env` if `t` includes that truth value, and None otherwise.
         """
         values = [value.truth for part in parts_of(t) if type(part) is BoolType for value in part.values]
         is_unknown = any(type(part) is AnyType for part in parts_of(t))
         return env if is_unknown or True in values else None, env if is_unknown or False in values else None
 
     def act(self, node: ir.Expr, env: Env) -> Env | None:
-        """Return the environment, including next values, after the action `node`, or None if it is never enabled."""
+        """Return the environment after the action `node`, with its next-state types, or None if it is never enabled."""
         handler = _ACTIONS.get(type(node))
         if handler is None or self._nesting > MAX_NESTING:
             return self.guard(node, env)[0]
@@ -220,7 +224,7 @@ class Interpreter:
         return AnyType(Reason(text, node.span))
 
     def variable(self, index: int, env: Env) -> Type:
-        """Return the type of a variable, or of its next value if `env` is primed."""
+        """Return the type of a variable, or of its next-state value if `env` is primed."""
         if not env.primed:
             return env.now[index]
         next_type = env.next[index]
@@ -272,7 +276,8 @@ class Interpreter:
             if definition.is_recursive:
                 names[definition] = Scope(inner)
             elif not definition.params:
-                names[definition] = Lazy(definition.body, inner)  # `inner` will contain all the LET's definitions
+                # `inner` shares the dictionary `names`, so it will also see the definitions that this loop adds later.
+                names[definition] = Lazy(definition.body, inner)
         return inner
 
     def enter(self, definition: ir.Definition, args: Sequence[ir.Argument], env: Env) -> Env:
@@ -321,7 +326,11 @@ class Interpreter:
         return result
 
     def _key(self, definition: ir.Definition, args: Sequence[Binding], env: Env) -> tuple[object, ...] | None:
-        """Return the cache key of a call, or None if its result depends on more than argument and variable types."""
+        """Return the key under which to cache the result type of a call.
+
+        The key holds the types of the arguments and of the state variables that the definition reads. Return None if
+        the result depends on anything else.
+        """
         if definition in self._let_bound:
             return None
         reads = self._reads.of(definition)
@@ -461,7 +470,10 @@ def guards(*kinds: type) -> Callable[[Rule], Rule]:
 
 
 def actions(*kinds: type) -> Callable[[Rule], Rule]:
-    """Register the decorated function as the rule that finds the next values that these classes of IR node assign."""
+    """Register the decorated function as the rule that analyses these classes of IR node as actions.
+
+    The rule finds the types of the next-state values that the node assigns.
+    """
     return _register(_ACTIONS, kinds)
 
 

@@ -216,9 +216,10 @@ def _are_too_many(structs: list[StructType]) -> bool:
 
 
 def _as_maps(maps: list[MapType], structs: list[StructType], sequence: Type | None) -> list[Type]:
-    """Merge function types into one `MapType`, whose domain varies.
+    """Merge function types into one `MapType`, the type of functions whose domain varies.
 
-    A type in `structs` stays separate if some of its keys are outside the map's key type, unless too many would.
+    `structs` has the function types with a known domain. One that has a key outside the map's key type is returned
+    separately. If too many would be separate, they are all merged too.
     """
     keys = [part.key for part in maps]
     results = [part.result for part in maps]
@@ -258,8 +259,10 @@ def _order(part: Type) -> tuple[object, ...]:
 def struct(domain: Domain, results: tuple[Type, ...], tag: Value | None) -> Type:
     """Build the type of the functions with this domain.
 
-    For records whose `tag` field can have several values, the result is a union with one variant per value. `results`
-    has one type per key, or a single type for all keys. If any of them is the empty type NEVER, so is the result.
+    `results` has one type per key, or a single type for all keys. If any of them is the empty type NEVER, return NEVER.
+
+    For records, `tag` names the field that tells variants apart, like `type` in a message. If that field can have
+    several values, return a union with one record type per value.
     """
     if any(result is NEVER for result in results) and len(domain):
         return NEVER
@@ -475,9 +478,10 @@ def leq(a: Type, b: Type) -> bool:
 
 
 def _tagged(parts: tuple[Type, ...], by: Type) -> Iterator[Type]:
-    """Yield the types in `parts`, splitting records into variants in the same way as the type `by` does.
+    """Yield the types in `parts`, splitting record types into variants so that they line up with those of `by`.
 
-    A record type is split if it has no tag (variant field), but `by` has one for records with the same fields.
+    A tag is the field, like `type` in a message, whose value tells the variants apart. A record type without a tag is
+    split by the tag that `by` uses for records with the same fields.
     """
     tags = {part.domain: part.tag for part in parts_of(by) if type(part) is StructType and part.tag is not None}
     for part in parts:
@@ -567,7 +571,7 @@ def _meet_parts(a: Type, b: Type) -> Type:
 
 
 def _of_atoms(t: StrType | ModelType, atoms: frozenset[Any]) -> Type:
-    """Return the type of exactly these strings or model values. `t` shows which of the two kinds they are."""
+    """Return the type that contains exactly `atoms`: strings if `t` is a `StrType`, and otherwise model values."""
     if not atoms:
         return NEVER
     return StrType(atoms) if type(t) is StrType else ModelType(atoms)

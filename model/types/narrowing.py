@@ -66,7 +66,7 @@ def _narrow_name(interpreter: Interpreter, name: ir.Local | ir.Definition, env: 
 
 
 def _narrow_named(interpreter: Interpreter, bound: Lazy, env: Env, change: Change) -> Env | None:
-    """After a test on a LET name, narrow the state variables in the expression that the name stands for."""
+    """Narrow the state variables behind a tested LET name: with `LET m == x[i]`, a test on `m` narrows `x`."""
     scope = env.changed(locals=bound.env.locals, primed=env.primed or bound.env.primed)
     found = narrow(interpreter, bound.expr, scope, change)
     return found and found.changed(locals=env.locals, primed=env.primed)
@@ -100,14 +100,15 @@ def _narrow_definition(interpreter: Interpreter, node: ir.Call, env: Env, change
 
 
 def _each_key(node: ir.Expr, env: Env) -> frozenset[Value] | None:
-    """Return the constant set that `node` ranges over if it is a universally quantified variable, else None."""
+    r"""If `node` is the `i` of an enclosing `\A i \in S` with a constant S, return S. Otherwise return None."""
     return env.everywhere.get(node.local) if isinstance(node, ir.LocalRef) else None
 
 
 def narrow_at(function: Type, key: Type, each: frozenset[Value] | None, change: Change) -> Type:
-    """Narrow the type `function` after a test on `function[key]`: keep the alternatives that may pass the test.
+    r"""Narrow the type `function` after a test on `function[key]`: keep the union's alternatives that may pass it.
 
-    `each`, if given, has keys at which the test is known to hold. The types of the values at those keys narrow too.
+    For a test such as `\A i \in S : f[i] > 0`, `each` is the set S, and the result type at every key in S is narrowed
+    too. Otherwise `each` is None.
     """
     if type(function) is not UnionType:
         return _narrow_part(function, key, each, change)

@@ -130,9 +130,9 @@ class StructType(Type):
 
     @property
     def tag_value(self) -> Value | None:
-        """The value of the field that tells this record's variants apart, if it is one known string or model value.
+        """The value of this record type's tag field, such as "vote" for the field `type` of a message.
 
-        Otherwise None.
+        None if there is no tag field, or if its value is not one known string or model value.
         """
         if self.tag is None:
             return None

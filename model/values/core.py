@@ -84,11 +84,11 @@ __all__ = [
 
 
 def written_out(value: Value) -> Value:
-    """Return `value` with every finite lazy set and lazy function in it expanded, at any depth.
+    r"""Return `value` with every finite lazy set and lazy function in it expanded, at any depth.
 
-    Operators can distinguish equal values with different representations: `5 \\in [a: {1}, b: {}]` is an error, but `5
-    \\in {}` is FALSE. A value that is stored on behalf of all equal values, such as a cache key, is therefore expanded
-    first. Results then do not depend on which representation was seen first.
+    Equal values can behave differently if one is lazy: `5 \in [a: {1}, b: {}]` is an error, but `5 \in {}` is FALSE. A
+    cache key stands for all values that are equal to it, so such values are expanded before they are stored. Results
+    then do not depend on which representation was seen first.
     """
     kind = type(value)
     if kind in ATOMS:

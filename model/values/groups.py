@@ -25,7 +25,10 @@ def field_of(element: Value, field: str) -> Value | None:
 
 
 class Partition:
-    """A group of records, split by the value of one field. All of them have that field, with values of one kind."""
+    """Records that are divided into groups by the value of one field.
+
+    Every record has that field, and its values are all of one kind, such as integers or strings.
+    """
 
     __slots__ = ("groups", "kind", "kinds")
 
@@ -91,10 +94,11 @@ class Group:
         return elements[first : len(elements) if high is None else bisect_right(numbers, high)]
 
     def passing(self, tests: Sequence[Test]) -> tuple[list[Value], list[Path]]:
-        """Return the records that may pass the field tests: all that pass or raise an error, and possibly others.
+        """Use the indexes to find the candidates for `tests`, a conjunction of tests like `m.type = "vote"`.
 
-        The tests apply in order. Also return the (field, value) pairs that identify each group that was read. The
-        result can change only if one of those groups changes.
+        The tests apply in order. The first result has every record that passes them or makes them raise an error, and
+        possibly others. The second result identifies each group that was read, by its (field, value) pairs. The
+        candidates can change only if one of those groups changes.
         """
         groups: list[Group] = [self]
         paths: list[Path] = [()]
@@ -141,9 +145,9 @@ def _add_to_range(ranges: tuple[list[int], list[Value]], element: Value, field: 
 
 
 def _in_range(groups: list[Group], field: str, tests: Sequence[Test]) -> list[Value] | None:
-    """Return the records that pass the first few tests, those that compare `field` with an integer.
+    """Return the records of `groups` that pass the range tests at the start of `tests`.
 
-    Return None if no index can answer these tests.
+    A range test compares `field` with an integer, as in `m.term > 3`. Return None if no index can answer these tests.
     """
     low: int | None = None
     high: int | None = None

@@ -24,11 +24,12 @@ class Kinds:
         self.items: Kinds | None = None
         self.fields: dict[Value, list[Kinds]] = {}
         self.shapes: set[tuple[Value, ...]] = set()
-        """The functions of atomic values that were already added, each cached as its domain and the types of its
-        values.
+        """The shapes of the functions added so far whose values are all atomic.
+
+        A shape is a function's domain followed by the types of its values. A known shape need not be checked again.
         """
         self.buffers: WeakKeyDictionary[object, int] = WeakKeyDictionary()
-        """For each buffer that several long sequences share, the number of its entries that were already added."""
+        """Maps each storage buffer, which long sequences share, to the number of its entries checked so far."""
 
     def admit(self, value: Value) -> bool:
         """Merge the structure of `value` into this one.

@@ -34,17 +34,18 @@ from .notation import render, shortened
 
 
 class Order:
-    """The cached sort order of a set's elements, shared by all sets that are equal to it.
+    """The cached sort order of a set's elements, shared by all sets that are equal to that set.
 
     Equal sets may hold equal elements in different representations, such as `[a: {1}, b: {}]` and `{}`, which operators
-    can distinguish. So the cache stores the position of each element, and sorting a set returns that set's own objects.
+    can distinguish. So the cache stores only the position of each element. The result of sorting a set always holds the
+    objects of that set, not those of an equal one.
     """
 
     __slots__ = ("_places", "elements", "in_order", "objects")
 
     def __init__(self, elements: frozenset[Value], in_order: tuple[Value, ...] | None = None) -> None:
         self.elements = elements
-        """The set that was sorted most recently. `in_order` holds that set's own element objects."""
+        """The set that was sorted most recently. `in_order` holds the very same element objects, sorted."""
         self.in_order = sort(elements) if in_order is None else in_order
         self.objects = frozenset(map(id, self.in_order))
         self._places: dict[Value, int] = {}

@@ -44,11 +44,11 @@ class Buffer:
         self.items: list[Value] = [None, *items]
         """The entries, starting at index 1."""
         self.mixed = [_mix(_PRIME_5, LONG_DOMAIN_HASH)]
-        """The running hash state after each prefix, computed on demand."""
+        """Item n is the intermediate state of the tuple hash after the first n entries. Filled on demand."""
         self.places: dict[Value, list[int]] = {}
-        """Maps each value among the first `placed` entries of the buffer to the indices where it occurs."""
+        """Maps each value in the buffer to the indices where it occurs. Only the first `placed` entries are covered."""
         self.groups = Group()
-        """An index that finds the entries in `places` by the values of their record fields."""
+        """An index that finds the buffer's distinct entries by the values of their record fields."""
         self.placed = 0
 
     def __len__(self) -> int:
@@ -62,7 +62,10 @@ class Buffer:
         return mixed[size]
 
     def passing(self, tests: Sequence[Test]) -> list[Value]:
-        """Return the entries that may pass the field tests: all that pass or raise an error, and possibly others."""
+        """Return the candidates among the entries for `tests`, a conjunction of tests like `e.type = "vote"`.
+
+        The result has every entry that passes the tests or makes them raise an error, and possibly others.
+        """
         for place in range(self.placed + 1, len(self.items)):
             item = self.items[place]
             if item not in self.places:
@@ -115,9 +118,10 @@ class PersistentSequence(LazyFunction):
         return next((at for at, (one, two) in enumerate(pairs) if one is not two), common)
 
     def places(self, indices: range, tests: Sequence[Test]) -> Iterable[int]:
-        """Return those `indices` whose entries may pass the field tests, in any order.
+        """Return those of `indices` at which this sequence's entry may pass `tests`, such as `e.type = "vote"`.
 
-        The result includes every entry that passes the tests or makes them raise an error, and possibly others.
+        The indices come in any order. They cover every entry that passes the tests or makes them raise an error, and
+        possibly others.
         """
         if not tests or len(indices) < LONG_SEQUENCE or indices[0] < 1 or indices[-1] > self._size:
             return indices
@@ -169,7 +173,10 @@ class PersistentSequence(LazyFunction):
 
 
 class _Indices:
-    """A cheap substitute for a sequence's `Domain`, which is item 0 in the tuple form `(domain, v1, …, vn)`."""
+    """A cheap substitute for the `Domain` object 1..n of a sequence. It only checks that an index is in range.
+
+    A `PersistentSequence` returns it as item 0, where the tuple form `(domain, v1, …, vn)` has the domain.
+    """
 
     __slots__ = ("size",)
 

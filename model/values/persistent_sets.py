@@ -38,7 +38,10 @@ def _finish_hash(mixed: int, size: int) -> int:
 
 
 class Reads:
-    """Records what an evaluation read from a `PersistentSet`. It gives the same result while these are unchanged."""
+    """Records which parts of a `PersistentSet` an evaluation has read.
+
+    Repeating the evaluation gives the same result as long as those parts are unchanged.
+    """
 
     __slots__ = ("everything", "members", "paths")
 
@@ -60,9 +63,10 @@ class _Family:
 
     def __init__(self, elements: Iterable[Value]) -> None:
         self.members: dict[Value, int | tuple[int, ...]] = {}
-        """Maps each element to the number of the set version that added it. The most recently changed element is last.
+        """Maps each element to the number of the set version that added it.
 
-        An element that was ever removed maps to a tuple of the versions that alternately added and removed it.
+        An element that was ever removed maps to a tuple of version numbers instead: (added, removed, added, …). The
+        dictionary is ordered by last change, with the most recently changed element last.
         """
         self.latest = 0
         self.removed = 0
@@ -113,7 +117,7 @@ class PersistentSet(LazySet):
         self._family = family
         self._version = version
         self._last_change: tuple[list[Value], bool, PersistentSet] | None = None
-        """Caches the last set derived from this one: the changed elements, True if they were added, and the result."""
+        """Caches the last set derived from this one, as (changed elements, True if they were added, derived set)."""
         self._size = size
         self._mixed = mixed
 
@@ -171,9 +175,10 @@ class PersistentSet(LazySet):
         return (element for element in family.members if family.has(element, version))
 
     def candidates(self, tests: Sequence[Test]) -> Iterable[Value]:
-        """Return the elements that may pass the field tests, in any order.
+        """Return the elements that may pass `tests`, a conjunction of field tests like `m.type = "vote"`.
 
-        The result includes every element that passes the tests or makes them raise an error, and possibly others.
+        The elements come in any order. They include every element that passes the tests or makes them raise an error,
+        and possibly others.
         """
         family = self._family
         if not tests:

@@ -75,10 +75,10 @@ def difference(a: Value, b: Value) -> Value:
 
 
 def _is_vacuous(symbol: str, side: Value, other: Value) -> bool:
-    """Check the operands of a set operator. Return True if `other` is not a set but is never needed.
+    r"""Check the operands `side` and `other` of a set operator. Return True if `other` is an ignored non-set.
 
-    That is so if `side` is empty, because TLC then never inspects `other`. If `side` is not empty, an `other` that is
-    not a set raises an error.
+    If `side` is empty, TLC never inspects `other`, so `{} \cap 5` is no error. If `side` is not empty, an `other` that
+    is not a set raises an error.
     """
     require_sets(symbol, side)
     if is_set(other):

@@ -140,7 +140,7 @@ def not_enumerable(value: Value) -> EvaluationError:
 
 
 def _as_function(value: Value, values: LazySet) -> Value | None:
-    """Return `value` as an expanded function, to test whether it is in the set of functions `values`.
+    r"""Return `value` as an expanded function, in preparation for testing `value \in values` on a set of functions.
 
     Return None for an untyped model value, which is never a member. Raise TLC's error for any other non-function.
     """
@@ -170,7 +170,8 @@ class Infinite(LazySet):
         self.member = member
 
     def __reduce__(self) -> str:
-        return self.name.upper()  # a string tells pickle to store a reference to this module's global of that name
+        # Returning a string makes pickle store only a reference to the global of that name, such as NAT.
+        return self.name.upper()
 
     def contains(self, value: Value) -> bool:
         return self.member(value)
@@ -449,8 +450,8 @@ class Union(LazySet):
         return iter(united(self._parts()))
 
     def is_finite(self) -> bool:
-        # Avoid sorting the sets in `base`, which would expand them all. Their order affects only which error is
-        # reported.
+        # Iterate over `base` unsorted if possible, because sorting would expand every set in it. The order affects only
+        # which error is reported.
         is_plain = type(self.base) is frozenset and all(map(is_set, self.base))
         return all(map(is_finite, self.base if is_plain else self._parts()))
 
@@ -473,8 +474,7 @@ class Combined(LazySet):
         self.symbol = symbol
         self.parts = parts
         self.source = source
-        """The set that is filtered: the elements are those of `source` that pass `test`. None for a union of `parts`.
-        """
+        """The set whose elements are filtered by `test` to give this set. None if this set is the union of `parts`."""
         self.test = test
 
     def __reduce__(self) -> tuple[type[frozenset[Value]], tuple[Value]]:
@@ -517,7 +517,7 @@ def is_filter(value: Value) -> TypeGuard[Combined]:
 
 def filtered(source: Value, test: Callable[[Value], bool]) -> Value:
     """Build the lazy filter `{x \\in source : test}` over a lazy set."""
-    is_finite(source)  # raises the error now, not on first use, if `source` is built from a non-set
+    is_finite(source)  # Called only for its error: if `source` is built from a non-set, fail now and not on first use.
     return Combined(":", (source,), source, test)
 
 
@@ -605,9 +605,10 @@ def is_member(value: Value, values: Value) -> bool:
 
 
 def not_member(value: Value, values: frozenset[Value]) -> bool:
-    """Given that `value` is not in a frozenset, return False, or raise TLC's error if it is incomparable.
+    r"""Finish a test `value \in values` whose Python lookup failed: return False, or raise TLC's error.
 
-    TLC only allows sets whose elements are of one kind, so comparing with a few of them is enough.
+    The error is raised if `value` is incomparable with the elements. TLC only allows sets whose elements are of one
+    kind, so comparing with a few of them is enough.
     """
     if type(values) is frozenset:
         try:
@@ -634,7 +635,7 @@ def is_subset(a: Value, b: Value) -> bool:
     if isinstance(a, Subset) and isinstance(b, Subset):
         return is_subset(a.base, b.base)
     for value in a.elements() if is_filter(a) and is_finite(a) else ordered(a):
-        require_sets("\\subseteq", b)  # TLC inspects `b` only when there is an element to test
+        require_sets("\\subseteq", b)  # as in TLC, `b` must be a set only if `a` has an element
         if not is_member(value, b):
             return False
     return True
