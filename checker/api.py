@@ -220,7 +220,7 @@ def _target(
 def _assignment(name: str, value: object) -> str:
     """Return the configuration line that sets a constant.
 
-    A `str` value is read as a TLA+ expression, as on the command line, and not as a TLA+ string.
+    A `str` value is TLA+ source text, as on the command line: "1..3" gives a set, not a string.
     """
     if not isinstance(value, int | str):
         raise TypeError(f"the constant {name} must be an int, a bool or a str of TLA+ text, not {value!r}")

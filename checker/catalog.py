@@ -34,7 +34,7 @@ class Settings(Struct, eq=True):
     invariants: tuple[str, ...] = ()
     properties: tuple[str, ...] = ()
     is_alone: bool = False
-    """True if these invariants and properties replace those of the configuration instead of adding to them."""
+    """True if `invariants` and `properties` replace the ones in the configuration file. False if they add to them."""
 
     def combined_with(self, other: Settings) -> Settings:
         """Combine two settings. If both assign a constant, the value of `other` wins."""
@@ -84,7 +84,7 @@ class CatalogModel(Struct, eq=True):
     simulate: dict[str, int] | None = None
     """The values of `--num`, `--depth` and `--seed`, for a model that is checked by simulation."""
     file: str | None = None
-    """The name of the .cfg file that this model had in earlier releases, which is still accepted (see `had_file`).
+    """The name of this model's own .cfg file in earlier releases. Users may still name that file (see `had_file`).
 
     It is None if the file name can be derived from the model's name.
     """
@@ -212,7 +212,7 @@ def _catalog_model(name: str) -> CatalogModel | None:
 
 
 def _near(text: str, pattern: str) -> str | None:
-    """Return a hint that suggests a file with a similar path, if there is one."""
+    """Return a "did you mean" hint for the mistyped path `text`, or None if no file in its folder is similar."""
     folder = Path(text).parent
     return did_you_mean(text, map(str, folder.glob(pattern))) if folder.is_dir() else None
 

@@ -86,7 +86,7 @@ def _function_changes(path: str, before: Value, after: Value, finds_moves: bool)
 def _moving_changes(path: str, before: Sequence[Value], after: Sequence[Value]) -> list[Change]:
     """Describe the difference between two sequences as a few insertions or removals that shift the later entries.
 
-    Return [] if the sequences do not end alike, or if too many entries differ.
+    Return [] if the sequences have no common suffix, or if more than MAX_ELEMENTS entries were inserted or removed.
     """
     short = min(len(before), len(after))
     first = next((i for i in range(short) if before[i] != after[i]), short)

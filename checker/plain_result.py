@@ -86,7 +86,7 @@ def _plain_values(values: Mapping[str, Value]) -> dict[str, Any]:
 
 
 def _plain(value: Value, suffix: str = "") -> Any:
-    """Convert a value. `suffix` is added to the names of model values, where they would be mistaken for strings."""
+    """Convert a TLA+ value to plain Python. A model value becomes its name plus `suffix`, to tell it from a string."""
     if isinstance(value, int | str):
         return value
     if isinstance(value, Bool):

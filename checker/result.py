@@ -61,7 +61,7 @@ class Counterexample(Struct, eq=True):
     If the behaviour ends by stuttering for ever, this is the index of the last state.
     """
     closing_action: str | None = None
-    """The action that leads from the last state back to the step `loop`; None if the behaviour stutters."""
+    """The action that leads from the last state back to `steps[loop]`; None if the behaviour ends in stuttering."""
     closing_span: Span | None = None
     closing_arguments: dict[str, object] = field(default_factory=dict)
 
@@ -130,8 +130,8 @@ class Count(Struct, eq=True):
 class Guard(Struct, eq=True):
     """How often a guard (an enabling condition) of an action was TRUE, and how often FALSE.
 
-    `alone` counts the states in which it was the only obstacle: for some values of the enclosing bound variables, it
-    was FALSE and no other guard in the same branch of the action was.
+    `alone` counts the states in which this guard alone blocked the action. That means that, for some values of the
+    enclosing bound variables, it was the only FALSE guard in its branch of the action.
     """
 
     span: Span
@@ -232,6 +232,6 @@ class CheckResult(Struct, eq=True):
         if self.error is not None:
             return self.error.exit_code
         if self.violations and self.violations[0].is_of_prefix:
-            # TLC exits as for an invariant if a finite behaviour violates a temporal property
+            # If a finite behaviour violates a temporal property, TLC uses the exit code of a violated invariant.
             return EXIT_CODES[Verdict.INVARIANT]
         return EXIT_CODES[self.verdict]

@@ -22,9 +22,10 @@ NAME = re.compile(r"(?!(?:TRUE|FALSE)$)[A-Za-z0-9_!]*[A-Za-z][A-Za-z0-9_!]*")
 
 
 def configured(source: Source, settings: Settings, module: ResolvedModule) -> Source:
-    """Return the configuration text with the constants of `settings`, and its invariants and properties that are names.
+    """Return the configuration text with `settings` applied: new constant values, invariants and properties.
 
-    Those that are expressions are left to `add_checks`. Raise ConfigError if the module lacks one of the constants.
+    A configuration file accepts only names, so an invariant or property given as an expression is left to `add_checks`.
+    Raise ConfigError if the module lacks one of the constants.
     """
     config = read_config(source)
     _require_definitions("--invariant", settings.invariants, module)
@@ -42,7 +43,10 @@ def configured(source: Source, settings: Settings, module: ResolvedModule) -> So
 
 
 def _require_definitions(option: str, texts: Sequence[str], module: ResolvedModule) -> None:
-    """Report an undefined name at its option. The configuration file, to which it is added, does not contain it."""
+    """Raise ConfigError if `--invariant` or `--property` names a definition that the module lacks.
+
+    The error points to the option and not to the configuration file, because the user's file does not contain the name.
+    """
     for name in filter(NAME.fullmatch, texts):
         if name not in module.definitions:
             hint = did_you_mean(name, module.definitions)

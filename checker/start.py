@@ -13,15 +13,16 @@ from .commands.interrupts import STOP_REQUESTS, exit_code_of
 from .commands.streams import finish_streams, prepare_streams
 
 CHECK_ALLOCATIONS = 500_000
-"""The number of allocations between two garbage collections during a check, where nearly all objects stay in use."""
+"""The garbage collector's threshold during a check, in allocations. It is high because few objects become garbage."""
 STACK_WORDS = 1 << 17
 
 
 def _with_large_stack(command: Callable[[], object]) -> None:
     """Run `command` from a function with a huge stack frame, to make deep recursion faster.
 
-    CPython keeps frames in chunks of 16 KiB, and each call across the end of a chunk maps and unmaps memory. For the
-    huge frame it allocates one large chunk, which has room for thousands of further frames.
+    CPython allocates stack frames in chunks of 16 KiB. A call that does not fit in the current chunk maps a new one,
+    and its return unmaps it, which is slow. The huge frame makes CPython allocate one large chunk, which has room for
+    thousands of further frames.
     """
     command()
 

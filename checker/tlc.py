@@ -58,9 +58,9 @@ TEMPORAL_PROPERTY_CODE = 2116
 The exit code is not enough: if a finite behaviour violates the property, TLC exits as for an invariant.
 """
 CONSTANT_INVARIANT_CODES = frozenset({2146, 2230})
-"""TLC's message codes for a constant invariant that is FALSE, which it reports as an evaluation error.
+"""TLC's message codes for an invariant that reads no variable and is FALSE. TLC 2.15 uses 2230.
 
-TLC 2.15 uses 2230.
+TLC reports this case as an evaluation error and not as a violation.
 """
 ASSERT_FAILED_CODE = 2132
 STATE_CODES = frozenset({2217, 2218})

@@ -71,7 +71,7 @@ def _run(name: str, find: Callable[[], Target], request: Request) -> tuple[Check
     except KeyboardInterrupt:
         result = CheckResult(Verdict.INCOMPLETE, Stats(), request.engine)
     except (MemoryError, OSError, click.ClickException):
-        raise  # the command group in cli.py reports these
+        raise  # cli.py turns these exceptions into a message and an exit code
     except Exception as error:
         result = CheckResult(Verdict.ERROR, Stats(), request.engine, error=InternalError(error))
     finally:

@@ -191,7 +191,8 @@ def _checkpointing(given: dict[str, Any], interruption: Interruption) -> Checkpo
 def parse_simulation(given: dict[str, Any], search_options: Sequence[str]) -> Simulation | None:
     """Return the requested simulation, or None without `--simulate`.
 
-    Raise click.UsageError if one of `search_options` is given with `--simulate`, or a simulation option without it.
+    `search_options` names the options that apply only to an exhaustive search. Raise click.UsageError if one of them is
+    given with `--simulate`, or if a simulation option is given without `--simulate`.
     """
     is_simulation = given["simulate"]
     for name in search_options if is_simulation else SIMULATION_OPTIONS:

@@ -51,7 +51,8 @@ def _print_comparison(ours: CheckResult, theirs: TlcResult) -> bool:
 
     The time taken, and anything that TLC does not report, is not compared.
     """
-    is_unnamed = str(theirs.verdict) == "property" and theirs.violated is None  # TLC 2.15 does not name it
+    # TLC 2.15 does not name the violated temporal property
+    is_unnamed = str(theirs.verdict) == "property" and theirs.violated is None
     rows = [
         ("verdict", str(ours.verdict), str(theirs.verdict)),
         ("violated", ours.violated or "", NOT_REPORTED if is_unnamed else theirs.violated or ""),

@@ -155,9 +155,9 @@ class _Writer:
     # --- parts -------------------------------------------------------------------------------------------------------
 
     def _unused_symmetry(self) -> Span | None:
-        """Return the span of the SYMMETRY statement if it must be removed, or else None.
+        """Return the span of the SYMMETRY statement if the export must leave it out, or else None.
 
-        It must be removed if its set has only one permutation, because TLC 2.15 fails on such a set.
+        TLC 2.15 fails on a SYMMETRY set with only one permutation, so such a statement is left out.
         """
         name, symmetry = self.config.symmetry, self.problem.symmetry
         if name is None or symmetry is None or name.span.source is not self.source:
@@ -199,10 +199,10 @@ class _Writer:
         self._replace_by(assignment, name, known)
 
     def _replace_by(self, assignment: Assignment, name: str, known: set[str]) -> None:
-        """Rewrite an assignment of the configuration as `<- name`, where `name` is a generated definition.
+        """Rewrite `C = value` in the configuration as `C <- name`, where `name` is a generated definition.
 
-        Also append an assignment for each new model value's constant. `known` holds the model values that have one
-        already.
+        The definition refers to model values through generated constants, so also append `constant = model value` for
+        each. `known` holds the model values for which the configuration has such an assignment already.
         """
         home = f"[{assignment.module}] " if assignment.module else ""
         added = "".join(f"  {self.constants[v]} = {v}" for v in self.constants if v not in known)
@@ -241,10 +241,10 @@ class _Writer:
         return self._with_model_values(text, is_expression=False)
 
     def _with_model_values(self, text: str, *, is_expression: bool) -> str:
-        """Replace each model value in `text` by the constant that stands for it.
+        """Replace each model value in `text` by the wrapper module's constant for that value.
 
-        With `is_expression`, a name that the root module declares or defines is left alone: it means the module's
-        symbol.
+        With `is_expression`, a name that the root module declares or defines is left alone, because it refers to that
+        declaration and not to a model value.
         """
         words = set(WORD.findall(text))
         for value in self.config.model_values:

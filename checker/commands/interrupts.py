@@ -37,7 +37,7 @@ class Stopped(KeyboardInterrupt):
 
 
 def exit_code_of(interrupt: KeyboardInterrupt) -> int:
-    """Return 128 plus the number of the signal, as shells do, or 3 if the time limit was reached."""
+    """Return the exit code of an interrupted command: 128 plus the signal's number, or 3 if `--stop-after` expired."""
     return interrupt.exit_code if isinstance(interrupt, Stopped) else 128 + signal.SIGINT
 
 

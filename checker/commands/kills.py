@@ -73,7 +73,7 @@ def specification_row(model: CatalogModel, result: CheckResult) -> Row:
 
 
 def result_cells(result: CheckResult) -> tuple[str, ...]:
-    """Return the cells for RESULT_COLUMNS."""
+    """Return the table cells of a result: the verdict, the property that found the bug, the depth and the seconds."""
     stats, steps = result.stats, result.counterexample.steps if result.counterexample is not None else ()
     killer = f"`{result.violated}`" if result.violated else str(result.verdict)
     if result.verdict in SURVIVED:
@@ -96,7 +96,7 @@ def variant_rows(targets: Iterable[tuple[dict[str, str], Target]], request: Requ
 TABLES = {
     "specification": Table(("model", "the bug", *RESULT_COLUMNS), specification_rows),
 }
-"""The tables that the command can print, by the KIND of the line `<!-- kills: KIND -->` that marks them in a file."""
+"""The tables that the command can print, by kind. In a Markdown file, `<!-- kills: KIND -->` marks a table's place."""
 
 
 def table_lines(columns: tuple[str, ...], rows: list[Row]) -> list[str]:

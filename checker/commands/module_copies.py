@@ -21,9 +21,9 @@ BULLET = re.compile(r"/\\|\\/|∧|∨")
 
 
 def module_copies(module: ResolvedModule, *, exports_local_names: bool) -> dict[str, str]:
-    """Return the text of each non-standard module, by name.
+    """Return the text of each module that is not built into TLC, by module name.
 
-    `exports_local_names` removes LOCAL from the root module.
+    With `exports_local_names`, the keyword LOCAL is removed from the root module.
     """
     copies: dict[str, str] = {}
     signs = _signs(module.sources)
@@ -52,7 +52,7 @@ def _without_local(source: Source) -> str:
 def _signs(sources: Iterable[Source]) -> dict[str, str]:
     """Map each Unicode symbol that TLC does not know to its ASCII form.
 
-    A symbol for a number set, such as ℕ, is left out if one of the modules defines it.
+    A symbol for a number set, such as ℕ, is not mapped if the specification has its own definition of that symbol.
     """
     defined = {match[1] for source in sources for match in DEFINED_SIGN.finditer(source.text)}
     return {PRIME: "'", **{sign: name for sign, name in NUMBER_SETS.items() if sign not in defined}}

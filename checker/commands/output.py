@@ -20,7 +20,11 @@ INPUT_SUFFIXES = (".tla", ".cfg")
 
 
 def require_output(destination: str | Path | None, inputs: Iterable[str | Path] = ()) -> None:
-    """Check that a file can be written, and is no module, configuration or one of `inputs`. None and `-` pass."""
+    """Check that an output file can be written, and that writing it would not overwrite an input.
+
+    The inputs are all modules and configuration files, and the files in `inputs`. Nothing is checked if `destination`
+    is None or `-` (standard output).
+    """
     if destination is not None and destination != STANDARD_OUTPUT:
         path = Path(destination)
         with naming_errors(destination):

@@ -17,7 +17,7 @@ PROOF_LIBRARIES = ("TLAPS", "FiniteSetTheorems", "SequenceTheorems", "NaturalsIn
 BOUNDARIES = ("BEGIN_MODULE", "END_MODULE", "SEPARATOR")
 """The tokens that end a proof."""
 STATEMENTS = ("USE", "HIDE")
-"""The top-level statements that select facts for later proofs. They are removed like proofs."""
+"""The keywords of top-level statements that only select facts for proofs. Such statements are removed with proofs."""
 
 
 def stand_in(library: str) -> str:

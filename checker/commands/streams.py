@@ -67,7 +67,7 @@ def _stream(number: int, before: object) -> io.TextIOWrapper:
 
 
 def _escaped(error: UnicodeError) -> tuple[str, int]:
-    r"""Escape the characters that the output's encoding lacks as `\u6f22`, which is valid in JSON too."""
+    r"""Replace a character that the output's encoding lacks by an escape such as `\u6f22`, which is also valid JSON."""
     from json import dumps
 
     assert isinstance(error, UnicodeEncodeError)

@@ -1,8 +1,9 @@
 """ALIAS: replaces each state of a counterexample with the record that the alias evaluates to.
 
-As in TLC (tlc2/tool/impl/Tool.java, evalAlias), the alias is evaluated on a state and its successor. The successor of
-the last state is the start of the loop, or else the last state itself. If the result is not a record, the state is
-shown unchanged. If the evaluation fails, the state gets an extra variable with the error message.
+As in TLC (tlc2/tool/impl/Tool.java, evalAlias), the alias is evaluated on a state and its successor. If the
+counterexample ends in a loop, the successor of its last state is the first state of the loop. Otherwise the last state
+is its own successor. If the alias's value is not a record, the state is shown unchanged. If the evaluation fails, the
+state gets an extra variable with the error message.
 """
 
 from __future__ import annotations

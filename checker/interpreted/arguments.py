@@ -75,7 +75,7 @@ class _Lookup:
                 found.update(zip(label.parameters, step[2], strict=True))
                 raise _Found
 
-        # Ignore evaluation errors in this look-up: reporting them is the job of the search.
+        # Ignore evaluation errors while the successors are generated again: the search itself reports such errors.
         with suppress(_Found, SpecError, *EVALUATION_FAILURES):
             self.successors(before, look)
         return found

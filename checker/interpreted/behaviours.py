@@ -53,9 +53,11 @@ def behaviour_graph(
 ) -> tuple[BehaviourGraph, Numbers, Numbers]:
     """Build the graph of the recorded steps, and add a stuttering step for each state.
 
-    Return the graph, the action number of each edge, and for each edge the index of its successor state. That index is
-    normally the number of the target state. With `has_images` (SYMMETRY or VIEW), the actual successor may differ from
-    the stored target. Step number n then has the index `number of states + n`.
+    Return the graph and two arrays with one entry per edge: its action number, and the index of its successor state in
+    `Behaviours.reached`. That index is normally the number of the edge's target.
+
+    Set `has_images` under SYMMETRY or VIEW, where a step's actual successor may only be equivalent to the stored
+    target. The actual successors then follow the stored states, so step n has the index `number of states + n`.
     """
     count = len(parents)
     everywhere = np.arange(count)
@@ -85,7 +87,7 @@ class Behaviours:
     graph: BehaviourGraph
     labels: Numbers
     ends: Numbers
-    """For each edge, the index in `reached` of the state that it leads to."""
+    """For each edge of the graph, the index of its successor state in the list `reached`."""
     failed_at: int | None = None
     """If an evaluation failed: the number of the state, or of the step's source state, on which it failed."""
     poll: Callable[[], None] = lambda: None
@@ -101,7 +103,7 @@ class Behaviours:
         return find_lasso(product(branch, self.graph, self._valuation), self.graph, is_anywhere=branch.is_anywhere)
 
     def placed(self, search: Search, number: int) -> int:
-        """Return the number that a state of this graph has in `search`."""
+        """Convert the number of a state in this graph to its index in `search.states`. Here the two are equal."""
         return number
 
     def counterexample(self, search: Search, found: LivenessViolation) -> Counterexample:
@@ -142,7 +144,7 @@ class Behaviours:
     # --- predicates ---------------------------------------------------------------------------------------------------
 
     def _truths(self, expr: ir.Expr, values: Values, items: Numbers, *, on_steps: bool) -> BoolArray:
-        """Evaluate a predicate on the states with the given numbers, or with `on_steps` on those edges."""
+        """Evaluate a predicate on each state whose number is in `items`. With `on_steps`, `items` are edge numbers."""
         if isinstance(expr, ir.Junction):
             return self._junction(expr, values, items, on_steps)
         body = entered(self.program, expr)
@@ -180,14 +182,15 @@ class Behaviours:
             codes = codes * width + column
             size *= width
         _, first, which = np.unique(codes, return_index=True, return_inverse=True)
-        # Evaluate in the order of the items, so that the reported failure does not depend on how values are numbered.
+        # Evaluate the states or edges in their original order. If several fail, the reported one then does not depend
+        # on the numbers that were given to the variables' values.
         order = np.argsort(first)
         truths = np.empty(len(first), np.bool_)
         truths[order] = self._each(expr, values, items[first[order]], on_steps)
         return truths[which]
 
     def _each(self, expr: ir.Expr, values: Values, items: Numbers, on_steps: bool) -> BoolArray:
-        """Evaluate a predicate on each state or edge of `items`, even where several have the same variable values."""
+        """Evaluate a predicate on each state or edge in `items`, without reusing results for equal values."""
         try:
             test = self._test(self.program, expr, values, on_steps)
             return np.fromiter(self._tested(test, items.tolist()), np.bool_, len(items))
@@ -221,7 +224,7 @@ class Behaviours:
         return test_then
 
     def _return_to(self, state: int) -> None:
-        """Make TLCGet report the counts that the search had just after it expanded `state`."""
+        """Set TLCGet("distinct") and TLCGet("queue") to the values they had just after the search expanded `state`."""
         found = int(np.searchsorted(self.graph.parents, state, side="right"))
         self.program.registers.found_then = found, found - state - 1
 

@@ -4,8 +4,9 @@ A search evaluates conjuncts from the left and stops at the first FALSE one, so 
 passed. This module evaluates each guard independently, in every state and for every choice of the enclosing bound
 variables. Guards are the conjuncts that read only the current state, and the sets from which an `\E` chooses.
 
-Each arm of a disjunction that assigns next values is a separate path. The condition of an IF selects a path and is not
-a guard. A guard that fails to evaluate, because an earlier FALSE guard normally protects it, is neither TRUE nor FALSE.
+If a disjunction assigns primed variables, each disjunct is a separate branch of the action. The condition of an IF
+selects a branch and is not a guard. A guard may fail to evaluate, as `Head(q) = m` does after a FALSE `q # <<>>`. It
+then counts as neither TRUE nor FALSE.
 """
 
 from __future__ import annotations
@@ -25,7 +26,7 @@ from .runtime import EVALUATION_FAILURES
 
 Outcome = bool | None
 Passed = tuple[tuple[str, Expr], ...]
-"""The guards met so far in one branch of an action: for each, its key and the code that holds its truth value."""
+"""The guards met so far in one branch of an action, as pairs of a guard's key and the code for its truth value."""
 Items = list[tuple[ir.Expr, Context]]
 
 
@@ -107,9 +108,9 @@ class _Paths:
     # --- finding the action in Next -----------------------------------------------------------------------------------
 
     def splitting(self, node: ir.Expr, context: Context, name: str, passed: Passed) -> bool:
-        """Look for the requested action in `node`, a part of Next, and write the code that evaluates its guards.
+        """Look for the action that `--why` names in `node`, a part of Next. Write the code that evaluates its guards.
 
-        `name` is the action that `node` belongs to so far. Return True if `node` contains the requested action.
+        `name` is the innermost definition entered on the way from Next to `node`. Return True if the action was found.
         """
         match node:
             case ir.Junction() if not node.is_and:
@@ -133,9 +134,9 @@ class _Paths:
         return True
 
     def path(self, emit: Callable[[], bool]) -> bool:
-        """Write one branch of an action as its own function, so that an evaluation error ends only that branch.
+        """Generate one branch of an action as a Python function, so that an evaluation error ends only that branch.
 
-        `emit` writes the branch. If it returns False, the code is discarded.
+        The callback `emit` writes the function's body. If `emit` returns False, the function is discarded.
         """
         name = self.emitter.name("w")
         with self.writer.capture() as statements, self.writer.function(name):
@@ -152,8 +153,9 @@ class _Paths:
         passed: Passed,
         then: Callable[[Context], bool],
     ) -> bool:
-        r"""Write a loop for an `\E` that examines its body for each element. Count the `\E` as FALSE if there
-        is none.
+        r"""Write a loop over the set of an `\E`. The callback `then` writes the loop's body.
+
+        The `\E` itself counts as a guard, which is FALSE if the set is empty.
         """
 
         def emit() -> bool:
@@ -175,9 +177,10 @@ class _Paths:
         return found
 
     def entered(self, node: ir.Call | ir.LocalRef, context: Context) -> tuple[ir.Expr, Context, str] | None:
-        """Return the expression that a call or parameter stands for, with its context and the name of its action.
+        """Expand a call to the body of its definition, or a parameter to its argument.
 
-        Return None if the name is not expanded, as for a recursive or natively implemented definition.
+        Return that expression, its context, and the definition's name ("" for a parameter or a LET definition). Return
+        None if `node` cannot be expanded, as for a definition that is recursive or implemented in Python.
         """
         binding = context.env.get(node.local if isinstance(node, ir.LocalRef) else node.target)
         if isinstance(binding, Deferred):
@@ -224,7 +227,10 @@ class _Paths:
         self.conjuncts(rest, (*passed, (self.tally.add(node), self.truth(node, context))))
 
     def truth(self, node: ir.Expr, context: Context) -> Name:
-        """Write the evaluation of a condition. Return the variable that holds True, False, or None after an error."""
+        """Write the code that evaluates a condition, and return the Python local that receives the result.
+
+        At run time that local is True or False, or None if the evaluation failed.
+        """
         test, name = self.emitter.name("g"), self.emitter.name("q")
         with self.writer.function(test):
             self.writer.return_(call("bool", self.emitter.test(node, context)))
@@ -237,8 +243,9 @@ class _Paths:
         rest: Items,
         passed: Passed,
     ) -> None:
-        """Write the code that evaluates the guards inside a conjunct that assigns variables, and the guards
-        in `rest`.
+        """Handle a conjunct that assigns primed variables: write the code that evaluates any guards nested in it.
+
+        Then do the same for `rest`, the conjuncts that follow it.
         """
 
         def on(expr: ir.Expr, within: Context) -> bool:
@@ -263,7 +270,7 @@ class _Paths:
                 self.conjuncts(rest, passed)
 
     def reads_next(self, node: ir.Expr, context: Context) -> bool:
-        """Test whether an expression reads next values, directly or through parameters and LET definitions."""
+        """Test whether an expression reads primed variables, directly or through parameters and LET definitions."""
         pending: list[tuple[ir.Expr, Context]] = [(node, context)]
         seen: set[int] = set()
         while pending:

@@ -13,12 +13,12 @@ from typing import Any
 from .runtime import Thunk
 
 DETACHED = "<detached>"
-"""The `__qualname__` that marks a function as a copy whose captured variables are no longer shared."""
+"""The `__qualname__` that marks a closure as already copied, so that it has its own captured Python locals."""
 EMPTY_CELL = CellType()
 
 
 def detached(function: Callable[..., Any], copies: dict[object, Any] | None = None) -> Callable[..., Any]:
-    """Return a copy of a closure that keeps the current values of the variables that it captures.
+    """Return a copy of a closure that keeps the current values of the Python locals that it captures.
 
     Functions and thunks among these values are copied in the same way. `copies` holds the functions copied so far,
     because they may be recursive.
@@ -39,7 +39,7 @@ def detached(function: Callable[..., Any], copies: dict[object, Any] | None = No
         if type(value) is FunctionType:
             value = detached(value, copies)
         elif type(value) is Thunk:
-            # change the thunk itself and not a copy, so that it is still evaluated only once
+            # a thunk (lazy argument) is updated in place and not copied, so that it is still evaluated only once
             value.compute = detached(value.compute, copies)
         own.cell_contents = value
     return copy

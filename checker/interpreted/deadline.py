@@ -42,7 +42,8 @@ def deadline(seconds: float) -> Iterator[None]:
 def _expire(_number: int, frame: FrameType | None) -> None:
     """Handle the timer's signal by raising DeadlineExceeded, but only while generated code is running.
 
-    The callers of generated code expect exceptions and keep the shared tables consistent. Other code might not.
+    Generated code may fail at any point, so its callers are prepared for an exception. An exception in other code could
+    leave a shared table half updated.
     """
     if frame is not None and frame.f_code.co_filename.startswith(GENERATED_FILE):
         raise DeadlineExceeded

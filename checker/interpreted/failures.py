@@ -44,9 +44,10 @@ def checked_program(program: Program) -> Program:
 
 
 def reproduced(failure: Exception, program: Program, checked: Program, again: Callable[[], object]) -> SpecError:
-    """Return an error, with a location in the specification, that explains an exception raised by `program`.
+    """Explain an exception of generated code: return an error that has a location in the specification.
 
-    `checked` is the same model with run-time checks on every operation, and `again` repeats the evaluation in it.
+    `program` raised `failure`. `checked` is the same model, compiled with run-time checks on every operation. The
+    callback `again` repeats the failed evaluation in `checked`.
     """
     try:
         again()

@@ -58,7 +58,7 @@ class _Types(Struct, frozen=False):
             with enumerating_at_most(MAX_STATES):
                 known = self.program.constant_value(elements)
         except LargeEnumeration:
-            return  # too large to enumerate for this warning, even if the compiled search could build it
+            return  # this warning does not enumerate so large a set, even if the compiled search could
         if known is None:
             return
         try:
@@ -70,9 +70,10 @@ class _Types(Struct, frozen=False):
             return  # not a set, or a set with incomparable elements
 
     def imply(self, part: ir.Expr) -> tuple[str, ...] | None:
-        """If a conjunct is TRUE in every type-correct state, return the names of the invariants that state the types.
+        """Test whether a conjunct is TRUE in every type-correct state.
 
-        Return None if it is not, or if that could not be checked.
+        If it is, return the names of the invariants that state the types of its variables. Return None if it is not, or
+        if the test could not be made.
         """
         facts = self.program.analysis.facts(part)
         reads = sorted(facts.reads)

@@ -13,7 +13,7 @@ from .runtime import EVALUATION_FAILURES
 PACKAGE = __name__.partition(".checker.")[0]
 READABLE = {
     f"{PACKAGE}.model.values.base": {"TRUE", "FALSE", "model_value"},
-    # Older checkpoints refer to TRUE, FALSE and model_value in this module as well.
+    # TRUE, FALSE and model_value are also listed under `core`, because older checkpoints refer to them there.
     f"{PACKAGE}.model.values.core": {"TRUE", "FALSE", "domain_of", "model_value"},
     f"{PACKAGE}.model.values.sets": {
         *("NAT", "INT", "STRING", "ANY"),

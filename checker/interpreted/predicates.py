@@ -83,17 +83,21 @@ def _compile(program: Program, predicates: Sequence[tuple[int, NamedExpr]], *, a
 
 
 def _failure(program: Program, writer: Writer, conjunct: ir.Expr, *, action: bool) -> Expr:
-    """Write the evaluation or look-up of a conjunct, and return the condition that it is FALSE."""
+    """Write the code that takes a conjunct's result from the cache, or else evaluates the conjunct.
+
+    Return a Python condition that holds if the conjunct is FALSE.
+    """
     states = state_parameters(action=action)
     test = call(program.name_of(program.compile_test(conjunct, action=action)), *states)
-    # [A]_v holds if A does. Only the result of A is cached: A reads few variables, while v often contains all of them.
+    # For [A]_v, cache only the result of A, and evaluate the whole formula only if A is FALSE. A makes the better cache
+    # entry, because it reads few variables, while v often contains all of them.
     square = conjunct if isinstance(conjunct, ir.ActionSubscript) and not conjunct.is_angle else None
     cached = conjunct if square is None else square.action
     key = _key(program, cached, states)
     if key is None:
         if not (action and program.analysis.facts(conjunct).impure):
             return prim("not {}", test)
-        writer.set(IN_STEP, TRUE)  # TLCGet and similar operators then describe the state in which the step starts
+        writer.set(IN_STEP, TRUE)  # makes TLCGet and the like describe the step's source state, not its successor
         writer.let(RESULT, test)
         writer.set(IN_STEP, FALSE)
         return prim("not {}", RESULT)

@@ -49,7 +49,7 @@ __all__ = ["FAILURES", "Found", "Function", "Label", "Program", "State"]
 
 State = tuple[Value, ...]
 Values = Mapping[ir.Local, Value]
-"""The values of the variables that are bound around an expression."""
+"""Maps each bound variable that is in scope at an expression to its value."""
 NO_VALUES: Values = {}
 FUNCTION = "F"
 """The prefix of the names of the functions generated for definitions."""
@@ -99,7 +99,8 @@ class Program(Namespace):
         self._postponed: dict[int, int] = {}
         """The constant expressions that were not evaluated in advance because they would create a new string.
 
-        Each maps to the number of strings that existed then. It is tried again only once that number has changed.
+        The key is the expression's `id`, and the value is the number of strings that existed at that attempt. The
+        string may exist later, so the evaluation is tried again once the number of strings has changed.
         """
         self._oversized = 0
         """How many times constant folding has met a set that is too large to build."""
@@ -133,7 +134,8 @@ class Program(Namespace):
             if id(key) in self._in_progress or not self.analysis.is_closed(node):
                 return None
             if isinstance(key, ir.Definition) and self.analysis.body(key).impure:
-                # Evaluate it now in any case: it reads a file or draws a random value, which must happen only once.
+                # This definition reads a file or draws a random value, which must happen only once. So evaluate it now,
+                # even if that creates strings.
                 may_create_strings = True
             if not may_create_strings and self._postponed.get(id(key)) == string_count():
                 return None
@@ -176,7 +178,7 @@ class Program(Namespace):
             return TOO_MANY
 
     def _iterations(self, bound: ir.Bound) -> int:
-        r"""Return the number of combinations of values for a clause such as `x, y \in S`, or 0 if it is not known."""
+        r"""Return how many bindings a quantifier clause has, or 0 if unknown. `x, y \in S` has Cardinality(S)^2."""
         values = self.constant_value(bound.set)
         size = len(values) if type(values) is frozenset else 0
         if isinstance(values, sets.LazySet) and not self.is_infinite(values):
@@ -217,14 +219,14 @@ class Program(Namespace):
         return PythonEmitter(self, current_state, next_state)
 
     def context(self, values: Values) -> Context:
-        """Return the context in which bound variables have these values."""
+        """Return a translation context in which each bound variable in `values` stands for its given value."""
         return Context({local: Evaluated(self.embed(value)) for local, value in values.items()})
 
     @contextmanager
     def _function(self, emitter: Emitter, name: Name, parameters: Sequence[Name], body: ir.Expr) -> Iterator[None]:
-        """Start the generated Python function that evaluates `body`.
+        """Open a generated Python function for the expression `body`. The `with` block writes its statements.
 
-        A translation error without a source location is given the location of the expression being translated.
+        If the block raises an error that has no source location, add the location of the expression being translated.
         """
         emitter.writer.span = body.span
         try:
@@ -248,8 +250,8 @@ class Program(Namespace):
         self._files[file] = [place for _, _, place in lines]
         linecache.cache[file] = (len(text), None, text.splitlines(keepends=True), file)
         with warnings.catch_warnings():
-            # Some errors in a specification, such as applying a string, make Python warn about the generated code.
-            # Comitia reports those errors itself if the search reaches them.
+            # Python warns about the code generated for some faulty TLA+, such as `"abc"[1]`. Hide the warning, because
+            # Comitia reports the error itself if the search reaches the expression.
             warnings.simplefilter("ignore", SyntaxWarning)
             try:
                 code = compiled(lines, text, file)
@@ -303,14 +305,14 @@ class Program(Namespace):
         return self.install(emitter, name)
 
     def compile_init(self, node: ir.Expr) -> Callable[[Found], None]:
-        """Compile Init to a function that calls `found((state, label))` for each initial state."""
+        """Compile Init to a function that calls `found((state, action number))` for each initial state."""
         emitter = self.emitter(None, {})
         emitter.is_init = True
         walk = PythonWalk(emitter, finish_state)
         return self._compile_walk(walk, Name("I0", role=Role.GLOBAL), [FOUND], node, Context({}))
 
     def compile_next(self, node: ir.Expr) -> Callable[[State, Found], None]:
-        """Compile Next to a function that calls `found((state, label))` for each successor of a state."""
+        """Compile Next to a function that calls `found((successor, action number))` for each successor of a state."""
         walk = PythonWalk(self.emitter(CURRENT, {}), finish_state, is_step=True)
         return self._compile_walk(walk, Name("A0", role=Role.GLOBAL), [CURRENT, FOUND], node, Context({}))
 
@@ -408,19 +410,19 @@ class Program(Namespace):
 
 
 def state_parameters(*, state: bool = True, action: bool = False) -> list[Name]:
-    """Return the parameters for the states that a generated function reads."""
+    """Return the state parameters of a generated function: current and next state, the current one only, or none."""
     return [CURRENT, NEXT] if action else [CURRENT] if state else []
 
 
 def _with_parameters(emitter: Emitter, parameters: Sequence[ir.Local], context: Context) -> tuple[list[Name], Context]:
-    """Return new names for the parameters of a generated function, and the context of its body."""
+    """Give each TLA+ parameter a Python name. Return the names, and `context` with the parameters bound to them."""
     names = [emitter.name(parameter.name) for parameter in parameters]
     bindings = (Evaluated(emitter.operand(name)) for name in names)
     return names, context.bind(dict(zip(parameters, bindings, strict=True)))
 
 
 def _kind(body: ir.Expr) -> str | None:
-    """Return the type of an expression's value ("bool", "set" and so on; see `Py`), if its syntax determines it."""
+    """Return the type of an expression's value, such as "bool" or "set", if its syntax shows it. Otherwise None."""
     if isinstance(body, ir.Tuple):
         return "seq"
     if isinstance(body, ir.Let):

@@ -59,8 +59,8 @@ class View:
 class Symmetric:
     """Treats two states as the same if a permutation of model values maps one to the other.
 
-    No canonical form is computed: a state is new if neither it nor any of its permutations has been seen. The answer is
-    also cached for the unpermuted state, because most states recur in exactly that form.
+    No canonical form is computed: a state is new if neither it nor any of its permutations has been seen. The result of
+    each look-up is cached under the state as given, because the same state is usually generated again.
     """
 
     def __init__(self, group: list[Mapping], interned: InternTable) -> None:
@@ -131,11 +131,11 @@ class Image:
 
 
 def lists_permutations(symmetry: ir.Expr, permutations: Value) -> bool:
-    """Return whether TLC would ignore this SYMMETRY set, as it does for an explicit list of permutations.
+    r"""Return whether TLC would ignore this SYMMETRY set, as it does for an explicit list of permutations.
 
-    TLC ignores the set if its defining expression has at least as many operands as the set has permutations. It assumes
-    that each operand is a call of Permutations, and so concludes that each permutes a single element (Tool.java,
-    getSymmetryPerms).
+    TLC assumes that the set is written as `Permutations(A) \cup Permutations(B)` or the like, with one operand per
+    symmetric set. If there are no more permutations than operands, TLC concludes that each of those sets has a single
+    element, and that there is no symmetry (Tool.java, getSymmetryPerms).
     """
     definition = symmetry.target if isinstance(symmetry, ir.Call) else None
     match definition.body if isinstance(definition, ir.Definition) else symmetry:
@@ -178,7 +178,7 @@ def _closure(permutations: list[tuple[tuple[Value, Value], ...]], span: Span | N
     To save time, a permutation is skipped if the earlier ones already generate it.
     """
     points = tuple(dict.fromkeys(item for pairs in permutations for pair in pairs for item in pair))
-    group = {points: None}  # each permutation is stored as the tuple of the values to which it maps `points`
+    group = {points: None}  # a permutation p is stored as the tuple of p(x) for each x in `points`
     generators: list[Mapping] = []
     for pairs in permutations:
         mapping = {point: point for point in points} | dict(pairs)

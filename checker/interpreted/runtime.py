@@ -55,7 +55,7 @@ EVALUATION_FAILURES = (EvaluationError, RecursionError, *FAILURES)
 
 
 class Unset:
-    """Marks an unevaluated thunk, or a variable whose next value is not yet assigned."""
+    """A placeholder for a lazy argument that is not yet evaluated, or a primed variable that is not yet assigned."""
 
     __slots__ = ()
 
@@ -84,9 +84,10 @@ class Thunk:
 def where_needed(
     native: Callable[..., Value], arguments: Callable[[], tuple[Value, ...]], whole: Callable[[], Value]
 ) -> Value:
-    """Call the Python override `native` of a TLA+ definition on the values that `arguments` computes.
+    """Evaluate a call of a TLA+ definition that has a Python implementation, `native`.
 
-    If an argument fails to evaluate, call `whole` instead: it evaluates the definition, which may not need it.
+    `arguments` evaluates all arguments in advance. TLA+ arguments are lazy, however, so one that fails may never be
+    needed. After such a failure, call `whole`, which evaluates the TLA+ definition itself.
     """
     try:
         values = arguments()
@@ -276,7 +277,10 @@ def _outside_domain(function: Value, argument: Value) -> NoReturn:
 
 
 def require_member(argument: Value, domain: Value) -> None:
-    """Fail unless `argument` is in `domain`. This checks an `f[x]` whose function is inlined and never built."""
+    """Fail unless `argument` is in `domain`.
+
+    This is the domain check of `f[x]` where the generated code evaluates the body of f without building f.
+    """
     if not is_member(argument, domain):
         raise EvaluationError(
             "a function is applied outside of its domain",
@@ -288,8 +292,8 @@ def require_member(argument: Value, domain: Value) -> None:
 def domain_set(function: Value) -> Value:
     """Return `DOMAIN function`."""
     if isinstance(function, LazyFunction):
-        # Return the domain in the form that the expanded function would have, so that the result does not depend on
-        # whether the function has been expanded before.
+        # Represent the domain as it would be once the lazy function is expanded into a table. The result then does not
+        # depend on whether that has happened yet.
         domain = function.domain_set
         return domain if type(domain) is Interval or not is_finite(domain) else domain_of(as_frozenset(domain)).as_set
     return as_function(function)[0].as_set
@@ -355,7 +359,10 @@ CHUNK_SIZE = 1024
 
 
 def bounded(domain: Iterable[Value], made: list[Value]) -> Iterable[Value]:
-    """Wrap the iterable of a loop that appends to the list `made`, to fail once the list is longer than BUILT_LIMIT."""
+    """Return an iterable over `domain` that fails once the list `made` has more than BUILT_LIMIT elements.
+
+    The loop over that iterable builds a set by appending to `made`.
+    """
     if type(domain) is range:
         if domain.stop - domain.start < FEW_ELEMENTS:
             return domain
@@ -373,7 +380,7 @@ def _chunks(domain: Iterable[Value], made: list[Value]) -> Iterator[tuple[Value,
 
 
 def repeatable(domain: Iterable[Value]) -> Iterable[Value]:
-    """Return the domain in a form that nested loops can iterate over more than once."""
+    """Return the elements of a quantifier's set as a collection that an inner loop can iterate over repeatedly."""
     if type(domain) is range or type(domain) is tuple:
         return domain
     elements: list[Value] = []
@@ -391,13 +398,14 @@ def few_enough(made: list[Value]) -> list[Value]:
 
 
 def tlc_conjunction_order(items: Sequence[T]) -> list[T]:
-    r"""Order the instances of an action-level `\A` as TLC does: the first one, then the rest in reverse."""
+    r"""Order the conjuncts that an `\A` in an action expands to, as TLC does: 1, 2, 3, 4 become 1, 4, 3, 2."""
     return [*items[:1], *items[:0:-1]]
 
 
 def is_changed(differ: Callable[[], bool]) -> bool:
-    """Call `differ`, which compares a variable's old and new values. Return True if they differ or cannot be
-    compared.
+    """Return whether a step changes a variable. The callback `differ` compares its current and next-state values.
+
+    Values that cannot be compared count as changed.
     """
     try:
         return differ()

@@ -34,7 +34,10 @@ UNNAMED_ACTION = "Next"
 
 
 class Finding(Struct, eq=True):
-    """A violation found at `state`. The action number `label` led to it from the stored state number `parent`."""
+    """A violation found at `state`.
+
+    `parent` is the number of the preceding state, and `label` is the number of the action taken from there.
+    """
 
     verdict: Verdict
     violated: str | None
@@ -73,7 +76,7 @@ class Checkpoints(Protocol):
     def is_interrupted(self) -> bool: ...
 
     def polled(self) -> AbstractContextManager[None]:
-        """Return a context manager for the time in which the search checks `is_interrupted` after every state."""
+        """Return a context manager that tells the signal handler that the search is polling for requests to stop."""
         ...
 
     def is_due(self, now: float) -> bool: ...
@@ -141,7 +144,7 @@ class Search(Struct, frozen=False):
     or Next.
     """
     is_held: bool = False
-    """True while the newest stored state is still being checked, and so does not count towards the queue length.
+    """True while the newest stored state is still being checked. The reported queue length then leaves it out.
 
     This matches TLC, which queues a state only after its invariants and properties have been checked.
     """
@@ -163,8 +166,8 @@ class Search(Struct, frozen=False):
         finally:
             self.stats.seconds = time.monotonic() - self.started
             self.stats.generated += self.program.registers.take_composed()
-            # The depth includes the next breadth-first level as soon as that has a state. TLC reports depth 1 even if
-            # the constraints exclude every initial state.
+            # Count the next breadth-first level in the depth if one of its states has been found. The depth is at least
+            # 1 if any state was generated, because TLC reports 1 even if the constraints exclude every initial state.
             self.stats.depth = max(int(self.stats.generated > 0), self.stats.depth + self.is_filling)
             self.stats.queue = self.waiting
             self.stats.actions = self._actions()
@@ -244,7 +247,7 @@ class Search(Struct, frozen=False):
 
         def examine_found() -> None:
             nonlocal found
-            batch, found = found, []  # empty `found` first, because after an exception this function is called again
+            batch, found = found, []  # empty `found` first, so that a call after an exception skips this batch
             self._examine_initial(batch)
 
         def find(one: tuple[State, int]) -> None:
@@ -256,7 +259,7 @@ class Search(Struct, frozen=False):
         try:
             enumerate_init(find)
         except Exception:
-            examine_found()  # TLC would have checked the states found so far before it met the failure
+            examine_found()  # TLC checks the initial states that it finds before Init fails
             raise
         examine_found()
 
@@ -288,9 +291,9 @@ class Search(Struct, frozen=False):
         parent: int,
         label: int | None,
     ) -> None:
-        """Handle the violation of `predicates[broken]`; do nothing if `broken` is -1.
+        """Handle a test result: `broken` is the index of the first FALSE one of `predicates`, or -1 if all hold.
 
-        Stop the search or, with `keep_going`, record the violation and carry on.
+        A violation stops the search. With `keep_going` it is recorded instead, and the search continues.
         """
         while broken >= 0:
             broken = self._note(Finding(verdict, predicates[broken].name, state, parent, label), predicates[broken])

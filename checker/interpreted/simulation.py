@@ -218,7 +218,7 @@ class RandomBehaviours(Struct, frozen=False):
     def _forget(self, initial: list[State]) -> list[State]:
         """Free memory by clearing the table of interned values and the predicate caches that depend on it.
 
-        Return the states `initial` with their values interned again.
+        The initial states are still needed, so intern their values again and return the new states.
         """
         self.program.interned.clear()
         self.predicates = compile_predicates(self.program)

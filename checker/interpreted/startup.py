@@ -1,7 +1,7 @@
-"""Creates the strings that TLC creates before it checks assumptions, in the same order.
+r"""Imitates TLC's evaluations at start-up, so that computed strings are created in the same order as in TLC.
 
 The order matters because strings compare by the time of their creation. TLC evaluates every constant definition without
-parameters, used or not. Then it splits Next into actions, for which it evaluates the sets of `\\E` and the constant
+parameters, used or not. Then it splits Next into actions, for which it evaluates the sets of `\E` and the constant
 arguments of actions (tlc2/tool/impl/Tool.java, getActions). It ignores failures in both steps: they are reported if the
 search reaches the expression.
 """
@@ -24,7 +24,7 @@ def create_startup_strings(program: Program) -> None:
     The values of the constant definitions are cached in `program`.
     """
     problem, module = program.problem, program.problem.module
-    # A separate program keeps definitions that the model does not use out of the coverage report.
+    # Evaluate in a separate `Program`, so that definitions that the model never uses stay out of the coverage report.
     scratch = Program(problem, registers=program.registers)
     for name in module.startup_values:
         definition = program.resolve(module.constants.get(name) or module.definitions.get(name))

@@ -19,9 +19,10 @@ if TYPE_CHECKING:
     from .behaviours import Behaviours
 
 BehavioursFor = Callable[["Branch"], "Behaviours | None"]
-"""A function that takes one disjunct (`Branch`) of a negated temporal property, and returns the graph to search.
+"""A function that returns the behaviour graph in which to look for one kind of violation of a temporal property.
 
-It returns None if it already knows that no behaviour satisfies the disjunct.
+Its argument is one disjunct (`Branch`) of the negated property. It returns None if it already knows that no behaviour
+satisfies that disjunct.
 """
 
 

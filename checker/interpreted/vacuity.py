@@ -76,8 +76,8 @@ def missing_arguments(coverage: Coverage) -> list[str]:
 def vacuity_warnings(search: Search, found: Sequence[Implication]) -> list[str]:
     """Return the vacuity warnings of a passing search. Those beyond MAX_WARNINGS are summarised in one line.
 
-    Read the coverage counts first, because this function evaluates invariants in extra states, which changes the
-    counts.
+    This function evaluates invariants in extra states, which changes the coverage counts. A caller that reports those
+    counts must therefore read them before the call.
     """
     program, coverage = search.program, search.program.coverage
     assert coverage is not None
@@ -149,9 +149,9 @@ def _never_true(program: Program, coverage: Coverage) -> list[Point]:
 
 
 def _most_specific(program: Program, points: list[Point]) -> list[Point]:
-    """Choose what to report when both a call and conjuncts inside the called definition were never TRUE.
+    """Drop redundant warnings where a call of a definition and a conjunct in its body were both never TRUE.
 
-    Normally the inner conjunct is reported. If several separate calls reach it, the calls are reported instead.
+    Normally keep the conjunct, which is more specific. If several separate calls lead to it, keep the calls instead.
     """
     reached = {
         point.index: _reached(program.problem, point.node) for point in points if isinstance(point.node, ir.Call)
@@ -175,7 +175,10 @@ def _most_specific(program: Program, points: list[Point]) -> list[Point]:
 
 
 def _reached(problem: Problem, node: ir.Node) -> set[int]:
-    """Return the ids of all nodes below `node`, including the bodies of definitions that are called or passed there."""
+    """Return the ids of all subexpressions of `node`.
+
+    Include the body of each definition that they call or pass as an operator argument.
+    """
     pending, seen = ir.children(node), set[int]()
     if isinstance(node, ir.Call) and (definition := called_definition(problem, node)) is not None:
         pending.append(definition.body)

@@ -1,8 +1,9 @@
-r"""Splits a temporal formula into branches, each made of acceptance conditions and a remainder for the tableau.
+r"""Splits a temporal formula into disjuncts, called branches, so that each needs only a small tableau.
 
-A behaviour satisfies the formula if it satisfies some branch. In a branch, the conjuncts []<>p, <>[]p and <>[]p \/
-[]<>q (for step predicates p and q) constrain the edges that a behaviour takes infinitely often. A subformula []<>p that
-is nested in another formula gives two branches: one assumes []<>p, the other its negation.
+Let p and q be step predicates. Conjuncts of the forms `[]<>p`, `<>[]p` and `<>[]p \/ []<>q` only constrain the edges
+that a behaviour takes infinitely often. They become the acceptance conditions of a branch, and the tableau handles the
+other conjuncts. If `[]<>p` is nested in another formula, the branch is split in two: one assumes that `[]<>p` holds,
+and the other that it does not.
 """
 
 from __future__ import annotations
@@ -14,9 +15,9 @@ from . import formula as f
 from .formula import Always, And, Eventually, Formula, Or, is_immediate, is_suspendable
 
 MAX_BRANCHES = 256
-"""The most branches (disjuncts) into which a formula is split.
+"""The most disjuncts (branches) into which a temporal formula is split.
 
-A conjunction of disjunctions that would expand to more stays as it is, and the tableau handles it.
+If distributing a conjunction over its disjunctions would give more, the tableau handles those disjunctions instead.
 """
 
 
@@ -56,8 +57,8 @@ class Branch(Struct, eq=True, frozen=False):
 
 def branches(formula: Formula) -> Iterator[Branch]:
     """Split a formula into branches whose disjunction equals it. A trivially unsatisfiable formula has none."""
-    # A negated property `\A x \in S : F` has one disjunct per element of S. Raise the limit so that each can be a
-    # branch of its own, because one tableau for all of them would be far larger.
+    # The negation of a property `\A x \in S : F` has one disjunct per element of S. Allow more than MAX_BRANCHES so
+    # that each disjunct becomes a branch, because one tableau for all of them would be far larger.
     parts = formula.parts if isinstance(formula, And) else (formula,)
     instances = max((len(part.parts) for part in parts if isinstance(part, Or)), default=0)
     return _branches(formula, max(MAX_BRANCHES, 2 * instances))

@@ -36,11 +36,12 @@ class Atom(Struct):
     values: Mapping[ir.Local, object] = field(default_factory=dict)
     """The values of the variables that enclosing quantifiers bind."""
     conditions: tuple[Atom, ...] = ()
-    """Guards: if any of them is FALSE, the atom is FALSE and its expression is not evaluated."""
+    """Atoms that are evaluated before this one. If one is FALSE, this atom is FALSE without being evaluated."""
     on_cycles: bool = False
-    """If True, the atom counts as FALSE on steps that lie on no cycle.
+    """If True, the atom is not evaluated on steps that lie on no cycle of the graph, and counts as FALSE there.
 
-    This is sound for an atom of which it only matters whether it holds infinitely often.
+    A behaviour takes such a step at most once, so this is sound if the formula only asks whether the atom holds
+    infinitely often.
     """
 
 
@@ -200,9 +201,10 @@ def _infinitely_often(formula: Formula) -> Formula:
 
 
 def _settled(formula: Formula) -> Formula:
-    """Replace each subformula []G with <>[]G, and <>G with []<>G: their values far enough into a behaviour.
+    """Replace each subformula []G with <>[]G, and <>G with []<>G.
 
-    Subformulas without temporal operators stay unchanged.
+    From some point on in any behaviour, the result has the same truth value as `formula`. Subformulas without temporal
+    operators stay unchanged.
     """
     match formula:
         case Always():
@@ -218,9 +220,10 @@ def _settled(formula: Formula) -> Formula:
 
 
 def _all_infinitely_often(parts: list[Formula]) -> Formula:
-    r"""Rewrite []<>(F /\ G /\ …) as a Boolean combination of []<>p and <>[]p. F, G, … are results of `_settled`.
+    r"""Rewrite []<>(F /\ G /\ …) as a Boolean combination of []<>p and <>[]p.
 
-    If a conjunct is a disjunction that contains temporal operators, the conjunction is distributed over it.
+    `parts` holds F, G, …, whose temporal subformulas already have the form []<>p or <>[]p (see `_settled`). If one of
+    them is a disjunction with temporal operators, the conjunction is distributed over that disjunction.
     """
     whole = conjunction(parts)
     if not isinstance(whole, And) or is_immediate(whole):

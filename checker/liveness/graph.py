@@ -20,9 +20,9 @@ class BehaviourGraph(Struct, frozen=False):
     parents: Numbers
     """Each state's predecessor on a shortest path from an initial state; -1 for initial states."""
     steps: BoolArray | None = None
-    """Marks the edges that are real steps and not added stuttering. It is set only under SYMMETRY or VIEW.
+    """Marks the edges that are steps of Next, as opposed to the stuttering self-loops added to every state.
 
-    There, a self-loop may be a real step to a different but equivalent state.
+    It is set only under SYMMETRY or VIEW, where a step to a different but equivalent state is also a self-loop.
     """
 
     @property

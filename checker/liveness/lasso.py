@@ -15,10 +15,10 @@ from .product import Product, with_root
 
 
 class Lasso(Struct, eq=True):
-    """A behaviour made of a shortest path to the state `start`, the edges of `stem`, and then `cycle` for ever.
+    """An infinite behaviour: a shortest path to the state `start`, then `stem`, and then `cycle` repeated for ever.
 
-    Edges are indices into the graph, and stuttering steps are omitted. An empty cycle means that the behaviour ends in
-    stuttering.
+    `stem` and `cycle` list edges by their index in the behaviour graph, and omit stuttering steps. An empty `cycle`
+    means that the behaviour ends in stuttering.
     """
 
     start: int
@@ -71,17 +71,18 @@ def _without_stuttering(graph: BehaviourGraph, edges: Numbers) -> Iterable[int]:
 def _shortest_entry_path(
     product: Product, graph: BehaviourGraph, goals: BoolArray, is_anywhere: bool
 ) -> tuple[int, list[int]] | None:
-    """Find a shortest path from an initial state to one of the product nodes in `goals`, or return None.
+    """Find a shortest path from an initial state to a product node that `goals` marks. Return None if there is none.
 
-    Return the path's length and its product nodes. With `is_anywhere`, the path may take some steps in the behaviour
-    graph before it enters the product; the length counts those steps, but the node list omits them.
+    Return the path's length and its product nodes. With `is_anywhere`, the tableau may start in any reachable state.
+    The length then includes the steps from an initial state to that state, but the list of nodes does not.
     """
     digraph = product.digraph
     entries = np.flatnonzero(product.entries)
     first = entries
     if is_anywhere:
-        # The path may enter the product at any state. To count the steps that lead to that state, put a copy of the
-        # behaviour graph's breadth-first tree in front of the product.
+        # The tableau may start in any reachable state, and the steps to that state count towards the path's length. So
+        # search a combined graph: the breadth-first tree of the states, with an edge from each state to its initial
+        # product nodes.
         children = np.flatnonzero(graph.parents >= 0)
         sources = [digraph.sources, graph.parents[children] + digraph.size, entries % graph.size + digraph.size]
         targets = [digraph.targets, children + digraph.size, entries]
@@ -119,9 +120,10 @@ def _fair_cycle(product: Product, edges: Numbers, start: int) -> Numbers:
 
 
 def _cycle(inside: Digraph, start: int, needed: list[BoolArray]) -> list[int]:
-    """Build a cycle through `start` that has an edge from each mask in `needed`.
+    """Build a cycle through `start` that meets every acceptance condition in `needed`.
 
-    The search is greedy: it always moves on to the nearest edge from a mask that the cycle still lacks.
+    Each condition is a Boolean mask of edges, and the cycle must take at least one edge from each mask. The search is
+    greedy: it always goes to the nearest edge that meets a condition not yet met.
     """
     cycle: list[int] = []
     current = start
@@ -134,7 +136,7 @@ def _cycle(inside: Digraph, start: int, needed: list[BoolArray]) -> list[int]:
 
 
 def _path(inside: Digraph, start: int, last: BoolArray) -> list[int]:
-    """Return a shortest path from `start` whose final edge is marked in `last`."""
+    """Return a shortest path from the node `start` that ends with an edge that the Boolean mask `last` marks."""
     order, before = inside.breadth_first(start)
     rank = np.full(inside.size, len(order))
     rank[order] = np.arange(len(order))

@@ -25,12 +25,12 @@ class Obligation(Struct, eq=True):
 
 
 def make_plan(problem: Problem, elements: Elements, constant_truth: ConstantTruth) -> list[Obligation]:
-    """Return an `Obligation`, which lists the ways to violate it, for each temporal property.
+    """Return one `Obligation` per temporal property. Each lists the ways in which its property can be violated.
 
     Raises UnsupportedError for a formula that cannot be checked.
 
-    `elements(bounds, values)` enumerates the bindings of a quantifier over constant sets. `constant_truth(expr,
-    values)` returns the value of a constant predicate, or None if it is unknown.
+    `elements(bounds, values)` enumerates the bindings of a quantifier over constant sets.
+    `constant_truth(expr, values)` returns the value of a constant predicate, or None if it is unknown.
     """
     from .branches import branches
     from .translation import Translation

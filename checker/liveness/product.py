@@ -35,9 +35,9 @@ class Product(Struct, frozen=False):
     recurrent: list[BoolArray]
     pairs: list[tuple[BoolArray, BoolArray]]
     satisfied: BoolArray | None = None
-    """Marks the nodes at which a path has violated the property, however it continues.
+    """Marks the product nodes that prove a violation: any path that reaches one violates the property.
 
-    None if no finite path can violate the property.
+    It is None if no finite path can violate the property.
     """
 
 
@@ -68,7 +68,7 @@ def product(branch: Branch, graph: BehaviourGraph, valuation: Valuation) -> Prod
 
 
 def _satisfied(automaton: Tableau, graph: BehaviourGraph, valuation: Valuation) -> BoolArray:
-    """Mark the product nodes at which the tableau's formula is satisfied, whatever the next and later steps are."""
+    """Mark the product nodes at which the negated property is already satisfied, whatever steps follow."""
     found = np.zeros(graph.size * len(automaton.nodes), bool)
     for number in automaton.last:
         literals = automaton.nodes[number].literals
@@ -80,10 +80,10 @@ def _satisfied(automaton: Tableau, graph: BehaviourGraph, valuation: Valuation) 
 def _joined(
     automaton: Tableau, branch: Branch, graph: BehaviourGraph, valuation: Valuation
 ) -> tuple[Digraph, Numbers, BoolArray]:
-    """Pair the steps of the behaviour graph with the tableau transitions whose literals they satisfy.
+    """Build the product's edges: pair each step of the behaviour graph with each tableau transition that allows it.
 
-    Return the reachable part of the resulting graph, the behaviour graph edge behind each of its edges, and a mask of
-    its initial nodes.
+    Return three things: the reachable part of the product graph, an array that maps each product edge to its edge in
+    the behaviour graph, and a mask of the initial product nodes.
     """
     size, count = graph.size, len(automaton.nodes)
     holds = [valuation.on_states(_part(node.literals, of_states=True)) for node in automaton.nodes]
@@ -118,7 +118,7 @@ def _part(literals: tuple[f.Formula, ...], *, of_states: bool) -> f.Formula:
 
 
 def _leaving(valuation: Valuation, literals: tuple[f.Formula, ...], graph: BehaviourGraph) -> BoolArray:
-    """Mark the edges that satisfy all step predicates among the literals."""
+    """Mark the edges of the behaviour graph that satisfy a tableau node's `literals`, ignoring state predicates."""
     part = _part(literals, of_states=False)
     return valuation.on_edges(part) if part != f.TRUE else np.ones(len(graph.sources), bool)
 

@@ -136,7 +136,8 @@ class _Construction:
             if not todo:
                 yield cover
                 continue
-            # Expand the formulas that need no case split first. They may satisfy one that does, which saves the split.
+            # Leave disjunctions and `<>F`, which need a case split, until last. Expanding the other formulas may
+            # satisfy them, and then no split is needed.
             place = next((index for index, item in enumerate(todo) if not self.is_choice[item]), 0)
             head, rest = todo[place], todo[:place] + todo[place + 1 :]
             is_met = met >> head & 1 or (self.is_choice[head] and any(met >> part & 1 for part in self.parts[head]))
@@ -147,7 +148,10 @@ class _Construction:
                 pending.extend((rest + new, met, choice) for new, choice in self._choices(head, met, cover))
 
     def _choices(self, number: int, met: int, cover: _Cover) -> Iterable[tuple[list[int], _Cover]]:
-        """List the ways to satisfy one formula. Each is the subformulas still to expand, and the updated `_Cover`."""
+        """List the alternative ways to satisfy one formula: for `<>F`, satisfy F now or postpone it.
+
+        Each alternative is a pair: the subformulas that remain to be expanded, and `cover` with the new requirements.
+        """
         parts, bit = [*self.parts[number]], 1 << number
         match self.formulas[number]:
             case And():

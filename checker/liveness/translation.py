@@ -47,9 +47,9 @@ class Translation:
         self._level_of = cache(problem.levels.level_of)
 
     def _build_once(self, make: Callable[..., ir.Expr], *parts: object) -> ir.Expr:
-        """Return `make(*parts)`, cached by the identity of the parts.
+        """Return the expression `make(*parts)`, and reuse it in later calls with the same objects as `parts`.
 
-        All instances of a quantifier then share one expression, so an engine compiles it only once.
+        When a quantifier is expanded, its instances thus share one expression, which an engine compiles only once.
         """
         key = (make, *map(id, parts))
         if key not in self._built:
@@ -165,7 +165,10 @@ class Translation:
         *,
         on_cycles: bool = False,
     ) -> Formula:
-        """Translate an action to a literal. A named action is inlined, so that an engine can memoise its conjuncts."""
+        """Translate an action to a step predicate.
+
+        If the action is a call of a definition, use the body, so that an engine can memoise each conjunct separately.
+        """
         while isinstance(action, ir.Call):
             definition = called_definition(self.problem, action)
             if definition is None or definition.is_recursive:
@@ -202,13 +205,13 @@ class Translation:
         return self.atoms.setdefault(key, Atom(len(self.atoms), kind, expr, values, conditions, on_cycles))
 
     def _scoped(self, expr: ir.Expr, lets: tuple[ir.Let, ...]) -> ir.Expr:
-        """Wrap an expression in the enclosing LETs whose definitions it uses."""
+        """Wrap an expression in those enclosing LETs whose definitions it uses, so that it stands alone."""
         for let in reversed(lets):
             expr = self._build_once(within, let, expr)
         return expr
 
     def _form(self, expr: ir.Expr) -> tuple[int, set[Name]]:
-        """Return a number that identifies an expression up to structural equality, and the expression's free names."""
+        """Return a number that structurally equal expressions share, and the expression's free names."""
         return self._forms.setdefault(_key(expr, {}), len(self._forms)), set(free_names(expr))
 
 

@@ -1,4 +1,4 @@
-"""Runs a check in one of the three engines: interpreted, compiled, or auto, which starts as one and becomes the other.
+"""Runs a check in one of three engines: interpreted, compiled, or auto, which starts interpreted and may switch.
 
-The package also holds the steps that all engines share, and checkpoints.
+The package also holds checkpoints, and the steps of a check that all engines share.
 """

@@ -26,7 +26,7 @@ def check_assumptions(run: Run) -> tuple[ir.Assumption | None, bool]:
         return false_assumption(run.program), False
     from ..compiled.driver.assumptions import are_confirmed
 
-    run.program = Program(run.problem)  # the time limit may have interrupted the old Program while it generated code
+    run.program = Program(run.problem)  # start afresh: the time limit may have left the old Program half compiled
     if are_confirmed(run.problem):
         return None, True
     return false_assumption(run.program), False
@@ -35,8 +35,8 @@ def check_assumptions(run: Run) -> tuple[ir.Assumption | None, bool]:
 def _may_compile(program: Program) -> bool:
     """Return whether the assumptions may be evaluated in C++: they have no side effects, and nothing else is checked.
 
-    Later evaluations rule it out, because strings are ordered by the time of their creation. Strings that the
-    assumptions create would therefore affect the order of those created later.
+    Strings compare by the time of their creation, and the interpreter does not see strings that the C++ creates. If a
+    search or a postcondition followed, its strings could therefore be in the wrong order.
     """
     problem = program.problem
     if problem.next is not None or problem.postconditions or not program.optimisations.compiled_assumptions:

@@ -68,9 +68,7 @@ class AutoSearch:
         self._workers = workers
         self._patience_seconds = patience_seconds
         self._resumed: CompiledSearch | None = None
-        """Set when a checkpoint of the compiled engine is resumed. This search then runs in place of the
-        interpreter's.
-        """
+        """The compiled search that runs instead of the interpreter if a compiled engine's checkpoint is resumed."""
 
     def prepare(self) -> None:
         checkpointing = self._run.checkpointing

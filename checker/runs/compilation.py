@@ -1,7 +1,7 @@
 """Translates a model to C++ and builds it.
 
-The code first assumes that values fit their packed encoding and that the search creates no strings. If the search finds
-either to be false, the model is compiled again without that assumption.
+The C++ is first generated under two assumptions: every value fits the bits reserved for its variable, and the search
+creates no strings. If the search finds one to be false, the model is compiled again without that assumption.
 """
 
 from __future__ import annotations
@@ -34,7 +34,7 @@ class Built(Struct):
 
 
 class Compilation:
-    """Compiles the model of one check, and again if the search finds that an optimisation does not apply to it."""
+    """Compiles the model of one check. It recompiles the model if an optimisation turns out not to apply."""
 
     def __init__(self, run: Run) -> None:
         self._run = run
@@ -68,10 +68,10 @@ class Compilation:
         return Built(unit, translation, self.build(translation))
 
     def recompile(self, reason: EncodingOverflow | UnorderedString) -> Built:
-        """Compile the model again after the search has stopped for `reason`.
+        """Compile the model again without the optimisation that stopped the search, as given by `reason`.
 
-        If a value did not fit its bits, states are no longer packed. If the search had to create a string, the new code
-        is able to.
+        If a value did not fit the bits reserved for it, the new code stores states unpacked. If the search had to
+        create a string, the new code supports creating strings.
         """
         if isinstance(reason, EncodingOverflow):
             assert self.packs, "a value overflowed its encoding although nothing is packed"
@@ -115,8 +115,8 @@ class Compilation:
             self._evaluate_constants_in_order()
         group = run.symmetry_group()
         packed = self._layouts(dependence, bool(group))
-        # A simulation checks no temporal property, so pass none. Their fairness conditions would also split actions
-        # into several, which would change the simulation's random choice of an action.
+        # A simulation checks no temporal properties, so pass none to the generator. It would split actions by the
+        # fairness conditions, and that would change the simulation's random choice of an action.
         return Unit(
             run.program,
             group,
@@ -144,11 +144,11 @@ class Compilation:
             raise run.locate(failure) from failure
 
     def _layouts(self, dependence: Dependence, is_symmetric: bool) -> layouts.Layouts | None:
-        """Return how the variables are packed into bits, or None if states must be stored unpacked.
+        """Return how each variable is encoded in bits (packed), or None if states must be stored unpacked.
 
-        SYMMETRY can permute only unpacked values. Packing is also off if `--coverage` counts every evaluation, or if
-        evaluations depend on each other. The C++ must then make exactly the interpreter's evaluations, and code for
-        packed values does not.
+        SYMMETRY can permute only unpacked values. Code for packed values also does not make exactly the same
+        evaluations as the interpreter. So packing is off if `--coverage` counts every evaluation, or if the order of
+        evaluations matters.
         """
         program = self._run.program
         coverage = program.coverage

@@ -230,7 +230,8 @@ class CompiledSearch:
     def _report_checkpoint_failures(self, not_saved: Sequence[str], *, is_last: bool) -> None:
         """Add a warning for each checkpoint that could not be written.
 
-        With `is_last` the search was stopped early. If its final checkpoint failed, raise InputError instead.
+        `is_last` means that the search was stopped early and needs its final checkpoint to resume. If that checkpoint
+        could not be written, raise InputError instead.
         """
         checkpoints = self._compilation.checkpoints
         if checkpoints is None:
@@ -271,7 +272,8 @@ class CompiledSearch:
             return RecordedSearch(RecordedGraph(child, program), self._labels(unit), fairness, search.stats.generated)
 
         def behaviours_for(branch: Branch) -> Behaviours | None:
-            # If every evaluation is counted, skip the C++ pre-check: the counts must match the interpreter's.
+            # Normally the C++ process looks for a possible violation first. Skip that if every evaluation is counted,
+            # because the counts must match the interpreter's.
             candidate = None if unit.counts_all else fairness.candidate(branch)
             return None if candidate is not None and not candidate.states else recorded().behaviours(candidate)
 
@@ -411,7 +413,7 @@ class CompiledSearch:
             self._initial_hits = list(coverage.hits)
 
     def _add_hits(self, unit: Unit, hits: Sequence[int]) -> None:
-        """Set the coverage counts to the initial ones plus those of the child process."""
+        """Set the coverage counts to the sum of the C++ process's counts, `hits`, and those from before it started."""
         coverage = self._run.program.coverage
         if coverage is not None:
             known, before = coverage.hits, self._initial_hits
@@ -437,6 +439,6 @@ def _started(stats: Stats) -> int:
 
 
 def _added(stats: Stats, generated: int, started: int, longest: int, seconds: float) -> Stats:
-    """Return the statistics of a simulation with those of further behaviours added."""
+    """Return a simulation's statistics `stats`, increased by the counts of a further batch of behaviours."""
     behaviours = _started(stats) + started
     return Stats(stats.generated + generated, depth=max(stats.depth, longest), seconds=seconds, behaviours=behaviours)

@@ -29,9 +29,9 @@ It pauses because searching at the same time would double the compile time.
 """
 PAUSE_STEP_SECONDS = 0.05
 ENDING_RATIO = 8
-"""The interpreter does not pause for the C++ compiler once it has expanded this many states per queued state.
+"""The search counts as nearly finished once it has expanded this many times as many states as are still queued.
 
-Such a search is probably near its end, and may finish before the compiler does.
+The interpreter then no longer pauses for the C++ compiler, because it may well finish first.
 """
 
 

@@ -107,7 +107,7 @@ class Run:
     """
 
     first_early_check, early_growth = 20_000, 10
-    """Temporal properties are first checked at this many states, and again whenever the count grows by this factor."""
+    """Temporal properties are checked during the search: first at 20,000 states, then at each tenfold increase."""
 
     def __init__(self, problem: Problem, observer: Observer | None, options: Options, make_search: MakeSearch) -> None:
         self.problem = problem
@@ -185,8 +185,8 @@ class Run:
         why = self.options.why
         if why is None or self.problem.next is None:
             return
-        # Compile Next in a separate Program. The search's own Program numbers actions and counters in the order of
-        # compilation, and checkpoints depend on those numbers.
+        # List the actions by compiling Next in a separate Program. Using the search's Program would change the order in
+        # which it numbers actions and coverage counters, and checkpoints depend on those numbers.
         program = Program(self.problem, registers=self.program.registers)
         program.compile_next(self.problem.next)
         actions = [program.labels[index].name or UNNAMED_ACTION for index in program.action_labels]
@@ -286,7 +286,7 @@ class Run:
         if coverage is not None and options.vacuity and has_all_hits:
             warnings = [*result.warnings, *missing_arguments(coverage)]
             is_complete = result.verdict is Verdict.PASS and not self.program.registers.is_exiting
-            if is_complete and search.stats.distinct > 0:  # a search without states has its own warning
+            if is_complete and search.stats.distinct > 0:  # a model without states gets a different warning
                 warnings.extend(vacuity_warnings(search, self._implications))
             result = replace(result, warnings=tuple(warnings))
         if options.why is not None:

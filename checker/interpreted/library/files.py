@@ -47,7 +47,7 @@ class Files:
             return asked
         beside = asked.parent.parts
         if beside and self.folder.absolute().parts[-len(beside) :] == beside:
-            # the path's folders match the end of the root module's folder, so the file is there
+            # for example, the path `specs/a.json` and a root module in `/home/specs` give `/home/specs/a.json`
             return self.folder / asked.name
         return self.folder / asked
 

@@ -15,7 +15,7 @@ from .tlc import fingerprint
 Arcs = dict[Value, list[Value]]
 """Adjacency lists: maps each node to its direct successors."""
 Ends = Callable[[Value], tuple[Value, Value] | None]
-"""Returns the two endpoints of an edge, or None for a malformed edge, which is then ignored."""
+"""A function that returns the two endpoints of an edge. It returns None for a malformed edge, which is ignored."""
 
 
 def _of_pair(edge: Value) -> tuple[Value, Value] | None:

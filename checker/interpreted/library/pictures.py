@@ -27,7 +27,8 @@ def element_text(element: Value) -> Value:
 def _children(value: Value) -> tuple[Value, ...]:
     """Return the children of an SVG element as a flat tuple.
 
-    They may be the values of any function, and SVGDoc nests them in further sequences.
+    The children are given as the values of a TLA+ function, usually a sequence. A child that is itself a sequence, as
+    in SVGDoc, is flattened.
     """
     children: list[Value] = []
     for child in as_function(value)[1:]:
@@ -72,7 +73,8 @@ def nodes_of_graph(nodes: Value, edges: Value, options: Value) -> Value:
     rows = dict.fromkeys(items, 0)
     pairs = [as_sequence("NodesOfDirectedMultiGraph", edge)[1:3] for edge in ordered(edges)]
     for _ in items:
-        # One round per node is enough: after that, only nodes on a cycle would still move.
+        # Push each edge's target below its source. After as many rounds as there are nodes, only nodes on a cycle would
+        # still move.
         for origin, target in pairs:
             if origin != target and origin in rows and target in rows:
                 rows[target] = min(len(items) - 1, max(rows[target], rows[origin] + 1))

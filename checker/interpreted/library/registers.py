@@ -86,9 +86,7 @@ class Registers:
     def __init__(self, seed: int = 0) -> None:
         self.values: dict[Value, Value] = {}
         self.properties: dict[str, str] = {"tlc2.tool.impl.Tool.cdot": "true"}
-        r"""Emulated Java system properties. Specifications read the `cdot` property to learn that `\cdot` is
-        supported.
-        """
+        r"""The emulated Java system properties. The one set here tells a specification that `\cdot` is supported."""
         self.seed = seed
         self.random = random.Random(seed)
         self.started = time.monotonic()
@@ -113,7 +111,7 @@ class Registers:
         They are the counts that the search had just after it expanded that state.
         """
         self.composed = 0
-        """The number of intermediate states that action composition has generated since the last `take_composed`."""
+        r"""The number of intermediate states that `A \cdot B` has generated since the last call of `take_composed`."""
         self.is_exiting = False
         """True once the specification has requested the end of the run with TLCSet("exit", TRUE)."""
         self.counterexample: Counterexample | None = None
@@ -133,7 +131,10 @@ class Registers:
 
     @contextmanager
     def searching(self, run: Run) -> Iterator[None]:
-        """Make `run` the search whose statistics TLCGet reports. It still is after the block, for the POSTCONDITION."""
+        """Make TLCGet report the statistics of `run`, which searches within the `with` block.
+
+        TLCGet keeps reporting them after the block, because a POSTCONDITION may read them.
+        """
         self.run = run
         self.is_searching = True
         try:
@@ -152,7 +153,7 @@ class Registers:
             self.found_then = None
 
     def take_composed(self) -> int:
-        """Return and reset the number of intermediate states of composed actions."""
+        r"""Return the number of intermediate states that `A \cdot B` has generated, and reset that count to 0."""
         composed, self.composed = self.composed, 0
         return composed
 
@@ -428,7 +429,7 @@ class Registers:
 
 
 def _folder(problem: Problem) -> Path | None:
-    """Return the root module's directory, judging by its first declaration that comes from a file."""
+    """Return the root module's directory, or None. Take it from the first declaration that has a source file."""
     for item in (*problem.module.variables, *problem.module.constants.values(), *problem.module.assumptions):
         if item.span is not None and item.span.source.path is not None:
             return item.span.source.path.parent

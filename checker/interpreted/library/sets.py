@@ -23,7 +23,10 @@ def finite(value: Value) -> Value:
 
 
 def map_then_fold_set(op: Binary, base: Value, f: Unary, choose: Unary, values: Value) -> Value:
-    """Map `f` over a set and fold the results. `choose` picks the next element; the last pick is folded first."""
+    """Map `f` over a set and fold the results with `op`.
+
+    If `choose` picks the elements in the order a, b, the result is `op(f(a), op(f(b), base))`.
+    """
     left = frozenset(iterate(values))
     chosen: list[Value] = []
     while left:
@@ -123,7 +126,7 @@ class SubsetsOfSize(LazySet):
         count = cardinality(self.base)
         if not 0 <= self.k <= count:
             return 0
-        power_size(count, min(self.k, count - self.k))  # fails if this upper bound on the size is too large
+        power_size(count, min(self.k, count - self.k))  # raises if this power, which bounds the size, is too large
         return math.comb(count, self.k)
 
     def describe(self) -> str:

@@ -114,7 +114,7 @@ def java_time() -> Value:
 
 
 def done(_value: Value) -> Value:
-    """Return TRUE for TLCDefer, whose argument has already been evaluated."""
+    """Implement TLCDefer: return TRUE. The caller has already evaluated the argument, so nothing is deferred."""
     return TRUE
 
 

@@ -52,12 +52,12 @@ WORD_BYTES = 8
 GRAPH_OPTIONS = ("--dump", "--why")
 """The options that need the state graph.
 
-A checkpoint that holds the graph records both as given, even if the user gave neither.
+If a checkpoint holds the graph, its header lists both options as set, even if the user gave neither.
 """
 
 
 def adopt_string_order(program: Program, folder: Path) -> None:
-    """Give strings the numbers that they have in the checkpoint in `folder`.
+    """Make strings compare in the same order as in the search that wrote the checkpoint in `folder`.
 
     Do nothing if that would change the relative order of the specification's string literals. Call this before anything
     is evaluated. Raise InputError if the checkpoint is unreadable or belongs to another model.
@@ -65,7 +65,7 @@ def adopt_string_order(program: Program, folder: Path) -> None:
     problem, header = program.problem, read_header(folder / FILE)
     check_header(header, folder / FILE, COMPILED, problem, {}, b"")
     stored = header["strings"]
-    if not has_names(header):  # formats 2 and 3 list computed strings in an arbitrary order, so drop those
+    if not has_names(header):  # formats 2 and 3 do not keep the order of strings created at run time, so drop those
         stored = stored[: len(stored) - len(computed_strings(stored, problem))]
     adopted = list(dict.fromkeys([*stored, *problem.strings]))
     if is_in_same_order(literal_strings(program), adopted, problem.strings):
@@ -94,8 +94,9 @@ class Checkpoints:
         reported.
         """
         self.creates_strings = False
-        """True if the saved search was built to create new strings, for which it evaluates in the
-        interpreter's order.
+        """True if the checkpoint's search was compiled with support for creating strings at run time.
+
+        Such a search evaluates expressions in the same order as the interpreter.
         """
         self._header: dict[str, Any] | None = None
 
@@ -122,7 +123,7 @@ class Checkpoints:
         return self._header is not None and not has_names(self._header)
 
     def adopt_layouts(self, layouts: Layouts) -> None:
-        """Change `layouts` so that each variable is packed into bits in the same way as in the checkpoint's states."""
+        """Update `layouts`, which says how each variable is encoded in bits, to the encodings in the checkpoint."""
         if self._header is not None and has_names(self._header):
             adopt_layouts(layouts, self.problem, self._header["variables"], self._header["strings"])
 
@@ -162,13 +163,13 @@ class Checkpoints:
 
         They are read as the struct `Renumbering` of `runtime/search/checkpoint.hpp`.
         """
-        # Formats 2 and 3 do not store the names of actions. The C++ search then compares only the number of actions,
-        # and relies on checking restored states again.
+        # Checkpoint formats 2 and 3 do not store the names of actions, so assume that the actions have kept their
+        # numbers. The C++ search verifies how many actions there are, and checks restored states again.
         label_numbers = renumbering(header.get("labels", labels), labels)
         stored_points = header.get("points")
         if not has_names(header) and unit.is_ordered and self.needs_hits and not self.problem.possible:
-            # Trust the stored coverage counters: a search that depends on evaluation order cannot be checked again, and
-            # no verdict depends on the counts.
+            # This old checkpoint does not name its coverage counters, so assume that they are unchanged. The counts
+            # cannot be recomputed, because the model depends on evaluation order. No verdict depends on them.
             stored_points = points
         point_numbers = None if stored_points is None else renumbering(stored_points, points)
         recomputes = (

@@ -60,7 +60,7 @@ def options_of(problem: Problem, options: Options) -> dict[str, object]:
 
 
 def line_of(header: Mapping[str, object], data: bytes = b"") -> bytes:
-    """Encode a header as a padded line. Its checksum also covers `data`, the body that follows."""
+    """Encode a header as one padded line of JSON. The checksum in it covers the header and `data`, the file's body."""
     line = json.dumps({**header, "hash": header_hash(header, data)}).encode()
     return line + b" " * (-(len(line) + 1) % WORD_BYTES) + b"\n"
 
@@ -94,7 +94,10 @@ def read_header(path: Path) -> dict[str, Any]:
 
 
 def set_aside(checkpointing: Checkpointing, problem: Problem) -> list[str]:
-    """Move another module's checkpoint into a subfolder, so that this search does not overwrite it. Return warnings."""
+    """If the checkpoint folder holds a checkpoint of a different TLA+ module, move that file into a subfolder.
+
+    This search would otherwise overwrite it. Return a list with a warning if a file was moved.
+    """
     folder = checkpointing.folder
     if checkpointing.resume is not None and checkpointing.resume.resolve() == folder.resolve():
         return []
@@ -124,15 +127,19 @@ def _format_of(header: Mapping[str, Any]) -> int:
 
 
 def has_names(header: Mapping[str, Any]) -> bool:
-    """Return whether a checkpoint has format 4 or later, whose header describes the numbers in the body.
+    """Return whether a checkpoint has format 4 or later.
 
-    Such a header lists the actions, invariants and properties, coverage counters, and how variables are packed.
+    The body of a checkpoint refers to actions, invariants, properties and coverage counters by number. From format 4
+    on, the header lists their names, and also says how each variable is encoded in bits.
     """
     return _format_of(header) >= FIRST_WITH_NAMES
 
 
 def name_at(span: Span | None, *words: str | None) -> str:
-    """Return a name for an action, a predicate or a counted expression: `words`, followed by its source location."""
+    """Return the name under which a checkpoint lists an action, a predicate or a coverage counter.
+
+    The name consists of `words` and the source location `span`.
+    """
     place = "" if span is None else f"{_name(span.source)}:{span.line}:{span.column}-{span.end_line}:{span.end_column}"
     return " ".join(filter(None, (*words, place)))
 
@@ -161,7 +168,10 @@ def computed_strings(stored: Sequence[str], problem: Problem) -> Sequence[str]:
 
 
 def is_in_same_order(names: Iterable[str], stored: Sequence[str], current: Sequence[str]) -> bool:
-    """Return whether the strings of `names` that occur in both `stored` and `current` have the same order in both."""
+    """Return whether the lists `stored` and `current` put the strings `names` in the same relative order.
+
+    Strings that are missing from either list are ignored.
+    """
     common = {*names} & {*stored} & {*current}
     return [name for name in stored if name in common] == [name for name in current if name in common]
 
@@ -169,9 +179,12 @@ def is_in_same_order(names: Iterable[str], stored: Sequence[str], current: Seque
 def needs_full_audit(header: Mapping[str, Any], problem: Problem, *, has_graph: bool) -> bool:
     """Return whether all states of a checkpoint must be checked again before the search resumes.
 
-    They must if the saved search may have checked other predicates, or had another notion of equal states. The versions
-    that wrote formats 2 and 3 treated some action properties as temporal ones, for which they recorded the state graph.
-    They also chose other representative states under SYMMETRY with a VIEW, and did not count _POSSIBLE predicates.
+    That is needed if the saved search may have checked other predicates, or may have treated other states as equal.
+    From format 4 on, the header lists the predicates. The versions that wrote formats 2 and 3 differed in three ways:
+
+    - They checked some action properties as temporal ones. Such a checkpoint holds the state graph (`has_graph`).
+    - They chose other representative states under SYMMETRY with a VIEW.
+    - They did not count how often _POSSIBLE predicates were TRUE.
     """
     if has_names(header):
         return header["predicates"] != _predicate_names(problem)

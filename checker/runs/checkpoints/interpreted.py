@@ -217,9 +217,9 @@ def _actions(search: Search) -> list[str | None]:
 def _restore_if_valid(
     search: Search, header: dict[str, Any], data: bytes, new_identity: Callable[[], Identity]
 ) -> bool:
-    """Restore a checkpoint into `search`, and return whether that was possible.
+    """Restore a checkpoint into `search`, and return True if that succeeded.
 
-    It is not if another version of Comitia wrote the checkpoint and that version checks the model differently.
+    Return False if the checkpoint comes from another version of Comitia that checks this model differently.
     """
     problem, coverage, current = search.problem, search.program.coverage, string_order()
     strings: list[str] = header["strings"] if has_names(header) else _Skimmer(io.BytesIO(data)).load()["strings"]
@@ -228,7 +228,7 @@ def _restore_if_valid(
         for name in computed:
             rank_of(name)
     elif not {*computed} <= {*current}:
-        return False  # formats 2 and 3 list computed strings in an arbitrary order, so it cannot be restored
+        return False  # formats 2 and 3 do not record the order in which strings were created at run time
     contents, actions = unpickled(data), _actions(search)
     labels = renumbering(contents.get("actions", actions), actions)
     if labels is None or len(labels) != len(contents["generated_by"]):
@@ -244,7 +244,7 @@ def _restore_if_valid(
     is_suspect = needs_full_audit(header, problem, has_graph=contents["graph"] is not None)
     is_suspect = is_suspect or not is_in_same_order(values, strings, current)
     if is_suspect and coverage is not None and coverage.everything:
-        # The saved coverage counts belong to other predicates, and recomputing them takes as long as a new search.
+        # The saved coverage counts may not fit this search, and recomputing them takes as long as starting again.
         return False
     if any(search.program.analysis.facts(expr).impure for expr in searched(problem)):
         if is_suspect:
@@ -280,7 +280,7 @@ def _passes_audit(
     try:
         return _derives(search, contents, states, identity, expanded)
     except EVALUATION_FAILURES:
-        return False  # the search starts from scratch, and will meet and report the same failure
+        return False  # the search then starts from scratch, and reports this evaluation error when it gets there
     finally:
         if coverage is not None and coverage.everything:
             coverage.hits[: len(hits)] = hits

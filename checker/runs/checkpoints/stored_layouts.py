@@ -24,9 +24,9 @@ def describe_layouts(layouts: Layouts, problem: Problem) -> dict[str, Descriptio
 
 
 def adopt_layouts(layouts: Layouts, problem: Problem, stored: Mapping[str, Description], names: list[str]) -> None:
-    """Change `layouts` so that each variable is packed into bits as a checkpoint describes in `stored`.
+    """Update `layouts`, which says how each variable is encoded in bits, to the encodings that a checkpoint uses.
 
-    `names` lists the checkpoint's strings in order.
+    `stored` is the output of `describe_layouts` that the checkpoint saved. `names` lists its strings in order.
     """
     inferred = describe_layouts(layouts, problem)
     for index, variable in enumerate(problem.module.variables):
