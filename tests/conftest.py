@@ -18,7 +18,8 @@ from comitia.model.verifying import VERIFY_VARIABLE
 
 pytest_plugins = ["tests.tiers"]
 
-# Set in the environment, so that subprocesses of the tests also verify their IR.
+# Turn on the consistency checks of the intermediate representation (IR). An environment variable is used so that
+# subprocesses of the tests inherit the setting.
 os.environ.setdefault(VERIFY_VARIABLE, "1")
 
 JAVA_OPTIONS = "JDK_JAVA_OPTIONS"

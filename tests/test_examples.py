@@ -16,8 +16,9 @@ HONEST = ("ada", "ben", "cyd")
 
 
 def is_over(acts: list[str]) -> bool:
-    """Return True once an agent of the example program has done eight steps, and has undone all but its first on the
-    way.
+    """Return True if an agent of the example program has finished, judging by `acts`, the lines that it printed.
+
+    It must have printed eight "does" lines. In between, it must have undone all steps taken so far except the first.
     """
     done = [act for act in acts if act.startswith("does")]
     undone = len(acts) - len(done)

@@ -69,9 +69,9 @@ IMPL_LAYERS = (
     ("impl/commands", "impl/service_commands"),
 )
 PURE_IMPL_LAYERS = 6
-"""The lowest this many layers of `impl` must be pure: they get time, randomness and I/O from their callers.
+"""The number of layers of `impl`, counted from the lowest, that must be free of side effects.
 
-They are the layers below the simulator and the runtime.
+They get time, randomness and I/O from their callers. These are the layers below the simulator and the runtime.
 """
 IMPURE_MODULES = frozenset({"time", "random", "asyncio", "socket", "os", "threading", "secrets", "subprocess"})
 IMPL_EXCEPTION = ("impl/commands", "model/writing")

@@ -1,4 +1,4 @@
-"""Every test is in either the quick or the slow tier, and every case of a sampled test runs for some commit."""
+"""Tests the `tiers` plugin: every test is either quick or slow, and sampling leaves no test case out for ever."""
 
 import subprocess
 import sys

@@ -40,7 +40,10 @@ TRACE_EXTENSIONS = (".ndjson", ".jsonl", ".ndjson.gz", ".jsonl.gz")
 
 @dataclass(frozen=True, slots=True)
 class Judgement:
-    """The outcome of validating one trace. `place` is the file and line that the user should look at first."""
+    """The outcome of validating one trace.
+
+    `place` is the file and line at which validation found a problem, for the user to look at first.
+    """
 
     name: str
     verdict: Verdict
@@ -142,9 +145,10 @@ class Judge:
         return Judgement(str(path), verdict, exit_code, text, warnings, data, place, result.seconds, result.coverage)
 
     def _validator(self, spec: str) -> Validator:
-        """Return the cached validator for the specification given on the command line.
+        """Return the validator for the specification given on the command line, loading it only once.
 
-        If the command line names a bundled protocol, `spec` says which of that protocol's modules to use.
+        The command line may name a protocol bundled with Comitia, which has several TLA+ modules. Then `spec`, the
+        module name from the trace, selects one of them.
         """
         module = find_module(self.target, spec, SPECS)
         if module in self._errors:
@@ -173,8 +177,9 @@ def _failure(name: str, error: SpecError) -> Judgement:
 def traces_of(arguments: Iterable[str], log: Log | None = None) -> Iterator[Path]:
     """Expand files, folders and glob patterns such as `runs/**/*.ndjson` into trace paths.
 
-    An argument that matches nothing is yielded unchanged, so that it is reported as a missing file. If all logs in a
-    folder form one run, the folder is yielded. Raises InputError if only some logs of such a run are named.
+    An argument that matches nothing is yielded unchanged, so that it is reported as a missing file. A folder may hold
+    the logs of a single run, such as one log per node. Then the folder itself is yielded, and it is an InputError to
+    name only some of its logs.
     """
     if log is not None:
         paths = [Path(name) for one in arguments for name in sorted(glob.glob(one, recursive=True)) or [one]]

@@ -1,8 +1,8 @@
 """Supports traces that begin in the middle of a run (`init = "observed"` in the mapping).
 
-The first event defines the start state. If it has `pre` observations, the trace starts before the event. Otherwise the
-trace starts after it, and the event itself is not replayed. A variable that the event does not observe in full may take
-any value that the invariants allow.
+The first event defines the start state. If that event records values from before it happened (`pre`), the trace starts
+before the event. Otherwise the trace starts after the event, which is then not replayed. A variable whose value the
+event does not record in full may take any value that the invariants allow.
 """
 
 from __future__ import annotations
@@ -15,7 +15,7 @@ from .subject import Subject
 
 
 def start_mid_run(subject: Subject, events: list[BoundEvent]) -> list[BoundEvent]:
-    """Set the subject's initial states from the first event, and return the events to replay.
+    """Derive the specification's start states from the trace's first event, and return the events to replay.
 
     Raises TraceError if the events are only partially ordered, because then there is no single first event.
     """

@@ -37,17 +37,18 @@ class Observation:
 
     text: str
     variable: int
-    """Index of the variable that the path starts with, or of the first variable that the expression reads."""
+    """Index in the state of the observed variable: `log` for `log[n1]`. For an expression, the first one it reads."""
     keys: Keys
     value: Value
     compute: Callable[..., Value] | None = None
     """A function that evaluates the observed expression. None if `text` is a plain path such as `log[n1]`."""
     has_primes: bool = False
-    r"""True if the expression also reads the state before the event, as in `messages' \ messages`."""
+    r"""True if the observed expression has primes, as in `messages' \ messages`, and so needs two states."""
 
     def since(self, before: State) -> Observation:
-        """Return a copy of this observation that uses `before` as the previous state, and so needs only the
-        next state.
+        """Turn an observation with primes, which needs two states, into one that needs only the state after the event.
+
+        The unprimed variables take their values from `before`.
         """
         if not self.has_primes:
             return self
@@ -90,7 +91,8 @@ class Step:
 class BoundEvent:
     """A trace event whose names are resolved against the specification, ready for replay.
 
-    Each of its alternatives is a sequence of steps that it may stand for. An empty sequence means stuttering.
+    The event may stand for any one of `alternatives`, each of which is a sequence of specification steps. An empty
+    sequence means stuttering.
     """
 
     event: Event
@@ -99,7 +101,7 @@ class BoundEvent:
     after: tuple[Observation, ...]
 
     def fits(self, state: State, before: State) -> bool:
-        """Return True if the event's post-state observations hold for a transition from `before` to `state`."""
+        """Return True if the values recorded after the event agree with a step from `before` to `state`."""
         return all(observation.since(before).holds(state) for observation in self.after)
 
     @property
@@ -127,7 +129,10 @@ class Binder:
     Parameters that the mapping marks with `*` (any value) are not listed.
     """
     warnings: list[str] = field(default_factory=list)
-    """Warnings about events whose `node` field differs from the action argument that seems to name the node."""
+    """Warnings about events that one node logged, although the action's argument suggests that another node acted.
+
+    An example is an event with `node` n1 for the step `Timeout(i = n2)`.
+    """
     _paths: dict[str, ObservationPath] = field(default_factory=dict)
     _expressions: dict[str, Expression] = field(default_factory=dict)
     _arguments: dict[Value, Value] = field(default_factory=dict)
@@ -277,7 +282,7 @@ class Binder:
     ) -> tuple[Step, ...] | None:
         """Resolve one sequence of steps that an event may stand for.
 
-        Return None if a step that is not optional would be taken by another node than the event's.
+        Return None if the arguments of a required step say that one node acts, but a different node logged the event.
         """
         steps = [self._bound_member(event, member, args, used) for member in alternative]
         if any(step is None and not member.is_optional for step, member in zip(steps, alternative, strict=True)):
@@ -328,8 +333,10 @@ class Binder:
         }
 
     def _argument(self, event: Event, origin: str, args: dict[str, Value], used: set[str]) -> Value:
-        """Return the value that an entry of the mapping's `args` table, such as `$node` or `m.mterm`, has for this
-        event.
+        """Return the value of one action argument for this event.
+
+        `origin` comes from the mapping's `args` table and says where to find the value: `$node` is the event's node,
+        and `m.mterm` is the field `mterm` of the event's argument `m`.
         """
         if origin == NODE:
             if event.node is None:
@@ -412,7 +419,8 @@ class Binder:
                 expected=", ".join(observed) or "none",
             )
         for candidates in path.keys:
-            # A string that occurs in neither the constants nor the modules cannot be a key in any state.
+            # Every string in a state comes from the constants or the modules. So a path with any other string as a key
+            # can never exist.
             if all(isinstance(key, str) and key not in self.subject.strings for key in candidates):
                 raise TraceError(
                     f"no state has an entry `{candidates[0]}`: neither the constants nor the specification mention it",

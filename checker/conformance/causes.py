@@ -13,16 +13,16 @@ from .shrinking import Part, Shrinker
 
 @dataclass(frozen=True, slots=True)
 class Causes:
-    """Explains why the event at which the search stopped fits no behaviour."""
+    """The diagnosis of a refused trace: why no behaviour of the specification can continue with its next event."""
 
     refusals: tuple[Refusal, ...] = ()
     """The reasons why the event cannot be replayed. The attempt that came closest to matching is first."""
     last_writes: dict[Location, LastWrite] = field(default_factory=dict)
-    """For each value shown in the first of `refusals`, the event that last set that value."""
+    """For each value that the first reason in `refusals` shows to the user, the event that last set that value."""
     hints: tuple[Hint, ...] = ()
-    """Suggested edits, each of which alone lets the trace get past the refused event. The most helpful is first."""
+    """Suggested edits of the trace, most helpful first. Any one of them makes the refused event match."""
     part: Part | None = None
-    """The smallest subset of events found that is still refused. None if no event could be removed."""
+    """The smallest subset of the trace's events found that is still refused. None if no event could be removed."""
 
 
 def find_causes(search: Search) -> Causes:

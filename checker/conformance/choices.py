@@ -13,12 +13,12 @@ from ..interpreted.runtime import EVALUATION_FAILURES
 from .disjuncts import Occurrence, occurrences
 
 ARGUMENTS_REGISTER = 1_000_003
-"""Number of the TLCSet register in which a step records its arguments."""
+"""Number of the TLCSet register through which a generated step reports its action's arguments to the caller."""
 
 
 @dataclass(slots=True)
 class Choices:
-    """Lists the steps of an action with the arguments that Next chooses for them."""
+    """Lists the steps of an action in a state, each with the argument values that the quantifiers of Next choose."""
 
     problem: Problem
     program: Program
@@ -27,7 +27,10 @@ class Choices:
     def steps(
         self, action: ir.Definition, state: State, failed: Callable[[Exception, Occurrence], None]
     ) -> list[tuple[State, tuple[Value, ...]]]:
-        """Return each successor of `state` under `action` with its arguments. Evaluation errors go to `failed`."""
+        """Return a (successor, arguments) pair for each step of `action` from `state`.
+
+        If evaluating the action raises an error, the callback `failed` receives that error.
+        """
         if action not in self._functions:
             calls = occurrences(self.problem, action, (), register=ARGUMENTS_REGISTER)
             self._functions[action] = [(call, self.program.compile_action(call.expr, call.inputs)) for call in calls]

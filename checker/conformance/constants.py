@@ -27,7 +27,7 @@ class Constants:
     assignments: list[Assignment] = field(default_factory=list)
     replacements: list[Replacement] = field(default_factory=list)
     config: ModelConfig = field(default_factory=ModelConfig)
-    """The configuration that `assignments` and `replacements` were taken from."""
+    """The parsed `.cfg` file that supplied the constants in `assignments` and `replacements`."""
 
     @property
     def identifiers(self) -> list[str]:
@@ -82,7 +82,10 @@ def constants_of(module: ResolvedModule, mapping: Mapping, trace: Trace) -> Cons
 
 
 def unused_replacements(module: ResolvedModule, mapping: Mapping) -> list[str]:
-    """Warn if the configuration replaces definitions: a trace is replayed against the module as it is written."""
+    """Return a warning if the `.cfg` file overrides definitions of the module.
+
+    Trace validation ignores those overrides, and uses the definitions as the module has them.
+    """
     try:
         path = _config_path(module, mapping)
         config = ModelConfig() if path is None else read_config(read_source(path))

@@ -1,8 +1,9 @@
 """Measures how much of a specification the traces cover: actions, branches, and guards that were FALSE.
 
 An expression in Next is covered if it was TRUE in a step of a trace. In addition, the guards of all actions are
-evaluated in every state of the behaviour. A guard that was never FALSE could be deleted without any trace noticing.
-Coverage is plain JSON data, so it can be stored, sent between processes and merged.
+evaluated in every state that the trace passes through. This finds the guards that were never FALSE: deleting such a
+guard would not change the verdict on any trace. Coverage is plain JSON data, so it can be stored, sent between
+processes and merged.
 """
 
 from __future__ import annotations
@@ -38,7 +39,7 @@ class Recorder:
         assert problem.next is not None
         self.subject = subject
         self.evaluated = Coverage(everything=True)
-        """How often each expression was TRUE and FALSE when all of Next was evaluated in each state."""
+        """How often each expression was TRUE and FALSE when all actions were tried in each state of the trace."""
         self.taken = Coverage(everything=True)
         """How often each expression was TRUE and FALSE in the steps that the trace took."""
         self._evaluated = Program(problem, registers=subject.program.registers, coverage=self.evaluated)
@@ -58,7 +59,10 @@ class Recorder:
             coverage.hits[:] = [0] * len(coverage.hits)
 
     def observe(self, event: int, steps: list[Taken], state: State) -> None:
-        """Record an event's steps, which lead to `state`. If `event` is -1, `state` is the initial state."""
+        """Record the coverage of the `steps` that matched one event and ended in `state`.
+
+        `event` is the event's index in the trace. The index -1 means that `state` is the initial state.
+        """
         for taken in steps:
             assert self._state is not None
             self._take(taken, self._state)
@@ -81,8 +85,8 @@ class Recorder:
             self._steps[key] = self.subject.compiled(self._taken, *key)
         self._steps[key](before, step.values)
         names = [self._evaluated.labels[label].name for after, label in self._successors if after == taken.state]
-        # Count only one action per step, although several may reach the same state. Prefer the action that the event
-        # names. It may be missing from `names`, if Next labels the step with an enclosing action.
+        # Several actions may lead to the same state, but only one is counted. Prefer the action that the event names.
+        # If that action is called by another one, `names` may hold only the caller.
         name = None if step.action is None else step.action.name
         self.actions.update([name] if name in names else names[:1])
 
@@ -99,7 +103,8 @@ class Recorder:
             if not point.is_counted or (is_assignment and action not in names):
                 continue  # An assignment in Next that lies outside all actions is not worth reporting.
             if self._evaluated.constant_value(point.node) is not None:
-                continue  # No trace can affect a constant expression.
+                # A constant expression is left out of the report, because its value is the same for all traces.
+                continue
             place = _place(point)
             is_guard = action is not None and not is_assignment
             entry = expressions.setdefault(
@@ -137,7 +142,10 @@ def _place(point: Point) -> tuple[object, ...]:
 
 
 def merged(parts: Iterable[dict[str, Any]]) -> dict[str, Any]:
-    """Merge coverage data by module. Raises InputError if the parts come from different versions of a module."""
+    """Merge the coverage data of several traces, module by module.
+
+    Raises InputError if the data was recorded with different versions of one module.
+    """
     modules: dict[str, Any] = {}
     for part in parts:
         for name, module in part.items():

@@ -36,9 +36,9 @@ def equality(left: ir.Expr, right: ir.Argument) -> ir.Builtin:
 
 @dataclass(frozen=True, slots=True)
 class Occurrence:
-    """A copy of Next that allows only the steps of one call of an action.
+    """Next, cut down so that it allows only the steps of one call of an action.
 
-    `inputs` are the free variables of that copy, through which the caller supplies arguments.
+    `expr` is the cut-down formula. `inputs` are its free variables, which hold the action's arguments when it is run.
     """
 
     expr: ir.Expr
@@ -49,7 +49,7 @@ class Occurrence:
 class _Found:
     expr: ir.Expr
     inputs: dict[int, ir.Local]
-    """Position of a supplied parameter → the local that receives its value."""
+    """Position of an action parameter whose value is supplied → the local variable that holds that value."""
 
 
 def occurrences(
@@ -59,11 +59,13 @@ def occurrences(
     register: int | None = None,
     restricted: ir.Definition | None = None,
 ) -> list[Occurrence]:
-    """Return Next restricted to each call of `action`. The caller supplies the parameters at the positions `given`.
+    """Return one copy of Next for each call of `action` in it. Each copy allows only the steps of its call.
 
-    If `register` is set, each step stores its arguments in that TLCSet register. `restricted` is an optional copy of
-    the action with an extra guard and extra parameters. It is called in place of the action, and the caller supplies
-    the extra parameters too.
+    `given` holds the positions of the action's parameters whose values are supplied when a copy is run. If `register`
+    is set, each step stores its arguments in that TLCSet register.
+
+    If `restricted` is set, the copies call it in place of `action`. It is the same action with an extra guard and extra
+    parameters, whose values must be supplied too.
     """
     assert problem.next is not None
     finder = _Finder(problem, action, given, register, restricted)
@@ -74,7 +76,10 @@ def occurrences(
 
 
 def unfollowed_call(problem: Problem, action: ir.Definition) -> Span | None:
-    """Return the location of a call of the action in Next that `occurrences` cannot find, or None if there is none."""
+    """Return the location of a call of the action that is nested in Next in a way `occurrences` does not support.
+
+    Return None if there is no such call.
+    """
     assert problem.next is not None
     finder = _Finder(problem, action, (), None, None)
     list(finder.find(problem.next, {}, frozenset()))
@@ -96,7 +101,8 @@ def unfollowed_call(problem: Problem, action: ir.Definition) -> Span | None:
 class _Finder:
     r"""Searches Next for calls of one action.
 
-    In the methods, `names` maps parameters to their arguments, and `chosen` holds the variables of the enclosing `\E`s.
+    The methods share two parameters. `names` maps the parameters of the definitions entered so far to their arguments.
+    `chosen` holds the variables bound by the enclosing `\E` quantifiers.
     """
 
     def __init__(
@@ -202,12 +208,13 @@ class _Finder:
         if definition is None or definition.is_recursive:
             self.unfollowed.append(expr)
             return
-        if definition.body is self.action.body:  # INSTANCE creates a second Definition with the same body
+        # Compare the bodies, because INSTANCE creates a second Definition object for the same action.
+        if definition.body is self.action.body:
             yield self._action(expr, names, chosen)
             return
         if definition in self.let_bound or any(map(self._may_be_action, expr.args)):
-            # Inline the call instead of copying the definition. A copy of a LET definition would lose the names in its
-            # scope, and would miss an action that is passed as an argument.
+            # Inline this call. Copying the called definition, as below, would fail in two cases: a LET definition would
+            # lose the names in its scope, and an action passed as an argument would not be found.
             yield from self.find(unfold(expr, definition), names, chosen)
             return
         if definition in self.dead_ends:

@@ -14,14 +14,15 @@ MAX_CALLS = 30
 """Maximum depth of nested calls to follow."""
 
 Positions = Mapping[int, frozenset[int]]
-"""Describes reads such as `log[i]` in a predicate: index of `log` → positions of `i` among the predicate's parameters.
+"""Records which entries of state variables a predicate reads.
 
-A state variable that the predicate reads as a whole has no entry.
+If `P(i, j)` reads `log[j]`, the index of the variable `log` maps to {1}, the position of the parameter `j`. A variable
+that the predicate reads as a whole is left out.
 """
 Sequences = tuple[int, frozenset[int]]
-"""Identifies sequences such as `log[i]` and `log[j]` in a predicate with parameters `i` and `j`.
+"""Names some sequences that are stored in one state variable, such as `log[i]` and `log[j]` in `P(i, j, k)`.
 
-Holds the index of the state variable `log`, and the positions of `i` and `j` among the parameters.
+That example is the pair (index of the variable `log`, {0, 1}), where 0 and 1 are the positions of `i` and `j`.
 """
 
 
@@ -41,10 +42,12 @@ def sequences_of(domain: ir.Argument, parameters: tuple[ir.Local, ...]) -> Seque
 def entries_read(
     program: Program, node: ir.Expr, parameters: tuple[ir.Local, ...], within: Sequences | None = None
 ) -> Positions:
-    """Return the variables that a predicate reads only as `v[parameter]`, with the positions of those parameters.
+    """Find the state variables that a predicate reads only as `v[p]`, where `p` is one of its parameters.
 
-    `within` names sequences, such as `log[i]`, whose indices the last parameter `k` ranges over. A read of `log[i][n]`
-    with `n <= k` is not recorded, because the caller tracks changes to those elements itself.
+    Return the positions of those parameters for each variable.
+
+    If `within` is set, it names sequences such as `log[i]`, and the predicate's last parameter `k` is an index into
+    them. A read of `log[i][n]` with `n <= k` is then left out, because the caller tracks changes to those elements.
     """
     reader = _Reader(program, within, len(parameters) - 1)
     reader.visit(node, {local: position for position, local in enumerate(parameters)}, 0)
@@ -61,7 +64,7 @@ class _Reader:
         self.entries: dict[int, set[int]] = {}
         self.whole: set[int] = set()
         self.earlier: set[ir.Local] = set()
-        """Bound variables whose value cannot exceed the value of the predicate's last parameter."""
+        r"""Bound variables known to be at most `k`, the predicate's last parameter, such as `n` in `\A n \in 1..k`."""
 
     def visit(self, node: ir.Node, known: Mapping[ir.Local, int], depth: int) -> None:
         """Record which state variables, or entries of them, the expression `node` reads.
@@ -102,13 +105,14 @@ class _Reader:
                     self.visit(child, known, depth)
 
     def _is_within(self, variable: ir.Variable, position: int | None) -> bool:
-        """Return True if `variable[p]`, where p is the parameter at `position`, is one of the sequences in
-        `self.within`.
+        """Return True if `variable[p]` is one of the sequences whose elements the caller tracks (`self.within`).
+
+        Here `p` is the predicate's parameter at `position`.
         """
         return self.within is not None and variable.index == self.within[0] and position in self.within[1]
 
     def _is_up_to_last(self, node: ir.Argument, known: Mapping[ir.Local, int]) -> bool:
-        """Return True if the value of `node` certainly does not exceed the value of the predicate's last parameter."""
+        """Return True if `node` is certainly at most `k`, the predicate's last parameter. An example is `k - 1`."""
         match node:
             case ir.LocalRef(local=local):
                 return known.get(local) == self.last or local in self.earlier
@@ -117,7 +121,10 @@ class _Reader:
         return False
 
     def _ends_at_last(self, domain: ir.Expr, known: Mapping[ir.Local, int]) -> bool:
-        """Return True if `domain` is a range that ends at or below the last parameter `k`, such as `1..(k - 1)`."""
+        """Return True if `domain` is an interval such as `1..(k - 1)` that ends at or below `k`.
+
+        Here `k` is the last parameter of the predicate being analysed.
+        """
         match domain:
             case ir.Builtin(operator=operator, args=[_, high]):
                 return operator.name == ".." and self._is_up_to_last(high, known)

@@ -29,7 +29,10 @@ from .subject import Given, Steps
 MEMBERSHIP = next(row for row in LANGUAGE if row.name == r"\in")
 
 MAX_STATES = 100
-"""Maximum number of states in which to explain a refused event. States that need fewer unlogged steps go first."""
+"""Maximum number of states from which a refused event is tried again, to explain why it fails.
+
+States that are reached with fewer unlogged steps are tried first.
+"""
 MAX_REFUSALS = 5
 MAX_VALUES = 8
 """Maximum number of values shown with a failing guard."""
@@ -57,9 +60,9 @@ class Mismatch:
     expected: Value
     got: Value
     place: Span | None
-    """Location of the action's assignment to the variable, if there is exactly one."""
+    """Source location of the action's assignment to the observed variable. None unless there is exactly one."""
     is_unchanged: bool = False
-    """True if the action does not assign the variable."""
+    """True if the action does not assign the observed variable."""
 
     @property
     def differences(self) -> tuple[Change, ...]:
@@ -107,9 +110,9 @@ class Refusal:
     start: State = ()
     """The state after the previous event, before any silent steps."""
     locations: tuple[tuple[str, Location], ...] = ()
-    """Where in the state each value of the error message is stored, with the value's source text or path.
+    """The values that the error message shows, each as (source text, variable and keys at which the state holds it).
 
-    Values that earlier steps of the same event have changed are left out.
+    An event may stand for several steps. A value is left out if one of those steps changed it before the failing step.
     """
 
     @property
@@ -152,7 +155,7 @@ class _Attempt(NamedTuple):
     done: tuple[Step, ...]
 
     def refusal(self, kind: Kind, rank: tuple[float, ...], step: Step | None, **more: Any) -> Refusal:
-        """Build a refusal of the next step of this attempt."""
+        """Build the Refusal that says why this attempt to replay the event cannot take its next step."""
         return Refusal(kind, rank, step, self.done, self.after_silent, start=self.start, **more)
 
 
@@ -267,20 +270,20 @@ class Explainer:
         )
 
     def _nearest_miss(self, step: Step) -> _Miss:
-        """Pick the guard failure to report.
+        """Choose which of the failed guards to report: the one that comes last in the action's evaluation order.
 
-        Take the failing guard that is evaluated last. If it failed several times, take the failure whose operands came
-        closest to satisfying it.
+        That guard may have failed for several values. Then choose the failure whose operands came closest to making it
+        TRUE.
         """
         latest = max(self._order(step, miss.node.span) for miss in self._misses)
         misses = [miss for miss in self._misses if self._order(step, miss.node.span) == latest]
         return min(misses, key=_operand_distance)
 
     def _not_offered(self, step: Step, miss: _Miss, state: State) -> _Miss | None:
-        """Explain a failed guard such as `range = <<b, e>>`, where Next chooses b and e from sets.
+        r"""Find a clearer reason for a failed guard such as `range = <<b, e>>`, under `\E b \in B, e \in E`.
 
-        If a component of `range` is not in the set that Next chooses from, return that as a failed membership test.
-        Otherwise return None.
+        If `range[1]` is not in B, no choice of `b` can work, so return `b \in B` as the failed guard. The same holds
+        for the other components. Return None if there is no such reason.
         """
         node = miss.node
         if not (isinstance(node, ir.Builtin) and node.operator.name == "=" and isinstance(node.args[1], ir.Tuple)):
@@ -307,7 +310,7 @@ class Explainer:
         return None
 
     def _not_in(self, local: ir.Local, elements: ir.Expr, value: Value, state: State) -> _Miss | None:
-        r"""Describe `local \in elements` as a failed guard if `value` is not in the set. Return None if it is."""
+        r"""Return the failed guard `local \in elements` if `value` is not in `elements`. Else return None."""
         first, last = local.span or elements.span, elements.span
         span = Span(last.source, first.line, first.column, last.end_line, last.end_column)
         test = ir.Builtin(span, MEMBERSHIP, (ir.LocalRef(first, local), elements))
@@ -317,8 +320,9 @@ class Explainer:
         return next((miss for miss in self._misses if miss.node is test), None)
 
     def _enclosing_disjunction(self, step: Step, miss: _Miss) -> _Miss:
-        """If the failed guard is part of a disjunction without primes whose disjuncts all failed, blame the
-        disjunction.
+        """Return the whole disjunction as the failed guard, if `miss` is inside one whose disjuncts all failed.
+
+        Disjunctions with primes do not count. In all other cases, return `miss`.
         """
         failed = [other.node for other in self._misses]
         for expr in self._expressions(step):
@@ -407,7 +411,7 @@ class Explainer:
 
 
 def steps_of(taken: Taken | None) -> list[Taken]:
-    """Return the chain of steps that ends with `taken`, oldest first."""
+    """Return the steps of the linked list whose newest step is `taken`, oldest first."""
     steps: list[Taken] = []
     while taken is not None:
         steps.append(taken)

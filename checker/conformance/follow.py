@@ -132,17 +132,20 @@ class Follower:
         return self._refusal(trace, before)
 
     def _refusal(self, trace: Trace, before: list[State]) -> Result:
-        """Return the result, with an explanation, for an event that cannot happen in any of the states in `before`."""
+        """Return the result, with an explanation, for an event that is impossible in every state the system may be in.
+
+        Those states are given as `before`.
+        """
         result = replace(self.validator.validate(trace, initial=before), earlier=self.events, warnings=(), gaps=())
         if result.verdict is Verdict.DOES_NOT_CONFORM:
             return result
-        # The event matches when the counts of silent (unlogged) steps start from zero. So it was refused because the
-        # run has used up the total number of silent steps that the mapping allows.
+        # Validating this event alone succeeded, and that starts with the full allowance of silent (unlogged) steps. So
+        # the event was refused only because the run has used up the total that the mapping allows.
         spent = "the total budgets of silent steps are used up"
         return Result(Verdict.DOES_NOT_CONFORM, trace, 0, warnings=(spent,), earlier=self.events)
 
     def _violated(self, taken: Taken | None) -> Violation | None:
-        """Return an invariant violation in any state along the chain of steps `taken`, or None."""
+        """Check the invariants after the step `taken` and the steps linked before it. Return a violation or None."""
         while taken is not None:
             violation = self._violation(taken.state, 1)
             if violation is not None:

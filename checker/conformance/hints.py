@@ -54,7 +54,7 @@ class Edit(IntEnum):
 class Hint:
     """A suggested edit of a refused trace.
 
-    `carried` is the number of events that match after the edit, counted from the event that was refused.
+    `carried` says how much the edit helps: the number of events, from the refused one on, that match after the edit.
     """
 
     edit: Edit
@@ -99,8 +99,8 @@ class HintFinder:
         """Return the helpful edits, starting with the one that lets the most events match."""
         found: dict[object, Hint] = {}
         for hint in self._edits():
-            # The same missing step may help at several positions. On a tie keep the position that was tried first,
-            # which is the one closest to the refused event.
+            # Inserting the same missing step may help at several positions in the trace. If they help equally, keep the
+            # position that was tried first, which is the closest to the refused event.
             what = hint.step.title if hint.edit is Edit.MISSING and hint.step else (hint.edit, hint.seq)
             known = found.get(what)
             if known is None or known.carried < hint.carried:
@@ -133,13 +133,14 @@ class HintFinder:
     # --- trials -------------------------------------------------------------------------------------------------------
 
     def _state(self, at: int) -> State:
-        """Return the state before `events[at]` and before any silent steps that precede it."""
+        """Return the state in which the event before `events[at]` ends, before any further unlogged steps."""
         return self.history.states[at - self.refused - 1]
 
     def _count_matched(self, at: int, edited: Iterable[BoundEvent], following: int) -> int:
-        """Replace `events[at:following]` with `edited`, replay, and count the matching events from the refused one on.
+        """Test an edit of the trace: replace the slice `events[at:following]` with `edited`, and replay the result.
 
-        Return 0 if the replay does not get past both the edit and the refused event.
+        Return how many events then match, counting from the event that was refused. Return 0 if the replay fails at or
+        before the edited events or the refused one.
         """
         events = [*edited]
         first = len(events) + max(0, self.refused + 1 - following)
@@ -227,7 +228,7 @@ class HintFinder:
         return states
 
     def _enabled_steps(self, action: ir.Definition, at: int) -> list[Step]:
-        """Return the enabled steps of `action` before `events[at]`. Evaluation errors are ignored."""
+        """Return the steps of `action` that are enabled just before `events[at]`. Ignore evaluation errors."""
         subject, given = self.search.subject, tuple(range(len(action.params)))
         ignore = lambda failure, way: None  # noqa: E731
         found = (values for state in self._states(at) for _, values in self.choices.steps(action, state, ignore))
@@ -236,7 +237,7 @@ class HintFinder:
     # --- values -------------------------------------------------------------------------------------------------------
 
     def _observations(self) -> Iterator[Hint]:
-        """Try replacing the refused event's failed observations with the values that the specification has."""
+        """Test whether the refused event would match if it had recorded the values that the specification computes."""
         if self.refusal.kind not in (Kind.EFFECT, Kind.BEFORE) or self.refusal.after_silent is not None:
             return
         wrong = {mismatch.path: mismatch.expected for mismatch in self.refusal.mismatches}

@@ -14,7 +14,7 @@ from .search import Search, StepLimitReached, Taken
 from .trace import Event
 
 MAX_KEPT = 64
-"""Number of states to remember while replaying. Only the most recent ones are kept."""
+"""Number of states to remember while a trace is replayed. Only the most recent ones are kept."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -40,9 +40,9 @@ class History:
     order: list[int] = field(default_factory=list)
     """Indices of the matched events, in the order of the behaviour."""
     states: deque[State] = field(default_factory=lambda: deque(maxlen=MAX_KEPT))
-    """The state after each of the most recent events. The last one is the state before the refused event.
+    """The state right after each of the most recent events, before any unlogged steps that follow the event.
 
-    Silent (unlogged) steps that follow an event are not yet applied in its state.
+    The last entry is the state before the refused event.
     """
     _values: dict[Location, Value] = field(default_factory=dict)
 

@@ -1,9 +1,9 @@
 r"""Checks invariants incrementally: after a step, only the conjuncts that the step may affect are evaluated again.
 
-An invariant is split into conjuncts, and each conjunct into instances: one per node of `\A i \in Server`, one per
-message of `\A m \in messages`. The structurally shared sets that trace replay uses record which elements each instance
-reads. An instance is evaluated again only if an added or removed element may affect it, or if another variable that it
-reads has changed.
+An invariant is split into conjuncts. A conjunct such as `\A m \in messages : P(m)` is split further into instances, one
+`P(m)` for each element. While an instance is evaluated, the large sets of the state record which of their elements it
+reads. After a step, an instance is evaluated again in two cases: such a set gained or lost an element that may affect
+the instance, or another variable that the instance reads has changed.
 """
 
 from __future__ import annotations
@@ -26,17 +26,21 @@ from .subject import Subject
 from .trace_program import entry
 
 MAX_INSTANCES = 64
-r"""`\A` over a constant set is expanded into one check per element, up to this many checks in all."""
+r"""Limit on splitting an invariant `\A x \in S : P(x)`, with S constant, into one check per element.
+
+Nested quantifiers multiply, and may give at most this many checks in all.
+"""
 
 Arguments = tuple[Value, ...]
 Instances = dict[int, Arguments]
-"""The instances of a quantified conjunct. Each is a tuple of values for the bound variables, keyed by its `id`."""
+r"""Instances of an invariant such as `\A i, j \in S : P(i, j)`: each is a tuple (i, j), keyed by its Python `id`."""
 
 
 class _FieldIndex:
-    """Finds the instances of an invariant that searched a set for records with given field values.
+    r"""An index from a set element to the instances of an invariant that the element may affect.
 
-    It is a trie with one level for each field that an instance tested.
+    An instance is the body of a `\A` for one value of the bound variables. If it searches the set for records with
+    `m.type = "a"`, it is stored under that field and value. The index is a trie with one level for each tested field.
     """
 
     __slots__ = ("by_field", "instances")
@@ -63,7 +67,8 @@ class _FieldIndex:
                 node = nodes.get(value)
                 if node is not None:
                     yield from node.affected_by(element)
-            # The element lacks the field or has another type there, so any test of the field may now raise an error.
+            # The element lacks this field, or its value has another type. Any test of the field may then raise an
+            # error, so all instances that test the field are affected.
             else:
                 for node in nodes.values():
                     yield from node.all()
@@ -98,10 +103,11 @@ class _Dependencies:
 
 @dataclass(slots=True)
 class _Part:
-    """One conjunct of an invariant, as a predicate over its bound variables. It must hold for each tuple in `given`.
+    r"""One conjunct of an invariant. Its leading `\A` quantifiers are removed, and their variables become parameters.
 
-    If `domain` is set, the predicate has one more argument, which ranges over the elements of that state variable. If
-    `sequences` is set, the extra argument ranges over the indices that those sequences have in common.
+    The conjunct must hold for each tuple of arguments in `given`. It may have one more parameter, whose range depends
+    on the state. If `domain` is set, that parameter ranges over the set in the state variable with this index. If
+    `sequences` is set, it ranges over the indices that those sequences have in common.
     """
 
     test: Callable[..., bool]
@@ -165,8 +171,10 @@ class _Part:
         return self._of(state, self.given)
 
     def _of(self, state: State, given: Iterable[Arguments]) -> list[Arguments]:
-        """Return the conjunct's full argument tuples: each tuple in `given`, extended with every possible last
-        argument.
+        """Return all argument tuples for which the conjunct must hold in `state`.
+
+        If the conjunct has a last parameter that ranges over a part of the state, each tuple in `given` is extended
+        with each value of that parameter.
         """
         if self.sequences is not None:
             function = state[self.sequences[0]]
@@ -199,16 +207,18 @@ class _Part:
         return self._of(state, changed)
 
     def _new_indices(self, now: Value, earlier: Value, given: Arguments) -> Iterable[int]:
-        """Return the indices at which to check the sequences again: all shared indices from the first changed element
-        on.
+        """Return the sequence indices at which the conjunct must be checked again after a step.
+
+        The conjunct reads sequences such as `log[i]` and `log[j]`. The result runs from the first index at which one of
+        them changed to the end of the shortest one.
         """
         pairs = zip(self._sequences(now, given), self._sequences(earlier, given), strict=True)
         return range(min(_first_change(after, before) for after, before in pairs), self._end(now, given))
 
     def _sequences(self, function: Value, given: Arguments) -> list[Value]:
-        """Return the sequences, such as `log[i]` and `log[j]`, that the arguments `given` select from `function`.
+        """Return the sequences that the conjunct reads for the arguments `given`, such as `log[i]` and `log[j]`.
 
-        In each returned sequence, the elements start at Python index 1.
+        `function` is the value of `log`. In each returned sequence, the elements start at Python index 1.
         """
         assert self.sequences is not None
         found = [entry(function, given[position]) for position in self.sequences[1]]
@@ -218,12 +228,16 @@ class _Part:
         return found
 
     def _end(self, function: Value, given: Arguments) -> int:
-        """Return one more than the length of the shortest sequence that the arguments select from `function`."""
+        """Return the first index beyond the shortest of the sequences, such as `log[i]`, that the conjunct reads.
+
+        `function` is the value of `log`, and `given` holds the conjunct's arguments, such as `i`.
+        """
         return min(map(len, self._sequences(function, given)))
 
     def _still_exists(self, state: State, instance: Arguments) -> bool:
-        """Return True if the last value of an argument tuple is still an element of its set, or a valid
-        sequence index.
+        """Return True if the conjunct still has to hold for the arguments `instance` in `state`.
+
+        The last argument is a set element or a sequence index, and a step may have removed it.
         """
         if self.sequences is not None:
             return instance[-1] < self._end(state[self.sequences[0]], instance)
@@ -275,7 +289,10 @@ class Invariants:
     # --- parts --------------------------------------------------------------------------------------------------------
 
     def _parts(self, node: ir.Expr, bound: tuple[ir.Local, ...], given: list[Arguments]) -> Iterator[_Part]:
-        """Split `node` into conjuncts. Its free variables `bound` range over the argument tuples in `given`."""
+        r"""Split the formula `node`, a part of an invariant, into conjuncts that can be checked separately.
+
+        `bound` holds the variables of the enclosing `\A` quantifiers, and `given` holds the tuples of their values.
+        """
         program = self.subject.program
         if isinstance(node, ir.Call) and not node.args:
             target = program.resolve(node.target)

@@ -58,7 +58,8 @@ def live_traces(path: Path) -> Iterator[Trace]:
             text = text.rstrip().removesuffix(last)
             expected = announced if expected is None else expected
         if text.strip():
-            # The header is put in front of the batch as line 1, so the line numbers are shifted by `first - 1`.
+            # The batch starts at line `first` of the file, and is parsed with the header line in front of it. Shift the
+            # line numbers so that they match the file.
             trace = _parsed(Source(str(path), f"{header}\n{text}", path), first - 1)
             events += len(trace.events)
             yield trace
@@ -69,9 +70,9 @@ def live_traces(path: Path) -> Iterator[Trace]:
 
 
 def _without_count(header: str) -> tuple[str, int | None]:
-    """Return the header line without its event count, and that count.
+    """Split a trace's header line into the line without its event count, and that count.
 
-    The count describes the whole trace, so it would be wrong for a single batch of events.
+    The header is reused for each batch of events, where the count for the whole trace would be wrong.
     """
     try:
         data = json.loads(header)

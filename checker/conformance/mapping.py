@@ -37,7 +37,10 @@ class MappingError(TraceError):
 
 @dataclass(frozen=True, slots=True)
 class Member:
-    """One of the steps that a kind of event stands for. `args` says where each action parameter gets its value from."""
+    """One step of the specification in the mapping's rule for an event. A rule may list several steps.
+
+    `args` maps each parameter of the action to the source of its value, such as a field of the event.
+    """
 
     action: str
     args: MappingType[str, str] = field(default_factory=dict)
@@ -52,7 +55,10 @@ Alternative = tuple[Member, ...]
 
 @dataclass(frozen=True, slots=True)
 class Rule:
-    """Describes how to replay one kind of event. Arguments in `ignored` are accepted but not used."""
+    """The mapping's rule for one event name: which steps of the specification the event stands for.
+
+    `ignored` names arguments that such an event may carry although no action uses them.
+    """
 
     alternatives: tuple[Alternative, ...]
     ignored: frozenset[str] = frozenset()

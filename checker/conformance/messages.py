@@ -11,8 +11,9 @@ from .trace import Event, Trace
 def check_messages(trace: Trace) -> None:
     """Raise TraceError if two events with the same message id carry different messages.
 
-    Only events of the same name are compared, because a reply may reuse the id of its request. A broadcast may use one
-    id for all recipients, so the name of the receiving node is ignored.
+    Only events of the same name are compared, because a reply may reuse the id of its request. The copies of a
+    broadcast may share one id and differ in their recipient. So the comparison ignores the name of the receiving node
+    wherever it occurs in a message.
     """
     known: dict[tuple[object, ...], tuple[Event, Any]] = {}
     for event in trace.events:

@@ -140,10 +140,10 @@ def _replaced(trace: Trace, index: int, kind: str, field: str, change: str, **pa
 
 
 def _leaves_of(event: Event, mapping: Mapping) -> Iterator[tuple[tuple[str, ...], Path, Any]]:
-    """Yield each scalar value in an event as (names of the Event attributes that hold it, JSON path, value).
+    """Yield each scalar value in an event that a mutation may change, as (attributes, JSON path, value).
 
-    For a log line, only the fields that the mapping mentions are included, because the event's arguments and
-    observations are derived from those.
+    `attributes` names the attributes of the Event that hold the value, such as `args` or `obs`. For an event from a
+    system's own log, only the fields that the mapping mentions count, since validation reads no others.
     """
     log = mapping.log
     if log is not None and log.format != "trace":

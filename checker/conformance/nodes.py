@@ -1,8 +1,9 @@
 """Compares an event's `node` with the action parameter that identifies the node.
 
 If the mapping names that parameter (`node_is = "i"`), an event that contradicts it is refused. Otherwise the parameter
-is guessed: if all actions index variables by a parameter of the same name (`log[i]`), that is probably the node. A
-guess refuses a trace only if no event agrees with it; other disagreements give a warning.
+is guessed: if all actions have a parameter `i` and use it as in `log[i]`, then `i` probably names the node. A guess may
+be wrong, so the trace is refused only if `i` differs from `node` in every event. If it differs in only some events,
+there is a warning.
 """
 
 from __future__ import annotations
@@ -53,11 +54,11 @@ class Nodes:
     def with_node(
         self, event: Event, action: ir.Definition, given: Given, values: tuple[Value, ...], left_open: frozenset[str]
     ) -> tuple[Given, tuple[Value, ...], bool]:
-        """Pass the event's node as the argument that names the acting node, unless the event already gives that
-        argument.
+        """Fill in the action parameter that names the acting node with the node that logged the event.
 
-        Return the positions of the known arguments, their values, and False if they contradict the event's node. The
-        node is not passed for parameters in `left_open`, which the mapping marks with `*` (any value).
+        Nothing is filled in if the event already gives that argument, or if the parameter is in `left_open` (the
+        mapping marks it with `*`, any value). Return the positions of the known arguments, their values, and a flag.
+        The flag is False if the event's own argument names a different node.
         """
         if event.node is None:
             return given, values, True
@@ -137,9 +138,10 @@ def _guess(subject: Subject) -> str | None:
 
 
 def _indexing(node: ir.Node, names: Mapping[ir.Local, str], entered: set[object]) -> Iterator[str]:
-    """Yield the names of the parameters that are used as the first index of a variable within `node`.
+    """Yield the name of each action parameter that the expression `node` uses to index a variable, as `i` in `log[i]`.
 
-    `names` maps locals to the parameters that they stand for. `entered` holds the calls that were already visited.
+    Calls are followed. `names` maps each local name to the action parameter that was passed for it. `entered` holds the
+    calls that were already visited.
     """
     match node:
         case ir.FunctionApplication(function=function, arg=index) if _is_variable(function):

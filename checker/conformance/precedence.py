@@ -8,9 +8,9 @@ from ...model.diagnostics import TraceError
 from .trace import Event
 
 Ready = tuple[int, ...]
-"""Indices of the events that may come next.
+"""Indices of the trace events that the search may take next.
 
-They also identify the progress of a search: every event is already taken, except these and the ones after them.
+This also tells how far the search has come: it has taken all events except these and those ordered after them.
 """
 
 
@@ -57,7 +57,7 @@ class Precedence:
 def _predecessors(events: Sequence[Event]) -> list[tuple[int, ...]]:
     """Return the indices of each event's direct predecessors.
 
-    If an event follows all earlier events, later events list only that event instead of all the earlier ones.
+    If an event E follows all earlier events, a later event need not list those too: listing E implies them.
     """
     found: list[tuple[int, ...]] = []
     since = 0

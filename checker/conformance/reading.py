@@ -34,9 +34,9 @@ class Missing:
 MISSING: Final = Missing()
 
 Keys = tuple[tuple[Value, ...], ...]
-"""A parsed path into a value: for each index in the path, the keys that it may stand for.
+"""A parsed path such as `[n1][1]`. For each pair of brackets, it holds the keys that the text may mean.
 
-`[1]` stands for the integer 1 or, if the value has no such key, for the string "1".
+`[1]` means the integer 1 or, if the indexed value has no such key, the string "1".
 """
 
 
@@ -86,7 +86,10 @@ class Reading:
         return _read(renamed(data, self.meaning) if self.mapping.values or self.model_values else data, place)
 
     def observed(self, variable: str, data: Any, place: Callable[[Path], Span]) -> Value:
-        """Convert an observed value of `variable`, applying the mapping's `values_of` table first."""
+        """Convert the JSON value that an event recorded for `variable` to a TLA+ value.
+
+        The mapping's `values_of` table, which renames values for single variables, is applied first.
+        """
         if variable in self.mapping.values_of:
             data = renamed(data, lambda leaf: self._value_of(variable, leaf))
         return self.value(data, place)
@@ -139,7 +142,11 @@ class Reading:
         return (boolean(BOOLEANS[key]), key) if key in BOOLEANS else (key,)
 
     def meaning(self, leaf: Any) -> Any:
-        """Translate a JSON scalar through the mapping's `values` table and the model values."""
+        """Return what a JSON scalar of the trace means in the specification.
+
+        A string is first renamed by the mapping's `values` table. If it then names a model value, it becomes that
+        value.
+        """
         if isinstance(leaf, str):
             leaf = self.mapping.values.get(leaf, leaf)
         return self.model_values.get(leaf, leaf) if isinstance(leaf, str) else leaf
@@ -175,7 +182,7 @@ def _culprit(data: Any) -> Path:
     elif isinstance(data, dict):
         tags = [key for key in data if key.startswith("#")]
         if tags and len(data) == 1 and isinstance(data[tags[0]], list):
-            # The list under a tag such as `#set` is not itself a value, so check its elements.
+            # In `{"#set": [...]}` and similar forms, the list is not itself a TLA+ value, so check its elements.
             inner = enumerate(data[tags[0]])
             return next(((tags[0], index, *_culprit(item)) for index, item in inner if _is_bad(item)), ())
         items = () if tags else data.items()

@@ -154,7 +154,7 @@ def _state_lines(result: Result, refusal: Refusal) -> Iterator[str]:
 
 
 class _Origins:
-    """For each value shown in the explanation of a refused event, says which earlier event last set it."""
+    """Finds the earlier event that last set each value shown in the explanation of a refused event."""
 
     def __init__(self, result: Result, refusal: Refusal) -> None:
         known = result.causes.last_writes if refusal.state == result.refusals[0].state else {}

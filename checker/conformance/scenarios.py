@@ -29,7 +29,10 @@ MAX_LENGTH = 100
 
 @dataclass(frozen=True, eq=False, slots=True)
 class EventForm:
-    """An event name and one sequence of steps that it stands for. `event` is None for a step that is not logged."""
+    """One way to produce an event: its name, and a sequence of actions that the mapping lists for it.
+
+    `event` is None for an action that the system does not log.
+    """
 
     event: str | None
     members: Alternative
@@ -104,7 +107,10 @@ class Graph:
         return found
 
     def _expanded(self, move: Move, index: int) -> Iterator[Move]:
-        """An event may stand for several steps. Yield every way to extend `move` with the steps from `index` on."""
+        """Yield every way to complete `move`, an event that stands for a sequence of steps and is only partly taken.
+
+        `index` is the position in that sequence of the next step to take.
+        """
         members = move.form.members
         if index == len(members):
             if move.actions:

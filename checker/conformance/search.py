@@ -1,9 +1,9 @@
 """Searches for a behaviour of the specification that matches a trace, or finds the states where matching stops.
 
 The search is depth first, with one stack frame per event. A frame holds the state before the event and the successors
-that are still to be tried. First come those of the next event, then those of other events that may come next in a
-partially ordered trace. Last come those that need one, two or more silent steps, which are steps that the trace does
-not log.
+that are still to be tried. The next event of the trace is tried first. If the trace is only partially ordered, the
+other events that may come next are tried second. Last, the search inserts one, two or more silent steps before the
+event. These are steps that the trace does not log.
 
 The rest of a search depends only on the state, the events taken and the number of silent steps still allowed. So a
 combination of these that failed once is never tried again.
@@ -65,8 +65,8 @@ class Candidate(NamedTuple):
 class Frame:
     """One level of the depth-first search: the state before an event, and the successors that are still to be tried.
 
-    `now` holds the first successors, and `later` generates the rest on demand. `state` becomes None once the search can
-    no longer backtrack to this frame.
+    `now` holds the successors that are already computed, and the iterator `later` computes the others on demand.
+    `state` becomes None once the search can no longer backtrack to this frame.
     """
 
     __slots__ = ("chosen", "later", "left", "now", "ready", "state")
@@ -125,7 +125,10 @@ class Findings:
 
     deepest: int = 0
     refused: int = 0
-    """Index of the event that could not be matched: the first one that may follow the longest matching prefix."""
+    """Index in the trace of the event that could not be matched.
+
+    If several events may follow the longest matching prefix of the trace, it is the first of them.
+    """
     order: list[int] = field(default_factory=list)
     """Indices of the matched events, in the order of the behaviour."""
     frontier: list[State] = field(default_factory=list)
@@ -179,9 +182,10 @@ class Search:
         self.budgets: BudgetsLeft = tuple(silent[index][1].total or 0 for index in self._limited)
         """For each silent action with a limit for the whole trace, the number of steps allowed at the start."""
         self._left = self.budgets
-        """The numbers of silent steps still allowed in the first state found at the end of the longest matching prefix.
+        """The value of `budgets` that remains in `findings.frontier[0]`.
 
-        Until there is such a state, they equal `budgets`.
+        That is the first state found at the end of the longest matching prefix of the trace. `budgets` counts the
+        unlogged steps that are still allowed, and is copied here unchanged until such a state is found.
         """
         self._dead: dict[Ready, dict[State, list[BudgetsLeft]]] = {}
         self._frames: list[Frame] = []
@@ -216,7 +220,10 @@ class Search:
         return False
 
     def outcomes(self, states: Iterable[tuple[State, BudgetsLeft]]) -> Iterator[Candidate]:
-        """Yield every state that the first event can lead to from one of `states`, allowing silent steps before it."""
+        """Yield every state that the trace's first event can lead to from one of `states`.
+
+        Silent (unlogged) steps may be taken before the event.
+        """
         for state, left in states:
             frame = self._frame(self.precedence.first, state, left)
             while (candidate := frame.next()) is not None:
@@ -262,9 +269,9 @@ class Search:
             self.precedence.take_back(candidate.event)
 
     def _is_dead(self, ready: Ready, candidate: Candidate) -> bool:
-        """Return True if the search already failed from this state, at the same point of the trace.
+        """Return True if the search has already failed from the candidate's state, with the same events left to match.
 
-        A failure counts only if at least as many silent steps were still allowed then.
+        The earlier attempt counts only if it was allowed at least as many silent (unlogged) steps as this one.
         """
         states = self._dead.get(ready)
         failed = None if states is None else states.get(candidate.state)
@@ -283,8 +290,8 @@ class Search:
             return
         if taken < findings.deepest or len(findings.frontier) == MAX_FRONTIER:
             return
-        # Hashing a state takes time proportional to its size. So hash only when there is a second state to compare with
-        # the first.
+        # `_frontier` is a hash table that filters out duplicate states. Hashing a large state is slow, so the first
+        # state is added only when a second one arrives.
         if not self._frontier:
             self._frontier[findings.frontier[0]] = self._left
         if candidate.state not in self._frontier:
@@ -343,7 +350,7 @@ class Search:
     # --- candidates ---------------------------------------------------------------------------------------------------
 
     def silent_successors(self, state: State) -> Iterator[tuple[State, Taken]]:
-        """Yield the states that the allowed silent steps can reach from the end of the longest matching prefix.
+        """Yield the states that silent (unlogged) steps can reach after the last event that the search matched.
 
         States that need fewer steps come first.
         """

@@ -1,7 +1,8 @@
 """Shrinks a refused trace to a small subset of events that is still refused.
 
-Two reductions are used: making an event optional and dropping its observations, and deleting single observations. Both
-only weaken the trace's claims, so whatever is still refused was also wrong in the original.
+There are two reductions. One removes an event: its steps become optional, and the values that it recorded are dropped.
+The other drops a single recorded value. Both can only let more behaviours match. So if the shrunk trace is refused, it
+shows a real fault of the original.
 """
 
 from __future__ import annotations
@@ -24,8 +25,9 @@ MAX_STEPS = 15_000
 
 @dataclass(frozen=True, slots=True)
 class Claim:
-    """An event that shrinking cannot remove without the trace being accepted, with its observations that must
-    stay too.
+    """An event that remains in a shrunk trace, because the trace would be accepted without it.
+
+    `observed` holds those of the event's recorded values that are also needed for the trace to be refused.
     """
 
     event: Event
@@ -34,11 +36,14 @@ class Claim:
 
 @dataclass(frozen=True, slots=True)
 class Part:
-    """A subset of a trace's events that is refused, whether or not the omitted events between them happen."""
+    """The result of shrinking a refused trace: a subset of its events that is enough to refuse it.
+
+    No behaviour matches these events, whether or not the removed events happen between them.
+    """
 
     claims: tuple[Claim, ...]
     since: Event | None = None
-    """The first event that shrinking considered, or None if it considered the whole trace."""
+    """The first event that shrinking tried to remove; all earlier events stay. None if it tried the whole trace."""
 
 
 @dataclass(slots=True)
@@ -76,7 +81,10 @@ class Shrinker:
         return Part(tuple(claims), None if is_all else whole[0].event)
 
     def _delete_observations(self) -> None:
-        """Try deleting all observations at once. If the trace then conforms, try event by event."""
+        """Delete recorded values from the events, as long as the trace stays refused.
+
+        First try to delete all values at once. If that makes the trace conform, go through the events one by one.
+        """
         if self._weaken({index: replace(event, before=(), after=()) for index, event in enumerate(self.events)}):
             return
         for index, event in enumerate(self.events):
@@ -111,7 +119,7 @@ def _optional(event: BoundEvent) -> BoundEvent:
 
 
 def _fewer_observations(event: BoundEvent) -> Iterator[BoundEvent]:
-    """Yield weaker versions of the event: first one without observations, then one for each observation alone."""
+    """Yield copies of the event with fewer recorded values: one with none, then copies that each keep a single one."""
     if event.before or event.after:
         yield replace(event, before=(), after=())
     if len(event.before) + len(event.after) > 1:

@@ -29,7 +29,10 @@ Given = tuple[int, ...]
 
 
 class Expression(NamedTuple):
-    """A compiled expression over one state (or two, if `has_primes`), with the names of the variables that it reads."""
+    """A compiled TLA+ expression whose value a trace records. `reads` names the state variables that it reads.
+
+    `compute` takes one state, or the states before and after a step if `has_primes` is true.
+    """
 
     compute: Callable[..., Value]
     reads: frozenset[str]
@@ -131,8 +134,9 @@ class Subject:
         if mapping.specification is not None:
             config.specification = self._named(mapping.specification, trace)
         else:
-            # With `init = "observed"`, a trace may start in the middle of a run. The first invariant then serves as
-            # Init, until `begin_with` sets the start states of each trace.
+            # With `init = "observed"`, a trace may start in the middle of a run, in any state that the invariants
+            # allow. Loading a model requires an initial predicate, so use the mapping's first invariant as one.
+            # `begin_with` later sets the real start states for each trace.
             init = mapping.init if not mapping.begins_anywhere else next(iter(mapping.invariants), "")
             if not init:
                 raise MappingError(
@@ -156,7 +160,7 @@ class Subject:
         return ConfigName(name, place or trace.place())
 
     def _check_fixed(self, name: str, value: Value, place: Span) -> None:
-        """Raise TraceError if the mapping also defines this constant, with a different value."""
+        """Raise TraceError if the trace gives the constant `name` one value and the mapping gives it another."""
         if name not in self.mapping.constants:
             return
         fixed_place = self.mapping.place(name)
@@ -254,9 +258,10 @@ class Subject:
         return found
 
     def restricted(self, action: ir.Definition, condition: str, fields: tuple[str, ...]) -> ir.Definition:
-        """Return a copy of `action` with `condition` as an extra guard and `fields` as extra parameters.
+        """Return a copy of `action` that has the mapping's `where` condition as an extra guard.
 
-        Raises SpecError if the condition is invalid.
+        `fields` names the event fields that the condition reads. They become extra parameters of the copy. Raises
+        SpecError if the condition is invalid.
         """
         made = self._restricted.get((action, condition, fields))
         if made is None:

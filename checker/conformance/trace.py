@@ -68,8 +68,9 @@ class Event:
     """Observations of the state after the event."""
     message_id: str | None
     fields: dict[str, Any] = field(default_factory=dict)
-    """The fields that the mapping can refer to: all fields of a log line, or the `args` of an event in Comitia's
-    format.
+    """The event's named values, which the mapping can refer to.
+
+    For a system's own log, these are all fields of the line. For a trace in Comitia's format, they are the `args`.
     """
     after: tuple[int, ...] | None = None
     root: Path | None = ("args",)

@@ -21,9 +21,10 @@ from ..interpreted.program import Program
 from ..interpreted.runtime import EVALUATION_FAILURES, Thunk, append, as_sequence, bounded, concatenate, iterate
 
 LARGE_SET = 32
-"""A set of at least this size shares its structure with its later versions.
+"""The size from which a set counts as large.
 
-Smaller sets and functions are converted to their normal form once, and then remembered.
+A large set shares its storage with the sets derived from it, so that a step need not copy it. Smaller sets and
+functions are normalised once, and the result is cached.
 """
 PERSISTENT_TYPES = (PersistentSet, PersistentSequence)
 NO_ENTRY = object()
@@ -33,9 +34,9 @@ MAX_KNOWN = 1_000_000
 
 
 class _States(InternTable):
-    """Converts values to the normal form in which states store them.
+    """Normalises values before they are stored in the states of a replayed trace.
 
-    Unlike InternTable, it does not guarantee that equal values become the same object.
+    Unlike its base class InternTable, it may leave equal values as separate objects.
     """
 
     def __init__(self) -> None:
@@ -43,8 +44,9 @@ class _States(InternTable):
         self._known: dict[int, Value] = {}
         """Small values that are already normalised, keyed by `id`."""
         self._recent: dict[int, Value] = {}
-        """Large functions that are known to be in normal form. Only a few are kept, since every step may make a new
-        one.
+        """Large TLA+ function values that are already normalised, keyed by `id`.
+
+        Only a few are kept, since every step may create a new one.
         """
 
     def __getitem__(self, value: Value) -> Value:
@@ -108,10 +110,10 @@ class _States(InternTable):
 
 
 def _iterate(values: Value, tests: tuple[Test, ...] | None = None, are_comparable: bool = False) -> Iterable[Value]:
-    """Iterate over a set in TLC's order.
+    r"""Iterate over a set in TLC's order, for a loop such as `\E m \in S : m.type = "a" /\ …`.
 
-    `tests` are conditions with which the loop body begins. If there are any, the order is unspecified, and elements
-    that are known to fail one are skipped.
+    `tests` describes the field tests at the start of the loop body, here `m.type = "a"`. If `tests` is given, the order
+    is unspecified, and elements that are known to fail a test are skipped.
     """
     if tests is not None and type(values) is PersistentSet:
         return values.candidates(_evaluated(tests))
@@ -119,8 +121,9 @@ def _iterate(values: Value, tests: tuple[Test, ...] | None = None, are_comparabl
 
 
 def _places(sequence: Value, indices: Iterable[int], tests: tuple[Test, ...]) -> Iterable[int]:
-    """Return the sequence indices `indices` in any order, without those whose element is known to fail one of
-    `tests`.
+    """Return those `indices` of a sequence of records that a loop must visit, in any order.
+
+    `tests` are the field tests at the start of the loop body. An index is skipped if its record is known to fail one.
     """
     if type(sequence) is PersistentSequence and type(indices) is range:
         return sequence.places(indices, _evaluated(tests))
@@ -128,10 +131,10 @@ def _places(sequence: Value, indices: Iterable[int], tests: tuple[Test, ...]) ->
 
 
 def _remainder(values: Value, refused: tuple[Test, ...], passes: Callable[[Value], bool]) -> Value:
-    """Return the elements of a set for which `passes` is true.
+    r"""Compute a filter such as `{m \in values : m.type # "a"}`, whose predicate is the function `passes`.
 
-    An element can fail only if it satisfies the conditions in `refused`. So in a structurally shared set, which has an
-    index for such conditions, only those elements are tested.
+    `refused` holds field tests that every removed element satisfies, here `m.type = "a"`. A large set has an index on
+    its fields, so `passes` is called only for the elements that may satisfy those tests.
     """
     if type(values) is PersistentSet:
         return values.without([one for one in values.candidates(_evaluated(refused)) if not passes(one)])
@@ -141,9 +144,10 @@ def _remainder(values: Value, refused: tuple[Test, ...], passes: Callable[[Value
 
 
 def _evaluated(tests: tuple[Test, ...]) -> list[Test]:
-    """Evaluate the operands that the loop conditions `tests` compare with, and return the conditions with their values.
+    """Evaluate the right side of each field test, such as `t + 1` in `m.term = t + 1`, before the loop starts.
 
-    If an evaluation fails, drop that condition and all later ones without raising: the loop may never reach it.
+    Return the tests with those values. If an evaluation fails, drop that test and all later ones. The error is not
+    raised, because the loop may never reach that test.
     """
     found: list[Test] = []
     for field, wanted, relation in tests:
@@ -167,7 +171,10 @@ def _cardinality(value: Value) -> int:
 
 
 def _is_uniform(values: frozenset[Value]) -> bool:
-    """Return True if all elements are tuples or records with one domain, and each field is all strings or all ints."""
+    """Return True if the set's elements are tuples or records of one simple shape, so that any two are comparable.
+
+    They must have the same domain, and each field must hold only strings or only integers.
+    """
     if set(map(type, values)) != {tuple}:
         return False
     domains, *columns = zip(*values, strict=False)
@@ -176,7 +183,7 @@ def _is_uniform(values: frozenset[Value]) -> bool:
 
 
 def entry(function: Value, key: Value) -> Value:
-    """Return `function[key]`, or NO_ENTRY, which equals no TLA+ value, if that is undefined."""
+    """Return `function[key]`. If that is undefined, return NO_ENTRY, a sentinel that equals no TLA+ value."""
     position = function[0].get(key) if type(function) in (tuple, PersistentSequence) else None
     return NO_ENTRY if position is None else function[position]
 

@@ -57,9 +57,9 @@ EXIT_CODES = {
 class Result:
     """The result of replaying one trace.
 
-    `explained` is the length of the longest prefix that matches a behaviour. If that is not the whole trace, `causes`
-    explains why the next event fails, and `prefixes` counts the states in which such prefixes end. `actions` counts the
-    steps of the behaviour found, which may cover only a prefix.
+    `explained` is the length of the longest prefix of the trace that matches a behaviour. If events remain, `causes`
+    says why the next one fails, and `prefixes` is the number of states that the system may be in before it. `actions`
+    counts the steps of each action in the matching behaviour.
     """
 
     verdict: Verdict
@@ -74,9 +74,9 @@ class Result:
     seconds: float = 0.0
     warnings: tuple[str, ...] = ()
     gaps: tuple[str, ...] = ()
-    """The warnings that say what the trace leaves unchecked.
+    """The warnings about things that the trace leaves unchecked, such as a variable that no event observes.
 
-    `--strict` fails on them, unless the mapping declares the omission as intended.
+    With `--strict` they fail the trace, unless the mapping declares the omission as intended.
     """
     error: SpecError | None = None
     """The evaluation error that stopped the search at the refused event."""
@@ -85,7 +85,7 @@ class Result:
     order: tuple[int, ...] = ()
     """Indices of the events in the order of the behaviour. Only a partially ordered trace can be reordered."""
     next_event: int | None = None
-    """Index of the first event that may follow the matched prefix. If None, that index is `explained`."""
+    """Index in the trace of the first event that may follow the matched events. None stands for `explained`."""
     variables: tuple[str, ...] = ()
     """Names of the specification's variables, in state order."""
     earlier: int = 0
@@ -209,10 +209,10 @@ class Validator:
         return self._recorder
 
     def subject_for(self, trace: Trace) -> Subject:
-        """Return the specification compiled with the trace's constants, reusing the previous one if possible.
+        """Return the specification compiled with the trace's constants. Reuse that of the previous trace if possible.
 
-        Values depend on the order of strings, which is global to the process and is reset whenever a model is loaded.
-        So the previous Subject cannot be reused if another model was loaded after it.
+        Compiled values depend on the sort order of strings. That order is global to the process, and loading any model
+        resets it. So the specification is compiled again if another model was loaded in between.
         """
         constants = json.dumps([trace.header.spec, trace.header.constants], sort_keys=True)
         if self._subject is None or constants != self._constants or self._token is not _token():
@@ -222,7 +222,10 @@ class Validator:
 
 
 def _token() -> Domain:
-    """Return an interned object whose identity changes whenever the process-wide string order is set."""
+    """Return an object by which to detect that the process-wide sort order of strings has been reset.
+
+    Calls return the same object until a reset, and a new one after it.
+    """
     return domain_of(frozenset(("",)))
 
 
@@ -243,8 +246,9 @@ def names_protocol(target: str, specs: Path) -> bool:
 
 
 def find_module(target: str, spec: str, specs: Path) -> Path:
-    """Return the module path for `target`. If the target is a protocol in `specs`, `spec` selects its module.
+    """Return the path of the TLA+ module that `target`, from the command line, refers to.
 
+    `target` may name a protocol folder in the directory `specs`. Then `spec` is the name of the module in that folder.
     Raises InputError if there is no such module.
     """
     protocol = target.partition("/")[0]
@@ -284,8 +288,8 @@ def refuse_vacuous(trace: Trace, events: list[BoundEvent]) -> None:
 def trace_warnings(binder: Binder, events: list[BoundEvent]) -> Iterator[tuple[str, bool]]:
     """Yield a (warning, is_gap) pair for each warning about a trace.
 
-    `is_gap` is true if the trace leaves something unchecked, and the mapping could declare that as intended but does
-    not. `--strict` refuses a trace with such a warning.
+    `is_gap` is true if `--strict` refuses the trace because of the warning. Such a warning says that the trace leaves
+    something unchecked. The mapping could declare that omission as intended, but does not.
     """
     subject = binder.subject
     yield from ((text, False) for text in binder.subject.warnings)

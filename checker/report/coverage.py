@@ -29,7 +29,10 @@ def coverage_lines(stats: Stats, counts: tuple[Count, ...]) -> Iterator[Text]:
 
 
 def why_lines(report: ActionReport) -> Iterator[Text]:
-    """Yield the counts for each guard of an action, marking the guard that blocked the action."""
+    """Yield the `--why` report: how often each guard of an action was evaluated and was FALSE.
+
+    If the action was never enabled, the guard that most likely disabled it is marked.
+    """
     if report.generated:
         headline = f"{report.name} generated {report.generated:,} states, {report.distinct:,} of them new"
     else:

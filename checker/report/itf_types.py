@@ -1,9 +1,9 @@
 """Infers Apalache types (ADR-002) for the values in a trace, and encodes values according to their type (ADR-015).
 
-TLA+ is untyped, so `join` finds the common type of all values of a variable. A function whose keys are field names is a
-record if its domain never changes, and a map otherwise. A sequence with mixed element types is a tuple if its length
-never changes. Model values are strings. Values with no common type, such as records with different fields in one set,
-are `UNTYPED`, and each is encoded by its own type.
+TLA+ is untyped, so `join` finds the common type of all values of a variable. A function whose keys are field names is
+typed as a record if it has the same domain throughout the trace, and as a map otherwise. A sequence with mixed element
+types is typed as a tuple if it has the same length throughout. Model values are strings. Values with no common type,
+such as records with different fields in one set, are `UNTYPED`, and each is encoded by its own type.
 """
 
 from __future__ import annotations
@@ -31,8 +31,9 @@ class SetOf(Struct, eq=True):
 
 
 class Sequence(Struct, eq=True):
-    """A sequence type. If all sequences seen have the same length, `items` holds the type at each position;
-    else None.
+    """The type inferred for some sequence values. `element` is the common type of their elements.
+
+    If they all have the same length, `items` holds the type at each position. Otherwise it is None.
     """
 
     element: ItfType
@@ -40,7 +41,10 @@ class Sequence(Struct, eq=True):
 
 
 class Function(Struct, eq=True):
-    """A type of functions other than sequences. `fields` is set if all values are records with the same fields."""
+    """The type inferred for some TLA+ functions that are not sequences.
+
+    If they are all records with the same fields, `fields` holds the type of each field. Otherwise it is None.
+    """
 
     key: ItfType
     result: ItfType

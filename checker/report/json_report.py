@@ -75,7 +75,10 @@ def _place_object(span: Span) -> dict[str, object]:
 
 
 def _why_object(report: ActionReport) -> dict[str, object]:
-    """Describe an action and its guards. `blocking` is the index of the guard that blocked the action."""
+    """Return the `--why` report on an action and its guards as JSON data.
+
+    If the action was never enabled, `blocking` is the index in `guards` of the guard that most likely disabled it.
+    """
     blocking = report.blocking
     return {
         "action": report.name,

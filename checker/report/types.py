@@ -15,9 +15,9 @@ MAX_WIDTH = 100
 
 
 def names_of_sets(problem: Problem) -> Names:
-    """Map each set that is the value of a constant to that constant's name, so that the report can print the name.
+    """Return a map from set values to the constants that have them, so that the report can say `Server` for {s1, s2}.
 
-    Sets with fewer than two elements are left out, unless they contain a model value.
+    A set with fewer than two elements is left out, unless it contains a model value.
     """
     sets = [(c.name, value) for c, value in problem.constants.items() if type(value) is frozenset]
     return {value: name for name, value in sets if len(value) > 1 or any(type(x) is ModelValue for x in value)}

@@ -52,7 +52,10 @@ class Sizes:
         self.n: Term = self.of()
 
     def of(self, inside: str = "", outside: str = "") -> Term:
-        """Count the replicas that are in every set of `inside` and in no set of `outside`. Each letter names a set."""
+        """Return a z3 term for the number of replicas that are in all sets of `inside` and in none of `outside`.
+
+        Each set is named by one letter, so `of("AB", "X")` is the size of the intersection of A and B, without X.
+        """
         import z3
 
         within, without = frozenset(inside), frozenset(outside)

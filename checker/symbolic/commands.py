@@ -53,7 +53,7 @@ def is_as_claimed(claim: Claim, decision: Decision) -> bool | None:
 
 
 def exit_code(answers: Iterable[bool | None]) -> int:
-    """Return the exit code for the results of `is_as_claimed`."""
+    """Return the exit code of `comitia prove`. Each answer is True (as expected), False, or None (undecided)."""
     answers = list(answers)
     if False in answers:
         return NOT_AS_CLAIMED

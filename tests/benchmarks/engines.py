@@ -36,7 +36,10 @@ REPEATED_SECONDS = 10
 
 @dataclass(frozen=True, slots=True)
 class Row:
-    """The results for one model. `safety_seconds` is Comitia's time without properties, or None if there are none."""
+    """The benchmark results for one model.
+
+    `safety_seconds` is Comitia's time with the model's PROPERTY statements removed, or None if it has none.
+    """
 
     name: str
     tlc: Run
@@ -54,7 +57,7 @@ class Row:
 
     @property
     def bound(self) -> str:
-        """Name the phase that takes most of Comitia's time, with its share."""
+        """Name the phase (start, compiler or search) that takes most of Comitia's time, with its percentage."""
         total, search, start = self.ours.seconds, self.ours.search_seconds, self.translation_seconds
         seconds, phase = max((search, "search"), (start, "start"), (total - search - start, "compiler"))
         return f"{phase} {min(seconds / total, 1):.0%}" if self.ours.distinct else "assumptions"
@@ -83,7 +86,7 @@ def without_properties(model: Model, folder: Path) -> Model | None:
 
 
 def recounted(row: Row, model: Model, timeout: float) -> Row:
-    """If only the counts differ, rerun TLC with one worker and use those counts.
+    """If TLC and Comitia agree on the verdict but not on the state counts, take TLC's counts from a one-worker run.
 
     Under SYMMETRY or VIEW, TLC's counts may depend on which worker finds a state first. Comitia always gives the counts
     of a single worker.

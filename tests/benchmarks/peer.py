@@ -18,9 +18,12 @@ from comitia.checker.tlc import FIGURES, parse_output, staged
 from .corpus import Model
 
 FREQUENT_PROGRESS = "-Dtlc2.TLC.progressInterval=10"
-"""Makes TLC report every 10 seconds. Not used with properties, since TLC may check them at each report."""
+"""A Java option that makes TLC report its progress every 10 seconds.
+
+It is not used for models with temporal properties, since TLC may check those at each report.
+"""
 WARM_SECONDS = 20
-"""TLC is not stopped for its pace before this time, because Java is still compiling it."""
+"""A run of TLC is never stopped as too slow in its first this many seconds, while Java's JIT compiler warms up."""
 PACE_MARGIN = 2
 """When predicting a timeout, assume that TLC may still get this many times faster than its best rate so far."""
 FEW_STATES = 1000
@@ -40,7 +43,10 @@ class Run:
 
     @property
     def figures(self) -> tuple[str, int | None, int | None]:
-        """The verdict and counts that must agree. Depth is left out, as TLC's varies with several workers."""
+        """The verdict and state counts, on which TLC and Comitia must agree.
+
+        The search depth is left out, because TLC's depth varies between runs with several workers.
+        """
         return self.verdict, self.generated or 0, self.distinct or 0
 
 
@@ -83,9 +89,9 @@ def watched(command: list[str], folder: Path, generated: int, timeout: float) ->
 
 
 def run_theirs(model: Model, workers: int, generated: int, timeout: float) -> Run:
-    """Run TLC on the exported model, because TLC does not bundle the proof modules.
+    """Run TLC on a copy of the model that includes all modules it needs, since TLC does not bundle the proof modules.
 
-    `generated` is the number of states that a complete search generates.
+    `generated` is the number of states that a complete search generates. It is used to predict a timeout.
     """
     texts = exported(Target(model.name, model.module, model.config, model.check_deadlock)).texts
     with tempfile.TemporaryDirectory() as written:

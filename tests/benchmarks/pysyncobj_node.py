@@ -35,7 +35,8 @@ async def main(clients: str, own: str, *others: str) -> None:
 
     async def serve(reader: asyncio.StreamReader, writer: asyncio.StreamWriter) -> None:
         while not all(map(store.isNodeConnected, store.otherNodes)):
-            # Wait for all members: with one missing, the leader would have less work and look faster.
+            # Wait until all cluster members are connected. With one missing, the leader would have less work and look
+            # faster.
             await asyncio.sleep(0.05)
         while line := await reader.readline():
             done = loop.create_future()

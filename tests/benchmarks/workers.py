@@ -29,12 +29,15 @@ MODELS = (
     "EWD998Small",
     "raft/medium",
 )
-"""Models with about a million states or a few more, which finish within a minute."""
+"""The models to benchmark. Each has one to a few million states, and is checked within a minute."""
 
 
 @dataclass
 class Times:
-    """Search times in seconds over all rounds: with one worker, with several, and with one next to other searches."""
+    """The search times of one model in seconds, with one entry per round.
+
+    `one` is with one worker and `several` with several. `beside` is with one worker while other searches run too.
+    """
 
     one: list[float] = field(default_factory=list)
     several: list[float] = field(default_factory=list)
@@ -53,7 +56,7 @@ class Times:
 
 
 def model_named(name: str, corpus: Path | None) -> Model:
-    """Find a corpus model by the last part of its name, or else a catalog model."""
+    """Find a model of the corpus by the last part of its name, or else a model bundled with Comitia."""
     for model in () if corpus is None else models_in(corpus):
         if model.name.endswith(f"/{name}"):
             return model
@@ -78,7 +81,8 @@ def row(name: str, distinct: int, times: Times) -> str:
 
 def measure(model: Model, workers: int, repeats: int) -> tuple[int, Times]:
     """Run all rounds for a model, and return its number of distinct states and the times."""
-    _, distinct = search(model, workers)  # warm-up run, which compiles the model
+    # A first, untimed run compiles the model.
+    _, distinct = search(model, workers)
     times = Times()
 
     def seconds(count: int) -> float:

@@ -144,7 +144,10 @@ def test_bad_input_raises(clock: Path, arguments: dict[str, Any], error: type[Ex
 def test_each_check_has_its_own_string_order(
     tmp_path: Path, threads: int, engine: str, request: pytest.FixtureRequest
 ) -> None:
-    """CHOOSE picks the string that its own module mentions first, regardless of earlier or concurrent checks."""
+    """`CHOOSE` over strings picks the one that occurs first in the module being checked.
+
+    Earlier or concurrent checks of other modules in the same process must not affect that order.
+    """
     if engine == "compiled":
         request.getfixturevalue("compiler")
     modules = []

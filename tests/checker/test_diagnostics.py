@@ -34,7 +34,10 @@ every_case = pytest.mark.parametrize(
 
 
 def said(case: Archive, folder: Path, monkeypatch: pytest.MonkeyPatch) -> str:
-    """Run a case, and return its exit code and stderr. If stderr is empty, use the report without its statistics."""
+    """Run a test case, and return its exit code and standard error as text.
+
+    If standard error is empty, use standard output without its last line, which holds the statistics.
+    """
     case.unpack(folder, [name for name in case.files if name not in (EXPECTED, TLC)])
     monkeypatch.chdir(folder)
     result = CliRunner().invoke(main, case.command, catch_exceptions=False)

@@ -1,4 +1,4 @@
-"""`comitia kills` builds the table of deliberately injected bugs and their detection, and writes it into a document."""
+"""Tests `comitia kills`, which tabulates how deliberately injected bugs are detected and can write that to a file."""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""A primed variable has the value of the current successor, even when read through aliases or long definitions.
+"""`x'` has its value in the successor being generated, even when it is read through a parameter or a long definition.
 
 The expected counts come from TLC.
 """

@@ -72,7 +72,10 @@ def test_verdicts(tmp_path: Path, config: str, verdict: Verdict, violated: str |
 
 
 def test_a_temporal_property_that_a_finite_behaviour_violates() -> None:
-    """Newer versions of TLC name such a temporal property in their output, but exit with the code for an invariant."""
+    """A finite behaviour may violate a temporal property. That must be parsed as a property violation.
+
+    Newer versions of TLC name the property in their output, but use the exit code for a violated invariant.
+    """
     output = "@!@!@STARTMSG 2116:1 @!@!@\nTemporal property Once was violated.\n@!@!@ENDMSG 2116 @!@!@\n"
     result = tlc.parse_output(output, 12, 0.1)
     assert (result.verdict, result.violated) == (Verdict.PROPERTY, "Once")

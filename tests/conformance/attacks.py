@@ -23,9 +23,9 @@ from .kill_table import (
 
 
 def assert_published_seeds_expose(protocol: str, guard: str) -> None:
-    """Assert that removing `guard` from the protocol is detected with the seeds that its README lists.
+    """Assert that the implementation without the safety check `guard` is caught, as the protocol's README claims.
 
-    The correct implementation must pass with the same seeds.
+    The README lists the random seeds that expose this bug. The correct implementation must pass with the same seeds.
     """
     bug, scenario = PROTOCOLS[protocol].bugs[guard], scenario_of(protocol, PROTOCOLS[protocol].bugs[guard])
     validator = PROTOCOLS[protocol].load()

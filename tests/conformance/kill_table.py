@@ -1,8 +1,9 @@
 """Builds the table of seeded bugs for PBFT, Tendermint or HotStuff.
 
-Each bug removes one guard from the implementation. The table gives the first random seed with which the simulator's
-checks (its oracles) detect the bug under attack, and the first with which trace validation does. A seed counts for an
-oracle only if the correct implementation passes with it.
+Each bug removes one guard from the implementation. The buggy implementation is simulated with Byzantine replicas, one
+random seed after another. The table gives the first seed with which one of the simulator's own checks (an oracle)
+fails, and the first with which trace validation fails. An oracle's failure counts only if the correct implementation
+passes with the same seed.
 
     python -m tests.conformance.kill_table pbft                                   prints the table
     python -m tests.conformance.kill_table pbft --write specs/pbft/README.md      updates the table in that file
@@ -71,8 +72,10 @@ PROTOCOLS: dict[str, Protocol] = {
 
 @dataclass(frozen=True, slots=True)
 class Row:
-    """The table row of one injected bug. Its cells name the check that failed and the first seed, as in
-    `agreement: 3`.
+    """The table row of one injected bug.
+
+    `by_oracle` and `by_trace` say what detected the bug and with which random seed. For example, `agreement: 3` means
+    that the simulator's agreement check failed with seed 3.
     """
 
     guard: str
@@ -87,9 +90,9 @@ class Row:
 
 
 def scenario_of(protocol: str, bug: SeededBug) -> AnyScenario:
-    """Return the attack scenario that exposes `bug`.
+    """Return the simulation settings, with Byzantine replicas, that expose `bug`.
 
-    The scenario allows far more time for progress at the end than a correct cluster needs.
+    The final phase, in which the cluster must make progress, is far longer than a correct cluster needs.
     """
     if isinstance(bug, AgreementBug):
         kind = PROTOCOLS[protocol].scenario

@@ -1,8 +1,8 @@
 """Builds the table of seeded bugs for Raft. Each bug removes one guard.
 
-For the specification without the guard, the table gives the violated property and the depth. For the implementation
-without it, the table gives the first seed with which each check fails: the simulator's oracles, the linearizability
-check, and trace validation.
+The guard is removed from the specification, and the table gives the property that model checking finds violated, with
+the search depth. The guard is also removed from the implementation, which is then simulated. The table gives the first
+random seed that fails each of three checks: the simulator's own, linearizability, and trace validation.
 
     python -m tests.conformance.raft_kill_table                               prints the table
     python -m tests.conformance.raft_kill_table --write specs/raft/README.md  updates the table in that file

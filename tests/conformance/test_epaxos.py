@@ -15,5 +15,8 @@ def test_a_missing_rule_is_noticed(bug: str) -> None:
 
 
 def test_older_saved_state_does_not_overwrite_a_snapshot():
-    """With this seed, a server receives its saved state and a snapshot at the same time, and then crashes."""
+    """Regression test with a fixed random seed.
+
+    In that run, a server receives its own saved state and a newer snapshot at the same time, and then crashes.
+    """
     assert run_campaign(PROTOCOL, [995]).faults == []

@@ -102,8 +102,8 @@ def test_a_forged_message_is_refused_and_compared_with_the_true_one(run: Run) ->
         message = event["args"]["m"]
         # Add 100 so that the forged message cannot equal another real message.
         value = message[field] + 100 if type(message[field]) is int else changed(message[field])
-        # Give the forged message a new id. If the real message arrived again under the same id, validation would report
-        # that clash instead of the forgery.
+        # Give the forged message a new id. A later event may receive the real message again under the old id.
+        # Validation would then report two messages with one id, and not the forgery.
         forged = {**event, "args": {**event["args"], "m": {**message, field: value}}, "msg_id": "forged"}
         result = run.replay([*run.events[:index], forged, *run.events[index + 1 :]])
         assert (result.verdict, result.explained) == (Verdict.DOES_NOT_CONFORM, index)

@@ -112,8 +112,9 @@ def test_a_missing_rule_is_noticed(bug: str) -> None:
 
 
 def test_a_snapshot_of_many_slots_is_installed_in_one_way():
-    """In this run, a server installs a snapshot of many slots, each of which several quorums chose.
+    """In the run with this seed, a server installs a snapshot of many log slots.
 
-    If the specification distinguished those quorums, that step would have 2^41 successors.
+    Several quorums voted for the value in each slot. If the specification had a separate successor for each choice of
+    quorums, that step would have 2^41 successors.
     """
     assert run_campaign(PROTOCOL, [512]).faults == []

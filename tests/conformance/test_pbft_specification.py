@@ -93,7 +93,7 @@ def test_a_run_conforms(validator: Validator) -> None:
 
 @pytest.mark.parametrize("length", range(1, len(RUN)))
 def test_a_repeated_event_is_refused(validator: Validator, length: int) -> None:
-    """Repeating an event is refused, except for resending a request and for a timer that expires again."""
+    """A trace that repeats an event is refused. Only SendRequest and Timeout may occur twice in a row."""
     if RUN[length - 1]["action"] in ("SendRequest", "Timeout"):
         pytest.skip("may be repeated")
     result = replay(validator, numbered(HEADER, [*RUN[:length], RUN[length - 1]]))
@@ -150,8 +150,9 @@ def test_an_invalid_run_is_refused(validator: Validator, name: str) -> None:
 
 
 def test_a_faulty_replica_may_report_a_batch_that_was_prepared(validator: Validator) -> None:
-    """The counterpart of the tests with invalid traces: a faulty replica's VIEW-CHANGE is accepted if it tells the
-    truth.
+    """A trace conforms if a faulty replica's VIEW-CHANGE message truthfully reports a prepared batch.
+
+    This is the control case for the tests in which such a message is false and the trace is refused.
     """
     proof = changes(view_change("r0", [0, 1, [X]]), view_change("r1", [0, 1, [X]]), view_change("r2"))
     assert replay(validator, numbered(HEADER, [*PREPARED, *VIEW_CHANGE_SENT, *new_view(proof, [[X]])])).exit_code == 0

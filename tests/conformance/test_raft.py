@@ -21,7 +21,7 @@ from .raft_campaign import run_campaign
 SEEDS = 8
 SERVICE_SEEDS = 3
 RUNS = 140
-"""Number of simulated runs across all scenarios. Together with the other tests in this file, over 200 are validated."""
+"""Number of simulated runs, spread over all scenarios. With the other tests, this file validates over 200 runs."""
 MAX_SEEDS = 50
 FOUND_IN_SERVICES = [bug for bug in SERVICE_BUGS if bug.scenario is not None]
 FOUND_IN_RUNS = [bug for bug in SEEDED_BUGS.values() if bug.scenario is not None]

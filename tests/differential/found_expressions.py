@@ -12,7 +12,8 @@ FOUND: tuple[str, ...] = (
     "{[a |-> 1], [x \\in 2..2 |-> 1]}",
     '{("a" :> 2), (TRUE :> 2)}',
     '{[a |-> 1], [b |-> "a"]}',
-    # TLC applies set operators eagerly where it can, and otherwise when the elements are needed.
+    # TLC evaluates some set operations at once, and others only when their elements are needed. That decides whether an
+    # ill-typed operand is an error.
     "{} \\subseteq UNION {5}",
     "{x \\in {} : TRUE} \\subseteq UNION <<5>>",
     "({} \\X {0}) \\subseteq 1",
@@ -49,7 +50,7 @@ FOUND: tuple[str, ...] = (
     "Nat \\X {} = {}",
     "[a : Nat, b : {}] = {}",
     "[{} -> Nat] = {<<>>}",
-    # An empty lazy set does not behave exactly like the literal {}.
+    # A set such as `[a : {1}, b : {}]`, which TLC keeps unenumerated, is empty but does not always behave like `{}`.
     "\\A R \\in {[a : {1}, b : {}], {5}} : <<1>> \\notin R",
     "<<1>> \\notin UNION {[a : {1}, b : {}]}",
     # For some sets derived from infinite ones, TLC cannot decide equality or finiteness, and reports an error.

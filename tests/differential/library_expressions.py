@@ -178,9 +178,9 @@ APPLICATIONS: dict[str, dict[str, tuple[Type, ...]]] = {
     },
     "VectorClocks": {"IsCausalOrder": (SEQS, "same"), "CausalOrder": ("log", "clock", "owner", "domain")},
 }
-"""For each module and operator, the kinds of arguments to draw.
+"""Module → operator → how to draw each of the operator's arguments.
 
-A kind is a type, or the name of a special kind of argument that `LibraryGenerator` knows how to draw.
+An argument is described by a type, or by the name of a special case in `LibraryGenerator`, such as "clock".
 """
 
 CHOICES: dict[str, tuple[str, ...]] = {

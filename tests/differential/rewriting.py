@@ -47,9 +47,10 @@ def _name(rewriting: Rewriting) -> str:
 
 
 def write(files: SpecFiles, folder: Path, strings: list[str]) -> Path | None:
-    """Write the model to `folder` so that its string literals first appear in the order `strings`.
+    """Write a rewritten model to `folder`, keeping the original's order of string literals, which is `strings`.
 
-    CHOOSE depends on that order. Return the path of the root module, or None if the order cannot be achieved.
+    CHOOSE depends on the order in which literals first appear. If a rewrite changed it, a definition that lists them is
+    put first in a module. Return the path of the root module, or None if that does not restore the order.
     """
     literals = tuple(tree.String(HERE, text) for text in strings)
     listed = Piece.of(definition(next(files.fresh_names()), (), tree.SetEnumeration(HERE, literals)))

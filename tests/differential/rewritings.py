@@ -2,7 +2,7 @@
 
 The rewrites preserve TLC's counts too. TLC recognises the variable in `x' = e` and `UNCHANGED x` only if it is written
 directly or through definitions without parameters. An expression that may stand for such a variable is called a place.
-Rewrites never give a place parameters, and never wrap it in IF or LET.
+Rewrites never move a place into a definition with parameters, and never wrap it in IF or LET.
 """
 
 from __future__ import annotations
@@ -56,7 +56,7 @@ def definition(text: str, parameters: tuple[tree.Parameter, ...], body: Any) -> 
 
 
 def is_place(site: Site) -> bool:
-    """Return True if the expression may name the variable that an action assigns."""
+    """Return True if the expression may stand for a variable being assigned, like `x` in `x' = e` or `UNCHANGED x`."""
     return "UNCHANGED" in site.operators or _names_places(site.node)
 
 
@@ -92,7 +92,10 @@ def choices(files: SpecFiles, random: Random) -> Iterator[tuple[ModuleText, Defi
 
 
 def _is_value(site: Site, values: set[str]) -> bool:
-    """Return False if the subexpression `site` is an argument that may name an operator rather than a value."""
+    """Return True if the subexpression `site` certainly denotes a value.
+
+    A bare name that is passed as an argument, like `G` in `F(G)`, may denote an operator instead.
+    """
     if not isinstance(site.node, tree.Name) or not isinstance(site.parent, tree.Apply | tree.Selector):
         return True
     return site.scope.get(site.node.name, 0 if site.node.name in values else 1) == 0
@@ -144,7 +147,10 @@ def _mentions(node: tree.Node, operators: set[str]) -> bool:
 
 
 def _with_parameter_for_next(node: Any, variable: str, parameter: str) -> tuple[Any, bool]:
-    """Replace each `variable'` with a parameter. Return the new node, and True if anything was replaced."""
+    """Replace each primed use of `variable` in `node` with the name `parameter`.
+
+    Return the new syntax tree, and whether anything was replaced.
+    """
     found = [
         item
         for item in walked(node)
@@ -270,13 +276,16 @@ def group(files: SpecFiles, random: Random) -> SpecFiles | None:
 
 
 def pad(files: SpecFiles, random: Random) -> SpecFiles | None:
-    """Enlarge a definition with a big always-true test, as a leading conjunct or as the condition of an IF."""
+    """Make a definition much larger without changing its meaning.
+
+    A long test that is always TRUE is added, as a leading conjunct or as the condition of an IF.
+    """
     for module, unit, site in choices(files, random):
         if is_place(site) or isinstance(site.parent, tree.Selector):
             continue
         item: Any = tree.Number(HERE, random.randrange(3))
         read = sorted(free_names(unit.body) & files.variables())
-        # The definition is an action, so Init does not use it and it may read a variable.
+        # A definition with primes is an action, which Init cannot use. So the added test may safely read a variable.
         if read and _mentions(unit.body, {"'", "UNCHANGED"}):
             item = name(random.choice(read))
         many = tree.Tuple(HERE, (item,) * PADDING)

@@ -171,7 +171,10 @@ class Site:
 
 
 def sites(definition: tree.Node) -> Iterator[Site]:
-    """Yield the subexpressions of a definition, except for the operator name in a call and for LET definitions."""
+    """Yield the subexpressions of a definition that a rewrite may replace.
+
+    The name `F` in a call `F(x)` is not yielded, and neither is a LET definition as a whole.
+    """
     out: list[Site] = []
 
     def visit(part: tree.Node, names: Names, parent: tree.Node, scope: Names, operators: frozenset[str]) -> tree.Node:

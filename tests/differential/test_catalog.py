@@ -68,7 +68,8 @@ def test_a_model_matches_tlc(
         assert (model.source or "").startswith("TLC"), "figures that are not TLC's have to be compared with TLC's"
         return
     theirs = run_in_tlc(model, tmp_path)
-    if ours.verdict is Verdict.PROPERTY:  # TLC checks liveness during the search, so its counts are partial
+    # TLC checks liveness during the search and stops at a violation, so its state counts are partial.
+    if ours.verdict is Verdict.PROPERTY:
         assert theirs.verdict is ours.verdict
     else:
         assert figures_of(ours) == (theirs.verdict, theirs.violated, theirs.generated, theirs.distinct, theirs.depth)

@@ -59,8 +59,8 @@ def test_the_recorded_result_matches_tlc(name, tmp_path):
 def test_a_lazy_element_that_cannot_be_expanded_is_a_located_error(engine, place, tmp_path):
     """The spec has a lazy set that fails when it is enumerated. Both engines must report that error with its location.
 
-    The compiled search never enumerates the set, and finds a violation. The error arises when the interpreter replays
-    it.
+    The compiled search itself never enumerates the set, and finds an invariant violation. The error arises afterwards,
+    when the interpreter replays the counterexample.
     """
     parts = {"Init": "x = 0 /\\ y = 0", "Next": "x' = 1 /\\ y' = y"}
     parts[place] += r" /\ \E s \in {{t \in SUBSET {1} : Head(<<>>) = x}} : TRUE"

@@ -136,7 +136,10 @@ def counted(result: CheckResult) -> list[tuple[str, str, int, int]]:
     ],
 )
 def test_a_definition_that_reads_an_unassigned_variable(tmp_path: Path, action: str, is_wrong: bool) -> None:
-    """The definition that reads the unassigned variable is too large to inline, so it becomes a separate function."""
+    """Both engines report the same error if a definition reads a variable before it is assigned.
+
+    The definition in this test is too large to inline, so the generated code calls it as a separate function.
+    """
     cases = " ELSE ".join(f"IF n = {n} THEN y" for n in range(20))
     module = tmp_path / "Early.tla"
     for init in ("x = 0 /\\ y = 0", re.sub(r"\bx' = 1\b|'", lambda found: "x = 1" if found[0] != "'" else "", action)):
@@ -174,9 +177,10 @@ Inv == x < 2 \/ ENABLED ((x' = x + 1 /\ S' = S) \cdot (x' = 3 * x /\ S' = {}))
 
 
 def test_a_subset_condition_that_assigns(tmp_path: Path) -> None:
-    r"""The engines use `v \subseteq r` to skip subsets in `\E r \in SUBSET S`, but not if it assigns the variable v.
+    r"""In `\E r \in SUBSET S : v \subseteq r /\ …`, the engines normally visit only those r that include v.
 
-    It does so when v stands for a primed variable. TLC 2.15 rejects such an assignment.
+    They must not do so if v is a parameter that stands for an unassigned `x'`, because `x' \subseteq r` then assigns
+    x'. TLC 2.15 rejects such an assignment.
     """
     module = tmp_path / "Given.tla"
     module.write_text(
@@ -272,9 +276,10 @@ def test_expressions_that_once_differed_from_tlc(tmp_path: Path) -> None:
 
 
 def test_membership_of_values_of_all_shapes(tmp_path: Path) -> None:
-    r"""Test `a \in {b}` for all pairs of sample values, many of which TLC cannot compare.
+    r"""Test `a \in {b}` for all pairs of sample values. It is an error if TLC cannot compare a with b.
 
-    The compiled engine looks for that error only if the structure of the values allows it, and must not miss a case.
+    The compiled engine skips the check for that error if the structure of the values rules it out. It must never skip a
+    check that would fail.
     """
     batch = [f"{value} \\in {{{other}}}" for value, other in itertools.product(OF_ALL_SHAPES, repeat=2)]
     expected = _values(batch, tmp_path)

@@ -61,7 +61,10 @@ def test_a_spec_exported(module: Path, tmp_path: Path) -> None:
 
 
 def test_raft_exported(tmp_path: Path) -> None:
-    """Compare TLC's counts on the exported model with the recorded ones. Other tests check Comitia against those."""
+    """TLC, run on the exported Raft model, gives the state counts that are recorded for that model.
+
+    Other tests check that Comitia gives those counts too.
+    """
     target = find_target("raft/single")
     theirs = run_exported(target, tmp_path)
     model = target.model

@@ -36,7 +36,7 @@ EXAMPLE_STATES = 3_000
 ROUNDS = 10
 """The number of rewritten versions of each public model."""
 CHANCE_OR_FILES = re.compile(r"\b(Random\w+|IOEnv|\w*Deserialize\w*|TLCGet)\b")
-"""Matches operators whose values may change between runs or folders."""
+"""Matches TLA+ operators whose values depend on random numbers, files, the environment or the state of the run."""
 
 
 def pytest_generate_tests(metafunc: pytest.Metafunc) -> None:

@@ -19,7 +19,7 @@ from ..checker.liveness.harness import NAME, results
 from .generator.systems import Formula, random_formula, random_system, text
 
 SEEDS = range(10)
-"""Few seeds, because each one starts TLC up to twice."""
+"""The random seeds to test. There are few, because each one starts TLC up to twice."""
 FORMULAS = 6
 TLC_SECONDS = 60
 VIOLATED = (Verdict.INVARIANT, Verdict.ACTION, Verdict.PROPERTY)
@@ -45,7 +45,10 @@ def figures(result: CheckResult | tlc.TlcResult) -> tuple[object, ...]:
 @pytest.mark.parametrize("seed", SEEDS)
 @pytest.mark.sampled(2)
 def test_random_formulas_match_tlc(seed: int, tmp_path: Path) -> None:
-    """TLC checks all formulas that hold in one run, and the first violated formula in a second run."""
+    """TLC confirms Comitia's verdicts on random temporal formulas.
+
+    One run of TLC checks all the formulas that Comitia found to hold. A second checks the first that Comitia refuted.
+    """
     random = Random(seed)
     system = random_system(random)
     formulas = [random_formula(random, random.randint(1, 3)) for _ in range(FORMULAS)]
@@ -86,6 +89,6 @@ def test_tlc_confirms_the_properties_that_hold(spec: str, tmp_path: Path) -> Non
     ("spec", "formula"), [next(cases) for _, cases in groupby(sorted(FAILS), key=lambda case: case[0])]
 )
 def test_tlc_confirms_the_violated_properties(spec: str, formula: str, tmp_path: Path) -> None:
-    """Only one case per specification runs, because each case starts TLC."""
+    """TLC also finds these properties violated. Starting TLC is slow, so one property per specification is tried."""
     theirs = in_tlc(lift(tmp_path, spec, [formula]))
     assert theirs.verdict in VIOLATED, theirs.message

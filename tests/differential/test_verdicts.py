@@ -73,7 +73,8 @@ CASES = {
     "queue, asked by an invariant": Case(
         STEPS + 'Inv == TLCGet("queue") < 2', "SPECIFICATION Spec INVARIANT Inv", 12, "Inv", (4, 4, 2, 2)
     ),
-    # The usual idiom for asserting that a trace specification consumes the whole log.
+    # The next two cases use TLCGet("queue") as trace-validation specs commonly do: to assert that the search does not
+    # end before the last line of the log.
     "queue, whole log": Case(
         LOG % 5, "INIT Init NEXT Next PROPERTY Matched CHECK_DEADLOCK FALSE", 0, None, (6, 6, 6, 0)
     ),
@@ -134,7 +135,8 @@ CASES = {
 }
 
 
-# A model for testing SYMMETRY. As in TLC, a set of explicitly listed permutations is ignored; Comitia warns about it.
+# A model for testing SYMMETRY. TLC ignores a symmetry set that is not built with Permutations, such as a literal set of
+# functions. Comitia ignores it too, and gives a warning.
 SEEN = r"""CONSTANTS a, b
 VARIABLE seen
 Init == seen = {}

@@ -38,7 +38,10 @@ JUNIT_CONFIG = re.compile(r'"-config"\s*,\s*"([\w.]+)"')
 TIMEOUT = "timeout"
 MESSAGE_LENGTH = 300
 Outcome = tuple[str, str]
-"""A pair of the verdict, with the state counts if it is a pass, and the error message if there is one."""
+"""The result of checking one model, as two strings: the verdict, and the error message or violated property.
+
+After a pass, the first string also holds the state counts.
+"""
 
 
 def junit_pairs(tools: Path, folder: Path) -> Iterator[tuple[Path, Path]]:
@@ -95,7 +98,8 @@ def check(model: Model, engine: str, answer: Connection) -> None:
         answer.send(outcome(Verdict.ERROR, (), error.message))
         return
     counts = (result.stats.generated, result.stats.distinct, result.stats.depth)
-    # TLC reports an assumption that cannot be evaluated like a false one. The exit codes are equal.
+    # TLC has one verdict and exit code for an assumption that is false and for one whose evaluation fails. Comitia has
+    # the same exit code for both, so map them to one verdict here.
     verdict = Verdict.ASSUMPTION if result.exit_code == EXIT_CODES[Verdict.ASSUMPTION] else result.verdict
     answer.send(outcome(verdict, counts, result.error.message if result.error else result.violated or ""))
 

@@ -70,7 +70,8 @@ def outcome(kind: Any, values: tuple[Any, ...], named: dict[str, Any]) -> object
 
 @pytest.mark.parametrize(("values", "named"), ARGUMENTS)
 def test_the_constructor_matches_a_dataclass(values: tuple[Any, ...], named: dict[str, Any]) -> None:
-    for _ in range(2):  # the first instantiation generates `__init__`, so test the second too
+    # Run twice: the first call of a Struct class generates its `__init__`, and the second call uses that.
+    for _ in range(2):
         assert outcome(Point, values, named) == outcome(DataPoint, values, named)
         assert outcome(Named, values, named) == outcome(DataNamed, values, named)
 

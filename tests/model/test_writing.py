@@ -61,7 +61,10 @@ def test_a_device_is_written_to(tmp_path: Path) -> None:
 
 
 def test_standard_output_stays_in_order(tmp_path: Path) -> None:
-    """Output stays in order if its path is a link to standard output, or the file to which that is redirected."""
+    """Writing to a file that is really standard output keeps the text in order with what `print` writes.
+
+    The test tries two such paths: a link to standard output, and the file to which standard output is redirected.
+    """
     link, out = tmp_path / "stdout", tmp_path / "out.txt"
     link.symlink_to("/dev/fd/1")
     program = (

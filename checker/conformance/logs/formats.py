@@ -17,9 +17,9 @@ PAIR = re.compile(r'([^\s="]+)=("(?:[^"\\]|\\.)*"|\S*)')
 NUMBER = re.compile(r"-?(0|[1-9][0-9]*)(\.[0-9]+)?")
 WORDS: dict[str, bool | None] = {"true": True, "false": False, "null": None}
 UNITS = ((1e17, 1), (1e14, 1_000), (1e11, 1_000_000))
-"""Guesses the unit of a numeric timestamp from its size: pairs of (smallest timestamp, nanoseconds per unit).
+"""Table for guessing the unit of a numeric timestamp: (least timestamp in that unit, nanoseconds per unit).
 
-A timestamp this large cannot be in seconds, because it would then lie centuries in the future.
+Timestamps below 1e11 are in seconds. Larger ones cannot be, because they would lie centuries in the future.
 """
 SECOND = 1_000_000_000
 

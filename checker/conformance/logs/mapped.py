@@ -18,7 +18,10 @@ PLAIN_KEY = re.compile(r"\w+")
 
 
 def mapped(trace: Trace, mapping: Mapping, module: ResolvedModule) -> Trace:
-    """Return the trace with arguments and observations filled in. Raises TraceError if an observed field is missing."""
+    """Return the trace with each event's action arguments and observed values filled in from the event's fields.
+
+    Raises TraceError if an event lacks a field from which the mapping takes an observed value.
+    """
     rules = {name: rule for name, rule in mapping.events.items() if rule.observe or rule.before or mapping.log}
     if trace.is_mapped or not rules:
         return trace

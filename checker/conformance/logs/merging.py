@@ -15,8 +15,9 @@ from ....model.source import Source, Span
 
 @dataclass(slots=True)
 class Line:
-    """One logged event. Its `chain` is the node or file that it comes from; events of one chain keep their log
-    order.
+    """One logged event.
+
+    `chain` identifies the node or file that the event comes from. Events with the same `chain` stay in log order.
     """
 
     source: Source
@@ -37,9 +38,10 @@ class Line:
 
 
 Order = tuple[list[Line], list[tuple[int, ...] | None]]
-"""A partial order of events: the events in one valid order, and for each event the indices of its predecessors.
+"""A partial order of events, as two parallel lists.
 
-None in place of the indices means that the event follows all earlier events.
+The first lists the events in one valid order. The second holds the list indices of each event's predecessors, or None
+if the event follows all earlier events.
 """
 
 
@@ -54,7 +56,7 @@ def ordered(
     """Order the events of one run by the method `file`, `time`, `clocks` or `nodes`. Raises TraceError.
 
     `sending` names the events that send a message. Any other event with the same message id comes after the sending
-    event. If `is_whole` is true, it is an error if that sending event is missing.
+    event. `is_whole` says that the files hold the whole run, so that a message which no event sends is an error.
     """
     if order == "file":
         lines = [line for file in files for line in file]
@@ -142,8 +144,8 @@ def _seen(line: Line, own: dict[str, tuple[int, list[int]]]) -> list[Place]:
             index, ticks = own[node]
             last = bisect_right(ticks, tick)
             if last:
-                # If several events of a node have the same clock value, only the first certainly happened before this
-                # event.
+                # The other node may have logged several events with this clock value. Only the first of them certainly
+                # happened before the current event.
                 found.append((index, bisect_left(ticks, ticks[last - 1])))
     return found
 
@@ -151,7 +153,10 @@ def _seen(line: Line, own: dict[str, tuple[int, list[int]]]) -> list[Place]:
 def _after_sending(
     chains: list[list[Line]], before: list[list[list[Place]]], sending: frozenset[str], *, is_whole: bool
 ) -> None:
-    """Add constraints to `before` so that a message is sent before any other event with its id."""
+    """Order the event that sends a message before all other events with that message's id.
+
+    The constraints are added to `before`, which lists the predecessors of each event.
+    """
     sent: dict[str, Place] = {}
     for index, chain in enumerate(chains):
         for at, line in enumerate(chain):

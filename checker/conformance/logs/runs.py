@@ -120,9 +120,10 @@ def _order(log: Log, files: int) -> str:
 
 
 def _reordered(traces: Sequence[Trace], log: Log) -> Trace:
-    """Return the only trace in `traces`, which is in Comitia's own format.
+    """Apply the mapping's `order` setting to a run that is recorded in Comitia's own trace format.
 
-    With `order = "nodes"`, only events of the same node stay ordered. Raises InputError if there are several traces.
+    With `order = "nodes"`, only events of the same node stay ordered. Such a run must be a single file, so this raises
+    InputError if `traces` holds more than one trace.
     """
     if len(traces) > 1:
         raise InputError(f"{traces[1].source.name} is a second trace", expected="one trace file per run")
@@ -236,7 +237,10 @@ class _Reader:
         return clock
 
     def misspelt(self, found: set[str]) -> Iterator[str]:
-        """Warn about likely typos: an ignored event name that resembles a name in the mapping which never occurred."""
+        """Yield a warning for each unknown event name in the logs that is probably a typo.
+
+        A name is suspect if it resembles an event that the mapping defines and that the logs never contain.
+        """
         for name, count in self.others.items():
             near = get_close_matches(name, sorted(self.known - found), n=1, cutoff=TYPO_SIMILARITY)
             if near:

@@ -41,7 +41,10 @@ class Log:
     only: dict[str, Any] = field(default_factory=dict)
     """Field → the value, or list of allowed values, that a line must have to count as an event."""
     observe: MappingType[str, str] = field(default_factory=dict)
-    """Path into the state → the log field that holds its value. Used for events that have no `observe` table."""
+    """Path into the state, such as `term[$node]` → the log field that holds its value.
+
+    This is the default for events that have no `observe` table of their own in the mapping.
+    """
     before: MappingType[str, str] = field(default_factory=dict)
     order: str | None = None
     """The method for ordering events.

@@ -89,7 +89,7 @@ def test_a_property_that_overflows_in_the_compiled_engine_is_interpreted(
 def test_slow_temporal_checks_are_handed_over(early: int, tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
     """`auto` also switches to the compiled engine while the interpreter is checking temporal properties.
 
-    That check may run after the interpreted search has ended, or as an early check during the search.
+    The interpreter checks those properties after its search has ended, and also periodically during the search.
     """
     monkeypatch.setattr(Run, "first_early_check", early)
     monkeypatch.setattr(Search, "_is_stopped", lambda search: False)

@@ -65,7 +65,7 @@ SIZES = [("a, b", 2), ("a, b, c", 3), ("a, b, c", 5), ("a, b, c", 6)]
 
 
 def posed_with(folder: Path, size: tuple[str, int], *claims: str) -> Problem:
-    """Return the test model of the given size, with each formula in the claims as an invariant."""
+    """Return the test model of the given size, with each TLA+ formula in `claims` added as an invariant."""
     names = [f"Claim{number}" for number in range(len(claims))]
     text = "\n".join(f"{name} == {claim}" for name, claim in zip(names, claims, strict=True))
     return problem(folder, CONFIG % size + "".join(f"INVARIANT {name}\n" for name in names), LETTERS % text)
@@ -247,9 +247,10 @@ Ever == {m \in mail : (Even(m) => m.c = "u") /\ m.c = "u"} = mail
 
 
 def test_prefilters_do_not_distort_vacuity_warnings(tmp_path: Path) -> None:
-    """The compiled engine may test the left side of an implication for all possible elements at once, before a loop.
+    r"""The warning that the left side of an implication was never TRUE must be the same in both engines.
 
-    The warning that the left side was never TRUE must still consider only elements that occur in some state.
+    For `\A m \in S : P(m) => Q(m)`, the compiled engine may evaluate P in advance for every value that S could hold. A
+    value that satisfies P but is never in S must not suppress the warning.
     """
     posed = problem(tmp_path, "INIT Init\nNEXT Next\nINVARIANT Never Ever\n", IMPLIED)
     expected = InterpretedEngine().check(posed)

@@ -36,7 +36,7 @@ def check(posed: Problem, options: Options = PLAIN, limits: Limits = Limits(), w
 
 
 def limits_of(size: int) -> Iterator[Limits]:
-    """Yield ever larger search limits. They take turns at limiting the number of states, the depth, and both."""
+    """Yield ever larger search limits: on the number of states, then on the depth, then on both, and so on."""
     for number, kind in enumerate(cycle("sdb"), start=1):
         states, depth = size * number, number + 1
         yield Limits(states if kind in "sb" else None, depth if kind in "db" else None)

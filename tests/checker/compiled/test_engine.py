@@ -102,7 +102,8 @@ def test_a_violation_is_reported_at_its_first_occurrence(
 ) -> None:
     """Two workers reach the same violating state, and the counterexample must not depend on which is faster.
 
-    The faster worker comes from a later predecessor, while the slower one is still expanding the first predecessor.
+    The state has two predecessors. The one that comes first in breadth-first order is slow to expand, so the violation
+    is found from the other one first.
     """
     config = f"CONSTANT Work = 3000000 INIT {init} NEXT Next CHECK_DEADLOCK FALSE {more}"
     options = Options(vacuity=False, fingerprint=fingerprint)
@@ -133,10 +134,11 @@ Well == v \\notin {-1, -2}
 
 @pytest.mark.parametrize("limit", [2100, 2250, 2400, 5000])
 def test_a_superseded_violation_does_not_skip_later_states(tmp_path: Path, limit: int) -> None:
-    """Regression test: the state limit was applied although some earlier states were still unexpanded.
+    """Regression test: the search stopped at its state limit while some earlier states were still unexpanded.
 
-    One worker stops at a violating state, while another continues past it. Then a state with the same VIEW turns up
-    that comes earlier in breadth-first order. It replaces the violating state, and satisfies the invariant.
+    One worker stops at a state that violates the invariant, while another worker continues past it. Then the search
+    finds a state with the same VIEW that comes earlier in breadth-first order and satisfies the invariant. That state
+    replaces the violating one, so the search must go on from where the first worker stopped.
     """
     config = "CONSTANT Slow = 1000000 INIT Init NEXT Next CHECK_DEADLOCK FALSE VIEW View INVARIANT Fine"
     limits, options = Limits(max_states=limit), Options(vacuity=False)
@@ -149,7 +151,7 @@ def test_a_superseded_violation_does_not_skip_later_states(tmp_path: Path, limit
 
 @pytest.mark.parametrize("init", ["Init", "Start"])
 def test_a_superseded_violation_does_not_skip_states_before_a_real_one(tmp_path: Path, init: str) -> None:
-    """Regression test: a violation was reported as the first one although earlier states were still unexpanded."""
+    """Regression test: a violation was reported while states earlier in breadth-first order were unexpanded."""
     config = f"CONSTANT Slow = 1000000 INIT {init} NEXT Next CHECK_DEADLOCK FALSE VIEW View INVARIANT Well"
     options = Options(vacuity=False)
     short = problem(tmp_path, config.replace("1000000", "1"), GAP)
@@ -179,10 +181,9 @@ def test_a_level_may_be_small_between_large_ones(tmp_path: Path, workers: int, m
 
 @pytest.mark.parametrize("limit", [2, 30, 3000])
 def test_the_observed_collision_estimate_does_not_depend_on_workers(tmp_path: Path, limit: int) -> None:
-    """The estimate uses the two closest fingerprints. It must find them whether or not they are in the same table
-    shard.
+    """The estimated probability of a fingerprint collision is based on the two fingerprints that are closest.
 
-    The number of shards grows with the number of workers.
+    The fingerprint table has more shards with more workers. The closest pair must be found even across two shards.
     """
     posed = problem(tmp_path, COUNTER_CONFIG.replace("Limit = 3", f"Limit = {limit}"))
     found = [CompiledEngine(workers).check(posed, options=Options(vacuity=False)) for workers in (1, 3, 9)]
@@ -219,9 +220,9 @@ def test_half_a_composed_step_is_not_a_deadlock(tmp_path: Path, limit: str, verd
 
 @pytest.mark.parametrize("late", [True, False])
 def test_an_error_counts_only_if_its_invariant_was_not_violated_earlier(tmp_path: Path, late: bool) -> None:
-    """With `--continue`, an invariant is no longer evaluated once it was violated, so it cannot raise a later error.
+    """With `--continue`, an invariant is not evaluated again after its first violation.
 
-    If its evaluation error comes before any violation, that error ends the search.
+    So a state in which its evaluation would fail ends the search with an error only if no violation came before.
     """
     number = "6" if late else "1"
     module = GRID.replace("====", "Partial == \\A p \\in P : at[p] # 3 \\/ CHOOSE n \\in {1} : n = at[p]\n====")

@@ -1,4 +1,4 @@
-"""The compiled engine can decide fairness from the action labels that it records on steps, without evaluating again.
+"""The compiled engine labels each step with its action, and uses the labels for `WF_v(A)` instead of evaluating A.
 
 It may do so only if Next generates every step of the fair action, and the result must match the interpreter's.
 """
@@ -36,8 +36,9 @@ Live == []<>(x = 1)
 """
 EACH = r"\A i \in S : WF_vars(A(i))"
 BOTH, STEP, NEITHER = {"state", "step"}, {"step"}, set()
-"""Which parts of `WF_v(A)` the action labels on steps can decide: both `ENABLED <<A>>_v` and `<<A>>_v`, only the
-second, or neither.
+"""The expected outcomes of a test case: what the engine can tell about `WF_v(A)` from the action labels on steps.
+
+BOTH: it can tell `ENABLED <<A>>_v` and `<<A>>_v`. STEP: only `<<A>>_v`. NEITHER: it must evaluate both formulas.
 """
 
 

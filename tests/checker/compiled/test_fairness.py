@@ -127,7 +127,8 @@ def test_random_properties(seed: int, tmp_path: Path, asked: list[str], monkeypa
 def test_fairness_equals_its_definition_on_a_graph_of_many_components(seed: int, tmp_path: Path) -> None:
     """WF and SF give the same results as their definitions written out with []<>, <>[] and ENABLED.
 
-    The engine treats them differently: it evaluates WF and SF only on cycles, but the definitions on every step.
+    The engine handles the two forms differently. It evaluates WF and SF only for steps that lie on a cycle, but the
+    written-out formulas for every step.
     """
     random, size = Random(seed), 120
     lines = ["---- MODULE Parts ----", "EXTENDS Integers", "VARIABLE x"]

@@ -50,10 +50,11 @@ static void log_states(u32 worker, u64 first, u64 end) {
 """
 )
 
-# A C++ program that queues one breadth-first level as three segments (runs of states from one worker). Worker 0 queues
-# the states of ranks 10 and 11, worker 1 that of rank 20, and worker 0 those of ranks 30 to 32. State 30 is then
-# superseded by an earlier duplicate. The threads are synchronised so that one takes the first and last segments, and
-# the other takes the middle one. The program prints the states in level order.
+# A C++ program that queues one breadth-first level and prints its states in order. Each state is named by its rank,
+# which is its position in breadth-first order. The level has three segments (runs of states from one worker): worker 0
+# queues 10 and 11, worker 1 queues 20, and worker 0 queues 30 to 32. State 30 is then dropped as a duplicate of an
+# earlier state. Two threads read the level. They are synchronised so that one reads the first and last segments, and
+# the other reads the middle one.
 SEGMENTS = """
 static bool is_taken[5];
 
@@ -84,15 +85,15 @@ int main() {
 
 
 def test_segments_of_one_log_with_another_between_them(tmp_path: Path) -> None:
-    """Regression test: the queue wrongly joined two runs of states from one worker, with another worker's in between.
+    """Regression test: the queue joined two runs of states from one worker, although another worker's lay between.
 
-    It happened when the number of superseded (dropped duplicate) states equalled the gap between the two runs.
+    That happened when the number of states in between equalled the number of states dropped as duplicates.
     """
     assert output_of(QUEUE + SEGMENTS, tmp_path) == ["10", "11", "20", "31", "32"]
 
 
-# A C++ program in which worker 0 queues a run of states, and worker 1 queues a state whose rank in breadth-first order
-# may fall inside that run. It prints the resulting fault, if any.
+# A C++ program in which worker 0 queues a run of states, and worker 1 queues one state. Depending on the test case,
+# that state's position in breadth-first order falls inside the run. The program prints the queue's error, if any.
 OUT_OF_ORDER = """
 int main() {
     start_frontier(2, false);

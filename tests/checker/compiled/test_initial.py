@@ -83,8 +83,9 @@ def test_a_limit_ends_the_search_among_the_initial_states(tmp_path: Path) -> Non
 
 
 def test_a_counterexample_needs_no_other_initial_states(tmp_path: Path) -> None:
-    """To replay a counterexample, the interpreter finds its initial state without enumerating the ten million later
-    ones.
+    """The model has ten million initial states, and the counterexample starts in an early one.
+
+    The interpreter replays the counterexample, and must stop enumerating initial states once it has found that one.
     """
     posed = problem(tmp_path, "INIT Init NEXT Next INVARIANT Low", MANY_INITIAL)
     expected = InterpretedEngine().check(posed)

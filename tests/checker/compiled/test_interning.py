@@ -40,8 +40,8 @@ Few == Len(q) < 2
 ====
 """
 
-# In this model, the values of the recursive function `f` stay in memory for the whole search without being interned,
-# and calls of the operator `Has` are memoised.
+# A model with two kinds of cached values. The values of the recursive function `f` are kept for the whole search,
+# although they are never interned. The results of the operator `Has` are memoised.
 STAYING = """---- MODULE Staying ----
 EXTENDS Integers, Sequences
 VARIABLES x, k, found

@@ -202,7 +202,7 @@ Claim == {claim}
         posed = problem(tmp_path, config, body.replace("\\\\", "\\"))
         expected = InterpretedEngine().check(posed, options=OPTIONS)
         found = CompiledEngine().check(posed, options=OPTIONS)
-        # These errors describe a limit of the engine.
+        # These two errors mean that the compiled engine does not support the model, so there is nothing to compare.
         if not isinstance(found.error, (UnsupportedModelError, EngineLimit)):
             assert essence(found) == essence(expected)
 

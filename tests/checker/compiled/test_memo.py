@@ -91,9 +91,9 @@ Next == Leave \\/ Return \\/ \\E p \\in P : Send(p) \\/ Take(p)
 def test_memo_keys_use_parts_of_variables(
     tmp_path: Path, limit: str, outside: str, flags: str, monkeypatch: pytest.MonkeyPatch
 ) -> None:
-    """A memo key may hold an entry such as `f[i]` or `f'[i]` instead of the whole variable.
+    """The key of a memo table may hold an entry such as `f[i]` or `f'[i]` instead of the whole variable `f`.
 
-    If that entry does not exist, it is an error only where the specification really reads it.
+    If `i` is outside the domain of `f`, building the key must not fail. Only evaluating `f[i]` in the spec may fail.
     """
     monkeypatch.setenv(build.FLAGS_VARIABLE, flags)
     text = RECEIVED.replace("LIMIT", limit).replace("OUTSIDE", outside)
@@ -139,8 +139,9 @@ Alike == \\A u \\in V : <<{u}, u>> \\notin edges
 def test_lookups_and_recursive_calls_are_memoised(
     tmp_path: Path, invariant: str, flags: str, monkeypatch: pytest.MonkeyPatch
 ) -> None:
-    """Memoisation must not hide an error: testing whether an incomparable tuple is in a set fails every time, as in
-    TLC.
+    r"""Memoising set membership tests and recursive calls must not hide an evaluation error.
+
+    For example, `t \in S` must fail every time if the tuple t cannot be compared with the elements of S, as in TLC.
     """
     monkeypatch.setenv(build.FLAGS_VARIABLE, flags)
     posed = problem(tmp_path, f"INIT Init\nNEXT Next\nINVARIANT {invariant}\nCHECK_DEADLOCK FALSE", PATHS)
@@ -213,9 +214,10 @@ Next == \E p \in {"a", "b"}, v \in 1..2 : Step(p, v)
 
 @pytest.mark.parametrize("flags", ["-O0", "-O0 -DTRIAL_MISSES=2"])
 def test_updated_items_and_loops_over_arguments_are_cached(tmp_path, flags, monkeypatch):
-    """The memo key for the new value in an EXCEPT must include `@`, bound names and state variables.
+    """In `[f EXCEPT ![i] = e]`, the value of e may be memoised under a key made of the values that e reads.
 
-    Building a key must not evaluate an unused operator argument, whose evaluation may fail.
+    The key must include `@`, bound names and state variables. Building the key must not evaluate an operator argument
+    that the spec does not use, because that evaluation may fail.
     """
     monkeypatch.setenv(build.FLAGS_VARIABLE, flags)
     posed = problem(tmp_path, "INIT Init NEXT Next", ITEMS)
@@ -248,8 +250,10 @@ Incomparable == Absent /\ \A e \in Strings : e \notin edges
 
 @pytest.mark.parametrize(("invariant", "verdict"), [("Absent", Verdict.PASS), ("Incomparable", Verdict.ERROR)])
 def test_an_indexed_set_has_the_same_members_and_errors(tmp_path, invariant, verdict):
-    """The model uses SYMMETRY only to make the engine store sets as arrays, which it can index, instead of as
-    bit sets.
+    r"""A set with a lookup index gives the same answers and errors for `\in` as the interpreter does.
+
+    The engine indexes only sets that it stores as arrays. The model has a SYMMETRY just to rule out storage as bit
+    sets.
     """
     posed = problem(tmp_path, f"{CONFIG}SYMMETRY Swaps INVARIANT {invariant}", EDGES)
     found, expected = (engine.check(posed) for engine in (CompiledEngine(2), InterpretedEngine()))
@@ -303,9 +307,10 @@ ASSUME TLCSet(1, 0)
     ],
 )
 def test_cached_elements_and_repeated_steps_change_nothing(tmp_path, name, verdict):
-    """Caching the elements of a loop keeps their order.
+    """Two optimisations must not change the result.
 
-    A property with side effects is evaluated on every step, even one that repeats an earlier step.
+    The engine caches the elements that a quantifier ranges over, and must keep their order. It also skips an action
+    property on a step that repeats an earlier one, but not if the property has side effects.
     """
     posed = problem(tmp_path, f"INIT Init NEXT Next PROPERTIES {name}", WORDS)
     assert ("memo_elements(" in translation(posed, Options())) is (name != "Counts")

@@ -30,7 +30,10 @@ VALUES: dict[str, Callable[[], core.Value]] = {
     "sequences": lambda: sets.Sequences(frozenset({1})),
     "function": lambda: core.function({core.model_value("m1"): 1, core.model_value("A_1"): 2}),
 }
-"""Functions that build the test values. A value must be built after the string order is set, which sorts its domain."""
+"""Functions that build the test values.
+
+The values cannot be built at import time: a record's fields are sorted by the string order, which is set later.
+"""
 
 
 @pytest.mark.parametrize("name", VALUES)

@@ -17,8 +17,9 @@ from .pieces import output_of
 
 pytestmark = pytest.mark.usefixtures("compiler")
 
-# A C++ program that tests the compression of stored states. Word n of each state has 8 * n varying bits, whose position
-# differs between blocks of states. States are added in batches, some of which end inside a block.
+# A C++ program that tests the compression of stored states, which works on blocks of states. In word n of a state, 8 *
+# n bits vary from state to state, and each block has those bits at a different position. The states are added in
+# batches, some of which end inside a block.
 COMPRESSED = """
 #include "search/compressed.hpp"
 
@@ -132,9 +133,10 @@ Rests == <>[](x # 259)
 
 
 def test_the_first_early_check_waits_for_steps(tmp_path, monkeypatch):
-    """The first liveness check during the search must wait until some steps are recorded.
+    """The first periodic liveness check must wait until the search has recorded some steps.
 
-    The spec has no fairness, so a check of the initial states alone would already report the violation.
+    The spec has no fairness, so stuttering in an initial state violates the property. A check that ran too early would
+    therefore stop the search at the initial states.
     """
     text = r"""---- MODULE Up ----
 EXTENDS Integers

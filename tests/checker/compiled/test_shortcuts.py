@@ -73,15 +73,16 @@ def test_an_invariant_sees_a_change_of_any_word(tmp_path, changing):
 @pytest.mark.parametrize(
     ("action", "verdict"),
     [
-        # The value of `s[i]` may be reused only if every path to that point has evaluated it.
+        # The generated code may reuse an earlier value of `s[i]` only if all branches that lead there computed it.
         (r"\E i \in 1..4 : (i <= Len(s) /\ s[i] = 1 /\ Push(2)) \/ (i <= Len(s) /\ Push(s[i]))", Verdict.PASS),
         (r"\E i \in 1..2 : Push(2) \/ (s[i] = 1 /\ Push(3)) \/ Push(s[i])", Verdict.ERROR),
         (r"(s[1] = 1 /\ s' = <<2>> /\ s'[1] = 2) \/ (s[1] = 2 /\ Push(s[1]))", Verdict.PASS),
-        # A key of another type is outside the domain, even if its encoding is close to that of a valid key.
+        # Applying a function over integers to a Boolean is an error, even if the Boolean's machine word is close to
+        # that of a valid integer.
         (r"Push([i \in 0..Len(s) |-> 1][s # <<>>])", Verdict.ERROR),
         (r"Push([i \in -1..Len(s) |-> i][-1])", Verdict.PASS),
         (r"Push([p \in (0..Len(s)) \X (0..Len(s)) |-> p[1] + 2 * p[2]][1, Len(s)])", Verdict.PASS),
-        # EXCEPT evaluates neither an unused `@` nor a value outside the domain.
+        # EXCEPT must not evaluate an old value `@` that is not used, nor the new value for a key outside the domain.
         (r"Push([[i \in Nat |-> Len(s) \div i] EXCEPT ![0] = Len(s)][0])", Verdict.PASS),
         (r"Push([s EXCEPT ![7] = s[7], ![8] = 0][1])", Verdict.PASS),
         (r"""Len(s) < 2 /\ s' = Append(s, <<{Len(s), "a"}>>)""", Verdict.ERROR),
@@ -224,8 +225,8 @@ Refined == [][%s]_<<values, %s>>
         ("Grow", "0", Verdict.PASS),
         ("Grow /\\ noise < 2", "0", Verdict.ACTION),
         ("Grow /\\ Cardinality(values') < 3", "noise - noise", Verdict.ACTION),
-        # In the first of these two cases, the action does not read `second` in the states where evaluating it would
-        # fail.
+        # `second` is `log[2]`, which is undefined while the log is short. The next case reads it only when the log is
+        # long enough. The case after it reads it too early.
         ("(Grow \\/ UNCHANGED values) /\\ (values # {1, 2} \\/ second < 3)", "second", Verdict.PASS),
         ("Grow /\\ second < 4", "second", Verdict.ERROR),
     ],

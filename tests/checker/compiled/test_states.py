@@ -62,10 +62,11 @@ static Novelty add(u64 state, u64 rank) {
 """
 )
 
-# A C++ program in which each worker adds all states while the tables grow. Each worker uses its own order and its own
-# ranks (positions in breadth-first order). The program prints the number of states, the number of errors, and whether
-# the tables grew. It counts as an error if two workers both find a state new, if a state does not end up with its least
-# rank, if a rank is lowered without the old one being marked as superseded, or if a state's id is shared or changes.
+# A C++ program in which all workers insert the same states into the seen set, while its hash tables grow. Each worker
+# inserts them in its own order and with its own ranks (positions in breadth-first order). The program prints the number
+# of states, the number of errors, and whether the tables grew. Each of these is an error: two workers both find a state
+# new; a state does not end up with its least rank; a state gets a lower rank, but its old rank is not marked as
+# superseded; two states share an id; a state's id changes.
 ADDED_AT_ONCE = """
 constexpr u64 STATES = 1000003;  // a prime
 static StateId ids[WORKERS][STATES];
@@ -114,8 +115,9 @@ def test_concurrent_insertions_keep_the_least_rank(tmp_path: Path) -> None:
     assert output_of(TABLES + ADDED_AT_ONCE, tmp_path) == ["1000003", "0", "1"]
 
 
-# A C++ program that adds states until a table cannot grow. It then adds the last state again, first without memory and
-# then with memory, and prints both outcomes. Finally it prints whether the number of states in the level is right.
+# A C++ program that inserts states into the seen set until a hash table fails to grow for lack of memory. It then
+# retries the failed insertion twice, once with memory still short and once with memory available, and prints both
+# outcomes. Finally it prints whether the breadth-first level has the right number of states.
 MEMORY_IS_SHORT = """
 static void print_outcome(u64 state) {
     try {

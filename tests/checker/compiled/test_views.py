@@ -35,7 +35,8 @@ View == %s
 def test_the_name_of_a_hidden_variable_decides_whether_it_splits_views(tmp_path, variables, hidden, view, distinct):
     """Under SYMMETRY, the name of a variable outside the VIEW can change the number of distinct states, as in TLC.
 
-    TLC compares the variables in an order that depends on their names: `last` before `sent`, but `latest` after it. The
+    To pick the least permutation of a state, TLC compares all variables, in an order that depends on their names. A
+    variable named `last` is compared before the variable `sent`, but one named `latest` is compared after it. The
     expected counts come from TLC.
     """
     result = agreed(posed(tmp_path, (VOTES % (variables, view)).replace("last", hidden), CONFIG))

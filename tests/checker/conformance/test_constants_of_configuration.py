@@ -30,8 +30,8 @@ def test_model_values_are_known_by_their_names(tmp_path: Path) -> None:
     (tmp_path / "Courier.cfg").write_text(CONFIG)
     assert validate_in(tmp_path).verdict is Verdict.CONFORMS
     assert validate_in(tmp_path, lines=LINES.replace('"w":2', '"w":5')).verdict is Verdict.DOES_NOT_CONFORM
-    # The trace header sets the constant `Room` to 1, which overrides the 7 in the `.cfg` file. So there is no room for
-    # a second parcel, and this event is refused.
+    # The constant `Room` is the number of parcels that may be in transit. The trace header sets it to 1, which
+    # overrides the 7 in the `.cfg` file. So the following event, which sends a second parcel, is refused.
     third = '{"seq":3,"action":"Send","args":{"c":"bob","w":1}}\n'
     assert validate_in(tmp_path, lines=LINES + third).explained == 2
 

@@ -48,10 +48,11 @@ def covered(trace: Trace) -> dict[str, object]:
 def test_actions_and_guards() -> None:
     module = covered(SOME)
     assert module["actions"] == {"Send": 1, "Lose": 0, "Open": 1, "Shut": 0, "Deliver": 0}
-    # Two expressions have the same text. Reverse the list so that the dictionary keeps the first, not the one in
-    # Deliver.
+    # One guard of the spec occurs twice with the same text, the second time in the action Deliver. The list is reversed
+    # so that the dictionary keeps the first occurrence.
     guards = {entry["text"]: (entry["taken"], entry["false"]) for entry in reversed(module["expressions"])}
-    assert guards['door[c] = "shut"'] == (1, 2)  # FALSE twice, because `door["ann"]` is open in two of the three states
+    # This guard is FALSE twice, because `door["ann"]` is "open" in two of the trace's three states.
+    assert guards['door[c] = "shut"'] == (1, 2)
     assert guards['door[c] = "open"'] == (0, 4)
     assert guards["Cardinality(way) < Room"][1] > 0
     assert guards["way' = way \\ {p}"] == (0, None)
@@ -100,8 +101,8 @@ def test_coverage_of_different_versions_is_not_merged(folder: Path) -> None:
 def test_mutants_of_checked_values_are_refused() -> None:
     score = mutation_score(Validator(load_module(COURIER)), ALL, 1000)
     survivors = {(one["kind"], one["event"]) for one in score["survivors"]}
-    # Dropping Deliver or the final Shut goes unnoticed, because no later event observes their effects. Open and Send
-    # are independent, so they can be swapped.
+    # Three altered traces still conform. Dropping the Deliver event or the final Shut event goes unnoticed, because no
+    # later event observes their effects. The Open and Send events are independent, so they can be swapped.
     assert survivors == {("dropped", "Deliver"), ("dropped", "Shut"), ("swapped with the next", "Open")}
     assert score["refused"] == 20
 

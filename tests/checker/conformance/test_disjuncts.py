@@ -19,7 +19,7 @@ VALUES = range(-1, N + 3)
 TRACE = f'{{"kind":"header","format":1,"spec":"Shapes","constants":{{"N":{N}}}}}\n{{"seq":1}}'
 STATES = [(x, y) for x in range(N + 1) for y in range(N + 1)]
 
-# An expected step, derived from the text of Next in Shapes.tla: the call's arguments and the next state.
+# A step that the test expects from Next in Shapes.tla, as a pair: the action's arguments and the next state.
 Call = tuple[tuple[int, ...], State]
 
 

@@ -60,9 +60,9 @@ CLAIMS = (
 
 
 def letter(random: Random, kinds: str) -> Value:
-    """Return a random message record whose kind is one of the characters in `kinds`.
+    """Return a random message record. Its kind is drawn from the letters in `kinds`, and is stored in the field `type`.
 
-    Records of kind c have no field `n`. Kind d gives a record of type b that sometimes lacks `n`.
+    Two kinds test missing fields. Kind "c" has no field `n`. Kind "d" is stored as type "b", and sometimes lacks `n`.
     """
     kind = random.choice(kinds)
     number = {} if kind == "c" or (kind == "d" and random.random() < 0.3) else {"n": random.randrange(10)}
@@ -139,7 +139,8 @@ def test_all_violations_are_found(seed: int, tmp_path: Path) -> None:
             found = outcome(lambda state=successor, invariant=invariant: invariants.holds(invariant, state))
             claim = chosen[int(invariant.name[3:])]
             assert (found is True) == (expected is True), (claim, number)
-            # once an invariant has failed, the order of set elements may decide between FALSE and an error
+            # After the first violation, one check may give FALSE where the other raises an error, because they may
+            # visit the elements of a set in different orders.
             assert found == expected or has_failed, (claim, number)
             if expected is True:
                 state = successor

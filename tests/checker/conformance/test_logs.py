@@ -219,9 +219,10 @@ def test_the_files_of_a_run(tmp_path: Path) -> None:
 
 @pytest.mark.parametrize("log", ['time = "ts"', ""])
 def test_logs_of_several_nodes_whose_clocks_differ(log: str, tmp_path: Path) -> None:
-    """The delivery needs an open door, but has an earlier timestamp, because the clock of its node is 4 ms behind.
+    """Events are reordered if their timestamps differ by less than the clock skew that the mapping allows.
 
-    Merging the logs must still allow the delivery to come second.
+    The delivery of a parcel must follow the opening of a door. Its timestamp is earlier, because the clock of its node
+    is 4 ms behind.
     """
     mapping = MAPPING + log + '\n[events.got]\naction = "Deliver"\nargs = { c = "who", p = "parcel" }\n'
     parcel = {"to": "ann", "weight": 2}

@@ -73,7 +73,7 @@ def test_edges_are_those_of_the_state_graph(folder: Path) -> None:
             state = after
     report = json.loads(run("check", "Courier.tla", "--no-deadlock", "--no-vacuity", "--json", "-").stdout)
     states = {json.dumps(json.loads(edge)[index], sort_keys=True) for edge in edges for index in (0, 3)}
-    # Scenarios stay inside the state constraint.
+    # The scenarios respect the model's state constraint, so they visit no more states than `comitia check` finds.
     assert 0 < len(states) <= report["distinct"]
     assert len(edges) > len(states)
 

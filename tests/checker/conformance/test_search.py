@@ -56,7 +56,7 @@ def test_a_silent_step_is_taken_only_where_the_mapping_allows_it() -> None:
 
 @pytest.mark.parametrize(("budget", "expected"), [(1, False), (2, True), (3, True)])
 def test_a_budget_applies_to_each_gap(budget: int, expected: bool) -> None:
-    """A limit on unlogged (silent) steps applies anew between each two events.
+    """A limit on unlogged (silent) steps applies separately to each gap between two consecutive events.
 
     The trace needs two unlogged steps of the action Lose before its third event, and two more before its fifth.
     """
@@ -249,7 +249,8 @@ def test_every_choice_is_tried() -> None:
 def test_a_dead_end_is_entered_once() -> None:
     """The search must not revisit a state from which it has already failed.
 
-    Forty events with two possible actions each allow 2^40 behaviours, but only four states after each event.
+    The trace has forty events, each of which may be either of two actions. That gives 2^40 behaviours to try, but they
+    reach only four distinct states after each event.
     """
     toggles = [event(["Open", "Shut"]) for _ in range(40)]
     result = validate(trace_of(*toggles, event("Deliver", {"stock[ann]": 99})), max_steps=2_000)

@@ -1,4 +1,7 @@
-"""Trace replay skips set elements that cannot satisfy a loop's first conditions. That must never change a result."""
+r"""Trace replay optimises `\E m \in S : m.type = "a" /\ …` by skipping elements that fail the leading tests.
+
+These tests check that the optimisation never changes a result.
+"""
 
 from __future__ import annotations
 

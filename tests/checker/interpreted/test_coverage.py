@@ -134,9 +134,10 @@ Next == \\/ \\E n \\in 1..2 : Act(n, x' = 0)
 
 
 def test_why_through_parameters_and_branches(tmp_path: Path) -> None:
-    """`--why` evaluates the guards that follow a FALSE guard too, unless evaluating them raises an error.
+    """`--why` counts each guard of an action, even one that comes after a FALSE guard.
 
-    Each branch of the action is counted as a separate path.
+    Such a guard is skipped only if evaluating it raises an error. The guards are counted once for each branch of the
+    action that they belong to.
     """
     _, report = why(tmp_path, "Act", GUARDED, "INIT Init NEXT Next CHECK_DEADLOCK FALSE")
     assert figures(report) == {

@@ -62,7 +62,10 @@ def without_native(*keys: tuple[str, str]) -> Iterator[None]:
 
 
 def expressions_of(module: str, texts: Sequence[str], library: Sequence[Path] = ()) -> tuple[Problem, list[ir.Expr]]:
-    """Load a problem that extends `module`, and return it with the expression for each text."""
+    """Load a module that extends `module` and defines each TLA+ expression in `texts`.
+
+    Return the problem and the resolved expressions.
+    """
     with tempfile.TemporaryDirectory() as folder:
         path = Path(folder) / "Root.tla"
         lines = [f"E{number} == {text}" for number, text in enumerate(texts)]

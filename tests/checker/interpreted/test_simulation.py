@@ -43,7 +43,8 @@ def test_a_seed_makes_a_simulation_reproducible(tmp_path: Path) -> None:
 def test_each_action_has_the_same_chance(tmp_path: Path) -> None:
     """Simulation picks an action first and then one of its successors, so each action is equally likely.
 
-    One action has one successor and the other nine, yet three steps of the first in a row have probability 1/8.
+    In the test model, the action Seldom has one successor and the action Often has nine. Three Seldom steps in a row
+    violate the invariant. They must occur with probability 1/8, not 1/1000.
     """
     result = simulate(problem(tmp_path, SPREAD_CONFIG + "INVARIANT Near", SPREAD), 100, 4)
     assert result.violated == "Near" and (result.stats.behaviours or 0) < 60

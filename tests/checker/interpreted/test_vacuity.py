@@ -203,9 +203,10 @@ def test_enabled_does_not_count_as_a_step(tmp_path: Path) -> None:
 
 
 def test_implications_under_enabled_are_ignored() -> None:
-    """An implication under ENABLED gets no vacuity warning.
+    """An implication under ENABLED gets no warning that its left side was never TRUE.
 
-    ENABLED evaluates its operand as an action, even if the same expression is used as a predicate elsewhere.
+    The warning is only for state predicates. ENABLED evaluates its operand as an action, even if the spec uses the same
+    expression as a state predicate elsewhere.
     """
     posed = load_problem(find_target(str(SPECS / "RecursiveFunctionInAction.tla")))
     assert check(posed).warnings == (NO_TYPES,)
@@ -276,8 +277,8 @@ Next == Again \\/ Both \\/ Late \\/ Step("Step") \\/ Odd
 def test_why_an_action_is_disabled(tmp_path: Path, engine: Engine) -> None:
     """The warning about an action that is never enabled names the guard that was never TRUE.
 
-    If a guard is an operator call, it is named even if another call of that operator was TRUE. Constant conditions are
-    not named.
+    A guard such as `Below(x, Most)` is named even if a call of `Below` elsewhere was TRUE. A guard that depends only on
+    constants is never named.
     """
     posed = problem(tmp_path, "CONSTANTS Dropped = {} Most = 0 INIT Init NEXT Next", GUARDS)
     result = engine.check(posed, Limits(), None, Options())

@@ -56,26 +56,26 @@ Settling == Spec /\ WF_on(Off)
 """
 
 HOLDS: tuple[tuple[str, str], ...] = (
-    # fairness of the specification
+    # properties that follow from the specification's fairness conditions
     ("Weak", "[]<>(floor = 1)"),
     ("Moving", "[]<>(floor = 0)"),
     ("Moving", "floor = 1 ~> floor = 0"),
     ("Strong", '[]<>(door = "open")'),
     ("Each", r'\A to \in {"open", "shut"} : []<>(door = to)'),
     ("Chosen", "[]<>(floor = 0)"),
-    # fairness as a property
+    # properties that are themselves fairness conditions
     ("Moving", "WF_vars(Next)"),
     ("Weak", "WF_vars(Down)"),
     ("Bare", "SF_vars(Wait)"),
     ("Strong", "SF_vars(Open) /\\ WF_vars(Up)"),
     ("Bare", "WF_vars(Next) => []<>(floor = 1)"),
     ("Bare", r'(WF_vars(Next) /\ \A to \in {"open"} : ~[]<><<Move(to)>>_vars) => []<>(floor = 0)'),
-    # actions
+    # properties that contain actions
     ("Moving", "[]<><<Up>>_vars"),
     ("Moving", "[]<><<Up>>_floor"),
     ("Weak", "<>[][Open \\/ Shut]_vars \\/ []<><<Down>>_vars \\/ <>[][FALSE]_vars"),
     ("Bare", "(<>[][FALSE]_door) => <>[][Up \\/ Down]_vars"),
-    # connectives
+    # properties built with Boolean operators, quantifiers, IF and LET
     ("Weak", r"(\E n \in 0..2 : <>[](floor = n)) \/ []<>(floor = 2)"),
     ("Moving", "IF Top = 2 THEN <>(floor = 2) ELSE <>(floor = 3)"),
     ("Weak", "IF floor = 0 THEN <>(floor = 1) ELSE FALSE"),
@@ -85,11 +85,11 @@ HOLDS: tuple[tuple[str, str], ...] = (
     ("Bare", "<>[](floor = 0) \\/ <>(floor = 1)"),
     ("Moving", "LET back == floor = 0 IN []<>back /\\ (~back ~> back)"),
     ("Moving", "[]<>Odd"),
-    # ENABLED
+    # properties that use ENABLED
     ("Moving", "[]<>ENABLED Down"),
     ("Bare", "[]<>(ENABLED <<Next>>_vars)"),
     ("Bare", "<>[]~ENABLED <<Wait>>_vars"),
-    # refinement
+    # properties of an instantiated module (refinement)
     ("Strong", "Lit!Spec"),
     ("Each", "Lit!Fair"),
     ("Each", "Lit!Settling"),

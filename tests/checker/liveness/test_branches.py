@@ -1,4 +1,7 @@
-"""Tests that splitting a temporal formula into disjuncts gives the expected acceptance conditions and meaning."""
+"""Tests the splitting of a temporal formula into disjuncts (branches), each with its own acceptance conditions.
+
+The conditions must be the expected ones, and the disjuncts together must mean the same as the formula.
+"""
 
 from __future__ import annotations
 

@@ -115,7 +115,9 @@ def test_a_request_that_a_cycle_within_the_component_avoids() -> None:
 def test_avoiding_one_request_may_leave_another() -> None:
     """Removing the edges that break one strong fairness condition can leave a component that breaks a second one.
 
-    In this graph, removing edge (0, 1) leaves the component {1, 2}, where the request edge (1, 2) has no response edge.
+    A condition says: a cycle that takes a request edge must also take a response edge. Edge (0, 1) is a request with no
+    response, so it is removed. That leaves the component {1, 2}, which has the second condition's request (1, 2) but
+    not its response (1, 0).
     """
     edges = [(0, 1), (1, 0), (1, 2), (2, 1)]
     assert lasso_of(product_of(3, edges, pairs=[([(0, 1)], []), ([(1, 2)], [(1, 0)])])) is None
@@ -153,7 +155,7 @@ def subsets(count: int) -> list[Numbers]:
 
 
 def is_fair(product: Product, edges: Numbers) -> bool:
-    """Return True if some path takes exactly these edges infinitely often and is fair."""
+    """Return True if a cycle can take exactly these edges, and that cycle meets all acceptance conditions."""
     chosen = np.zeros(len(product.steps), bool)
     chosen[edges] = True
     _, labels = product.digraph.components(chosen)

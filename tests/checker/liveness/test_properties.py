@@ -34,9 +34,9 @@ def test_a_property(spec: str, formula: str, holds: bool, tmp_path: Path) -> Non
 
 
 def test_constant_conditions_eliminate_quantifier_instances(tmp_path: Path) -> None:
-    """A condition such as `i # j` under a quantifier is evaluated before the search.
+    r"""In a property such as `\E i, j \in S : i # j /\ <>[]P(i, j)`, `i # j` is evaluated before the search.
 
-    Each one that stayed in the temporal formula would double the number of cases to check.
+    Otherwise each instance of `i # j` would become an atom of the temporal formula, and double the cases to check.
     """
     settles = r"\E i, j \in 1..6 : i # j /\ <>[](floor = i /\ floor # j)"
     assert check(tmp_path, "Stuck", settles, statements="CHECK_DEADLOCK FALSE").verdict is Verdict.PASS
@@ -71,7 +71,10 @@ def test_the_first_violated_property_is_named(tmp_path: Path) -> None:
 
 
 def test_a_property_with_a_part_of_each_kind(tmp_path: Path) -> None:
-    """Each conjunct of a PROPERTY is checked according to its form, and liveness only after the other checks pass."""
+    """A PROPERTY may conjoin an initial condition, an invariant, an action property and a liveness formula.
+
+    Each conjunct is checked as what it is. A violated invariant is reported before a violated liveness formula.
+    """
     formula = 'floor = 0 /\\ [](floor < 3) /\\ [][Next]_vars /\\ []<>(door = "open")'
     result = check(tmp_path, "Moving", formula)
     assert (result.verdict, result.violated) == (Verdict.PROPERTY, "Prop0")
@@ -107,7 +110,7 @@ def test_keep_going_with_only_temporal_properties(tmp_path: Path) -> None:
 
 
 def test_the_lasso_of_a_missing_response(tmp_path: Path) -> None:
-    """When a response never comes, the counterexample ends in a cycle without it.
+    """If `P ~> Q` is violated, the counterexample ends in a cycle on which Q never holds.
 
     In the lift model, the lift goes to floor 1, where the door opens and shuts for ever.
     """
@@ -129,9 +132,10 @@ def test_the_lasso_of_a_liveness_property_without_fairness(tmp_path: Path) -> No
 
 
 def test_enabled_differs_inside_and_outside_an_instance(tmp_path: Path) -> None:
-    """ENABLED gives different results inside an instanced module and after substitution.
+    """`ENABLED A` written inside an instantiated module differs from `ENABLED I!A` written outside it.
 
-    Inside module Light, the variable `on` can take any next value. With `on <- FALSE` applied, it cannot change.
+    Inside the module Light, the action Flip is enabled, because the variable `on` can take any next-state value.
+    Outside, the substitution `on <- FALSE` applies first, so `on` cannot change and Flip is disabled.
     """
     assert check(tmp_path, "Bare", "[]<>Fixed!CanFlip => []<>ENABLED Fixed!Flip").verdict is Verdict.PROPERTY
     assert check(tmp_path, "Bare", "[]<>ENABLED Fixed!Flip => []<>Fixed!CanFlip").verdict is Verdict.PASS

@@ -48,7 +48,10 @@ def test_the_words_of_the_branches_are_those_of_their_formula(seed: int) -> None
 
 
 def test_a_response_takes_two_nodes() -> None:
-    """In the tableau of P ~> Q, the only eventuality is <>Q. A node either has ~P, or has Q, or postpones <>Q."""
+    """In the tableau of P ~> Q, the only eventuality is <>Q.
+
+    There are three kinds of node: one requires ~P, one requires Q, and one postpones <>Q to a later state.
+    """
     automaton = tableau(RESPONSE)
     assert automaton.eventualities == [Eventually(Q)]
     assert {(node.literals, bool(node.postponed)) for node in automaton.nodes} == {

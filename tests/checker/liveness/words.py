@@ -62,7 +62,10 @@ def holds(formula: Formula, word: Word, position: int = 0) -> bool:
 
 
 def branch_holds(branch: Branch, word: Word) -> bool:
-    """Return True if the infinite word satisfies the branch: its acceptance conditions and its remaining formula."""
+    """Return True if the infinite word satisfies `branch`, one disjunct of a temporal formula.
+
+    A branch consists of acceptance conditions (such as []<>P) and a formula for the rest. Both must hold.
+    """
     again = range(word.loop, len(word.letters))
 
     def infinitely_often(formula: Formula) -> bool:

@@ -24,7 +24,7 @@ class Counted(Sizes):
 
 
 def refutes(claim: Claim, f: int, places: tuple[frozenset[str], ...]) -> bool:
-    """Return True if the claim is false for a cluster in which replica k belongs to the sets `places[k]`."""
+    """Return True if one concrete cluster refutes the claim. `places[k]` names the sets that contain replica k."""
     sizes = Counted(f, places)
     return all(claim.statement.assumed(sizes)) and not claim.statement.concluded(sizes)
 

@@ -17,7 +17,10 @@ UNION = re.compile(r"\\cup|\\union|UNION")
 
 
 def _after(scope: Scope, kind: str, indices: tuple[int, ...]) -> Scope:
-    """Return a scope in which expressions may also read the variables at `indices`, which were just assigned."""
+    """Return a scope in which expressions may also read the variables that were just assigned.
+
+    `indices` identifies those variables. In an action, it is their primed forms that become readable.
+    """
     return scope.allowing(*(f"{index}'" if kind == "act" else str(index) for index in indices))
 
 
@@ -46,7 +49,8 @@ def choices(g: Generator, type_: Type, scope: Scope, depth: int) -> str:
         case ("tup", items):
             return "(" + " \\X ".join(choices(g, inner, scope, 0) for inner in items) + ")"
     if size_of(type_) <= 9 and g.chance(0.35):
-        return g.universe(type_)  # any union in this set is of disjoint sets, so TLC repeats no element
+        # Any union in this expression is of disjoint sets, so TLC enumerates no element twice.
+        return g.universe(type_)
     if g.chance(0.25):
         bound = g.local(type_, scope)
         test = f"{bound.name} = {g.simplest(type_, scope.module)}{OR}({condition(g, scope.binding(bound), 0)})"
@@ -144,7 +148,7 @@ def handler(g: Generator, want: Type, scope: Scope, depth: int) -> str:
 
 @rule(*ASSIGNING, weight=0.4)
 def universal(g: Generator, want: Type, scope: Scope, depth: int) -> str:
-    r"""Write assignments under `\A`. For the first element they assign, and for the other elements they are tests."""
+    r"""Write `\A i \in S : x' = e`. In TLC, `x' = e` assigns x' for the first i, and is a test for the others."""
     bounds, inside = binders(g, want, scope, depth, is_inhabited=True)
     return f"(\\A {bounds} : {g.expr(want, inside, min(depth, 1))})"
 
@@ -194,9 +198,10 @@ def unchanged_definition(g: Generator, want: Type, scope: Scope, depth: int) -> 
 
 @rule("bool", weight=40)
 def enabled_in_instance(g: Generator, want: Type, scope: Scope, depth: int) -> str | None:
-    """Write ENABLED in a module that is instantiated with expressions for its variables, which changes its meaning.
+    """Write ENABLED inside a module whose INSTANCE substitutes expressions for its variables.
 
-    This production has a high weight, so that the case is common.
+    ENABLED then means something else than it would after the substitution. This rule has a high weight, so that
+    generated specs often test the difference.
     """
     if not scope.module.is_mapped or not g.state <= scope.reads:
         return None

@@ -60,7 +60,7 @@ class Generator:
     def __init__(self, random: Random, productions: Sequence[Production], *, is_plain: bool) -> None:
         self.random = random
         self.is_plain = is_plain
-        """True for a spec that needs no configuration and computes no strings, as trace validation requires."""
+        """If True, generate a spec that trace validation can use: one that needs no `.cfg` and computes no strings."""
         self.names = Names(random)
         self.unguarded = Unguarded(random, mistake_one_in=200)
         self.is_total = True
@@ -77,9 +77,10 @@ class Generator:
         self.favourite: Type = self.pick("str", "msg", "msg", ("set", "idx"), self._record("idx"), self._record("idx"))
         """A type that this spec uses often, so that its expressions often have the same type and can be combined."""
         self.is_opaque = False
-        """True while generating the body of an operator whose calls TLC does not expand when it analyses a property.
+        """True while generating the body of an operator that TLC will not look into when it classifies a property.
 
-        In such a body, TLC would check `[]P` as a temporal formula and not as an invariant.
+        TLC normally checks a property `[]P` as an invariant. Inside such an operator, it checks it as a temporal
+        formula.
         """
         self._used: set[Symbol] = set()
         self._guards = 0
@@ -101,8 +102,9 @@ class Generator:
         self.is_opaque = before
 
     def formula(self, want: Type, scope: Scope, depth: int, fuel: int) -> str:
-        """Draw the body of a top-level definition. `fuel` limits its size: the number of non-leaf productions
-        applied.
+        """Draw the body of a top-level definition.
+
+        `fuel` limits its size: it is the number of times that non-leaf grammar rules may be applied.
         """
         self.fuel = fuel
         return self.expr(want, scope, depth)
@@ -126,9 +128,7 @@ class Generator:
             self.fuel += not production.is_leaf
 
     def marked(self, text: str, type_: Type, scope: Scope) -> str:
-        """Wrap a subexpression in invisible markers, which let the shrinker replace it with the simplest of its
-        type.
-        """
+        """Wrap a subexpression in invisible markers, so that shrinking can swap in a trivial one of the same type."""
         return mark(text, self.simplest(type_, scope.module))
 
     # --- symbols -----------------------------------------------------------------------------------------------------
@@ -152,9 +152,10 @@ class Generator:
         return Symbol(self.names.local(taken), type_, reads, parameters)
 
     def permission(self) -> str:
-        """Make a new token that marks the scope in which a guarded expression is safe to use (see `scopes`).
+        """Return a new, unique permission for an expression that is safe only under a guard (see `scopes`).
 
-        Primed expressions and constant contexts do not inherit the token.
+        For example, only the scope under `s # <<>>` gets the permission to use `Head(s)`. The permission does not
+        extend to primed expressions or to constant contexts inside that scope.
         """
         self._guards += 1
         return f"guard{self._guards}"
@@ -166,7 +167,7 @@ class Generator:
 
     @property
     def state(self) -> Reads:
-        """The permissions of a state predicate: it may read every unprimed variable and use ENABLED."""
+        """The things that a state predicate may use: every unprimed variable, and ENABLED."""
         return frozenset([*map(str, self.indices), ENABLED])
 
     def stepping(self, scope: Scope) -> Scope:
@@ -210,8 +211,9 @@ class Generator:
         return ("rec", tuple(zip(self.random.sample(FIELDS, 2), (first, self.scalar()), strict=True)))
 
     def universe(self, type_: Any) -> str:
-        """Write a finite set of values of the type. It is the set of all such values, except for int, str, seq
-        and bag.
+        """Write a TLA+ expression for a finite set of values of the type.
+
+        For the types int, str, seq and bag it is a small sample. For other types it is the set of all values.
         """
         first, second = self.keys
         match type_:

@@ -95,8 +95,8 @@ def parameters(g: Generator, want: Type, scope: Scope, *, is_higher_order: bool)
 def define(g: Generator, want: Type, scope: Scope, depth: int, *, is_higher_order: bool = False) -> Symbol:
     """Define a new operator of type `want` in the module of `scope`, and return its symbol."""
     top = Scope(scope.module, scope.reads)
-    # A property in an instantiated module gets no parameters, because TLC would not split such a call into its
-    # conjuncts.
+    # A property defined in an instantiated module gets no parameters. If it had any, TLC would not split the property
+    # into its conjuncts.
     is_bare = want == "prop" and scope.module is not g.root
     given = () if is_bare else parameters(g, want, top, is_higher_order=is_higher_order)
     with g.opaque(bool(given) and scope.module is not g.root):
@@ -117,7 +117,8 @@ def new_operator(g: Generator, want: Type, scope: Scope, depth: int) -> str:
 def higher_order(g: Generator, want: Type, scope: Scope, depth: int) -> str:
     """Define and call an operator that takes an operator as a parameter.
 
-    While the arguments are drawn, the new operator counts as a local symbol, so that they tend to call it too.
+    The generator prefers local symbols, so the new operator is treated as local while the call's arguments are drawn.
+    That often gives nested calls of it.
     """
     symbol = define(g, want, scope, g.pick(1, 1, 2), is_higher_order=True)
     return call(g, symbol, scope.binding(symbol), g.pick(0, depth))
@@ -125,9 +126,9 @@ def higher_order(g: Generator, want: Type, scope: Scope, depth: int) -> str:
 
 @rule(*ALL, weight=40, is_leaf=True)
 def pending(g: Generator, want: Type, scope: Scope, depth: int) -> str | None:
-    """Use a local symbol that no expression uses yet.
+    """Write a use of a parameter, bound variable or LET definition that is still unused.
 
-    This happens only at the leaves of an expression, so that calls of local operators end up inside quantifiers.
+    This rule applies only at the leaves of an expression, so that calls of LET operators end up inside quantifiers.
     """
     known = [one for one in g.unused(scope) if is_subtype(one.type, want)]
     symbol = g.choose(known, scope) if depth < 0 else None
@@ -163,9 +164,9 @@ def let(g: Generator, want: Type, scope: Scope, depth: int) -> str:
 
 @rule("act", weight=16)
 def indirect_action(g: Generator, want: Type, scope: Scope, depth: int) -> str | None:
-    """Wrap assignments in LET or LAMBDA, in a module that is instantiated with expressions for its variables.
+    """Wrap assignments in LET or LAMBDA, inside a module whose INSTANCE substitutes expressions for its variables.
 
-    The substitution changes the meaning of such assignments.
+    After that substitution `x' = e` may no longer assign a variable, which makes this a hard case for a checker.
     """
     return g.pick(let, higher_order)(g, want, scope, depth) if scope.module.is_mapped else None
 
@@ -236,7 +237,7 @@ def sign_operator(g: Generator, want: Type, scope: Scope, depth: int) -> str | N
 
 @rule("idx", "bool", "set", "fun", weight=0.4)
 def subexpression(g: Generator, want: Type, scope: Scope, depth: int) -> str:
-    """Write a subexpression reference such as `Op!1` or `Op!label` into a new definition."""
+    """Define a new operator `Op`, and write a reference to a part of its body, such as `Op!1` or `Op!label`."""
     context, path = g.pick(*SELECTORS)
     top = Scope(scope.module, scope.reads)
     given = (g.local("idx", top),) if g.chance(0.4) else ()
@@ -267,8 +268,9 @@ def theorem(g: Generator, want: Type, scope: Scope, depth: int) -> str:
 
 @rule(*VALUES, "act", *TEMPORAL, "test", weight=1.5)
 def replaced(g: Generator, want: Type, scope: Scope, depth: int) -> str | None:
-    """Use a constant or definition that the configuration replaces with `<-`. The replacement may have a higher
-    level.
+    """Use a constant or definition that the configuration replaces with `<-`.
+
+    The replacement may have a higher TLA+ level: for example, a state function may replace a constant definition.
     """
     module = scope.module
     if g.is_plain or module is not g.root:
@@ -289,9 +291,10 @@ def replaced(g: Generator, want: Type, scope: Scope, depth: int) -> str | None:
 
 
 def _use_replaced(g: Generator, symbol: Symbol, scope: Scope) -> str:
-    """Call an operator that the configuration replaces.
+    """Write a use of an operator that the configuration replaces with `<-`.
 
-    The call is either direct, or goes through a new definition whose level therefore depends on the replacement.
+    Sometimes the call is wrapped in a new definition. That tests whether the wrapper's TLA+ level (constant, state or
+    action) follows the replacement.
     """
     if g.chance(0.4):
         return call(g, symbol, scope, 0)

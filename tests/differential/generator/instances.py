@@ -14,8 +14,9 @@ MOST_NESTING = 2
 
 
 def _new_module(g: Generator, scope: Scope, *, is_inner: bool, is_mapped: bool) -> tuple[Module, list[str]]:
-    """Make a module that declares the spec's variables and some constants. Also return the WITH substitutions
-    for them.
+    """Make a module to be instantiated, with one variable for each of the spec's variables, and some constants.
+
+    Return the module and the substitutions for the WITH clause of its INSTANCE.
     """
     parent = scope.module
     keeps_names = not is_inner and g.chance(0.4)
@@ -71,7 +72,8 @@ def new_instance(g: Generator, want: Type, scope: Scope, depth: int) -> str | No
     form = g.pick("named", "parameters", "parameters", "unnamed", "let")
     outer = scope if form == "let" else Scope(parent)
     given = (g.local(g.pick("idx", g.scalar()), outer),) if form == "parameters" else ()
-    is_inner = form != "let" and g.chance(0.3)  # SANY does not find an inner module from a LET
+    # SANY cannot instantiate a nested module from inside a LET.
+    is_inner = form != "let" and g.chance(0.3)
     is_mapped = kind_of(want) not in ASSIGNING and g.chance(0.75 if g.state <= scope.reads else 0.3)
     module, substitutions = _new_module(g, outer.binding(*given), is_inner=is_inner, is_mapped=is_mapped)
     instance = Symbol("" if form == "unnamed" else g.names.declared(("I", "J")), "instance", CONSTANT, given)
@@ -100,8 +102,8 @@ def replaced_in_module(g: Generator, want: Type, scope: Scope, depth: int) -> st
         return None
     name, target = g.names.defined(), g.names.defined()
     module.lines.append(f"{name} == {g.simplest(want, module)}")
-    # Generate the replacement in a copy of the root module that has no symbols. Otherwise it might call the very
-    # definition that it replaces.
+    # Generate the replacement's body in an empty copy of the root module, so that it can call no definitions. Otherwise
+    # it might call the very definition that it replaces.
     empty = Module(g.root.name, g.root.variables, nesting=MOST_NESTING)
     g.root.lines.append(f"{target} == {g.expr(want, Scope(empty), 0)}")
     g.config.append(f"CONSTANT {name} <- [{module.name}] {target}")

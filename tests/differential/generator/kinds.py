@@ -1,19 +1,27 @@
-"""The types that direct the generator.
+"""The types for which the spec generator can write an expression. A type is a string or a tuple.
 
-Values:
-    idx, key, node: an integer in 0..2, one of the spec's few strings, a model value
-    int, str, bool: any small integer, a string that may be computed, a Boolean
-    msg: a record whose fields depend on its tag
+Types of values:
+    idx: an integer in 0..2
+    key: one of the spec's few string literals
+    node: a model value
+    int: any small integer
+    str: a string, which may be computed
+    bool: a Boolean
+    msg: a record whose fields depend on the value of its field `tag`
     lazy: a set of integers that may be infinite, and is only tested for membership
-    ("set", t), ("seq", t), ("bag", t): sequences and bags have at most two elements
-    ("fun", k, v): a function that is defined on all of k
-    ("rec", ((field, t), …)), ("tup", (t, …))
-Formulas:
-    ("init", variables), ("act", variables): a formula that assigns the variables with these indices
-    ("var", i), ("next", i): a name for a variable, or for its next value, that can be assigned
-    test: a state predicate that depends on a variable, as an atom of a temporal formula must
-    ltl, live: a temporal formula without and with actions
-    prop, fair: a conjunct of a property, a fairness condition
+    ("set", t): a set with elements of type t
+    ("seq", t), ("bag", t): a sequence or a bag with at most two elements of type t
+    ("fun", k, v): a function from all values of type k to values of type v
+    ("rec", ((field, t), …)): a record
+    ("tup", (t, …)): a tuple
+Types of formulas:
+    ("init", indices), ("act", indices): an initial predicate or an action that assigns the variables with these indices
+    ("var", i), ("next", i): an assignable name for variable i, unprimed or primed
+    test: a state predicate that reads a variable, which makes it usable inside a temporal formula
+    ltl: a temporal formula without actions
+    live: a temporal formula that may contain actions
+    prop: a conjunct of a property
+    fair: a fairness condition
 """
 
 from __future__ import annotations
@@ -60,7 +68,7 @@ def components(type_: Type) -> tuple[Type, ...]:
 
 
 def contains(type_: Type, want: Type) -> bool:
-    """Return True if a value of `type_` is a `want`, or has one among its nested fields, items or function values."""
+    """Return True if a value of `type_` has the type `want`, or has a nested field or entry of that type."""
     return is_subtype(type_, want) or any(contains(inner, want) for inner in components(type_))
 
 

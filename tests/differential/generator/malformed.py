@@ -180,7 +180,7 @@ UNCHECKED = (
     "(CHOOSE z1 \\in {} : [](VAR = VAR))",
     "<<[](VAR = VAR)>>[1]",
 )
-"""Properties that are well-formed, but that TLC does not check."""
+"""Formulas for PROPERTY that are valid TLA+, but have a form that TLC cannot check."""
 
 
 def _appended(module: str, units: str) -> str:

@@ -78,9 +78,9 @@ def _has_signature(operator: Symbol, parameter: Symbol) -> bool:
 
 
 def key_for(g: Generator, type_: Type, scope: Scope, depth: int) -> str:
-    """Draw an argument to apply a function to.
+    """Draw the `k` of a function application `f[k]`.
 
-    Far beyond the depth limit, it is a plain name or a literal, so that generation terminates.
+    Once `depth` is well below zero, `k` is a plain name or a literal, so that generation terminates.
     """
     if depth >= -2:
         return g.expr(type_, scope, min(depth, 1))
@@ -248,8 +248,9 @@ def _temporal_binder(g: Generator, scope: Scope) -> tuple[str, Scope]:
 
 
 def guard(g: Generator, scope: Scope) -> tuple[str, Scope]:
-    """Write a guard such as `s # <<>>`. Also return a scope that offers an expression it protects, such as
-    `Head(s)`.
+    """Write a guard such as `s # <<>>`. Also return a scope for the text under the guard.
+
+    That scope allows an expression that could fail without the guard, such as `Head(s)`.
     """
     partial = [one for one in values_in(scope) if kind_of(one.type) in ("msg", "seq", "set", "bag", "idx")]
     messages = [one for one in partial if one.type == "msg"]

@@ -50,7 +50,11 @@ class Symbol:
 
 @dataclass(slots=True, eq=False)
 class Module:
-    """A generated module. It has its own names for the spec's variables, and one declaration or definition per line."""
+    """A generated TLA+ module.
+
+    `variables` holds the names that this module uses for the spec's variables. Each item of `lines` is one declaration,
+    definition or nested module.
+    """
 
     name: str
     variables: list[str]
@@ -60,9 +64,9 @@ class Module:
     nesting: int = 0
     is_inner: bool = False
     is_mapped: bool = False
-    """True if the module is instantiated with expressions, not plain variables, substituted for its variables.
+    """True if the module's INSTANCE substitutes expressions for its variables, as in `WITH v <- x + 1`.
 
-    Its actions can then assign variables only under an ENABLED inside the module.
+    `v' = e` is then not an assignment, so the module's actions may be used only under an ENABLED inside the module.
     """
 
     def text(self, extends: str) -> str:
@@ -104,5 +108,8 @@ class Scope:
 
     @property
     def under_prime(self) -> Reads:
-        """The variables that `e` may read if `e'` is written in this scope: those whose primed form is readable."""
+        """The variables that an expression `e` may read when it is primed as `e'`.
+
+        These are the variables x for which this scope allows `x'`.
+        """
         return frozenset(one[:-1] for one in self.reads if one.endswith("'"))

@@ -60,8 +60,8 @@ def generate(seed: int, focus: str | None = None, *, is_plain: bool = False) -> 
     (drawn,) = random.choices(list(FOCUSES), list(FOCUSES.values()))
     focus = focus or drawn
     g = Generator(random, PRODUCTIONS, is_plain=is_plain or focus == "trace")
-    # Only some specs may contain expressions whose evaluation fails. Liveness specs may not: TLC and Comitia evaluate
-    # fairness on different steps, so they would meet different errors.
+    # `is_total` forbids expressions whose evaluation may fail. It is always set for liveness specs: TLC and Comitia
+    # evaluate fairness on different steps, so they would meet different errors.
     g.is_total = focus not in ("counts", "invariant") or g.chance(0.85)
     _declare(g, MOST_STATES // 4 if focus == "liveness" else MOST_STATES)
     _behaviours(g, focus)
@@ -164,9 +164,10 @@ def _simple_action(g: Generator, index: int) -> str:
 
 
 def _probe(g: Generator) -> str:
-    """Write an action that only stutters, and whose number of steps depends on a deeply nested expression.
+    """Write an action that changes no variable, and is guarded by a deeply nested expression.
 
-    A wrong value of the expression then shows in the count of generated states.
+    The expression's value decides how many successors the action generates. So if a checker evaluates it wrongly, the
+    count of generated states differs.
     """
     state, action = Scope(g.root, g.state), ("act", g.indices)
     inner = g.pick(g.favourite, g.favourite, g.value_type(9))

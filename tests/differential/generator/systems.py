@@ -54,7 +54,7 @@ def random_system(random: Random) -> System:
 
 UNARY, BINARY = ("not", "always", "eventually"), ("and", "or", "implies", "leadsto")
 NEGATING = ("not", "implies", "leadsto")
-"""Operators that negate their first operand. The generator never puts another negation directly in that operand.
+"""Operators that negate their first operand, as `P => Q` negates P. That operand is never generated as `~R`.
 
 The reason is a TLC bug: under [] and <>, it loses one of two consecutive negations (LNNeg.java, pushNeg).
 """
@@ -93,7 +93,10 @@ def _of_actions(random: Random) -> Formula:
 
 
 def _plain(random: Random, depth: int, *, bound: bool) -> Formula:
-    """Draw a formula without actions. If `bound`, it is inside a quantifier and may use the bound variable."""
+    """Draw a temporal formula without actions.
+
+    If `bound` is true, the formula will stand inside a quantifier and may use that quantifier's variable.
+    """
     if depth <= 0 or random.random() < 0.15:
         return _predicate(random, bound=bound)
     if not bound and random.random() < 0.1:

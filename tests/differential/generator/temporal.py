@@ -11,7 +11,10 @@ from .scopes import Scope
 GRAMMAR = Grammar()
 rule = GRAMMAR.rule
 STRICTNESS = 0.2
-"""The chance that a generated invariant is a conjunction, not a disjunction. It makes about half of them false."""
+"""The probability that a generated invariant is a conjunction of random tests, and not a disjunction.
+
+With this value, about half of the generated invariants are violated.
+"""
 
 
 def step_test(g: Generator, scope: Scope, depth: int) -> str:

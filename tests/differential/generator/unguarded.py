@@ -30,9 +30,10 @@ class Generator:
     def __init__(self, random: Random, mistake_one_in: int = MISTAKE_ONE_IN, *, all_of_tlc: bool = False) -> None:
         self._random = random
         self._all_of_tlc = all_of_tlc
-        """If True, all operators of the modules TLC and Bags are drawn too.
+        """If True, the expressions may use all operators of the standard modules TLC and Bags.
 
-        If False, those extra operators use no random numbers, so they do not change the expressions of a seed.
+        If False, no random numbers are spent on the extra operators, so adding one does not change what a seed
+        generates.
         """
         self._mistake_one_in = mistake_one_in
         self._names = 0
@@ -323,7 +324,8 @@ class Generator:
             if not self._all_of_tlc:
                 return self._one_of(f"SetToBag({sub(('set', key))})", bags)
             name = self._fresh()
-            images = {  # each body uses the parameter, since TLC 2.15 fails otherwise
+            # Each of these LAMBDA bodies uses the parameter, because TLC 2.15 fails on one that does not.
+            images = {
                 "int": (name, f"{name} % 2", f"{name} - {name}"),
                 "str": (name, f'IF {name} = "a" THEN "b" ELSE {name}'),
                 "bool": (name, f"{name} \\/ ~{name}"),

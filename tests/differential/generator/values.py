@@ -70,9 +70,9 @@ def update(g: Generator, want: Type, scope: Scope, depth: int) -> str:
 
 @rule(*VALUES, weight=1.2)
 def selection(g: Generator, want: Type, scope: Scope, depth: int) -> str:
-    """Write a function, record or tuple, and select one of its components.
+    r"""Write a function, record or tuple, and select one of its components, as in `[i \in S |-> e][k]`.
 
-    This tests lazy sets that are evaluated only after the function constructor that made them has finished.
+    If e is a lazily evaluated set, this tests that e still sees the right `i` after the function has been built.
     """
     holder = g.pick(("fun", g.scalar(), want), ("fun", "idx", want), ("rec", (("a", want),)), ("tup", ("bool", want)))
     if want == "lazy" or g.chance(0.5):
@@ -209,9 +209,10 @@ def membership(g: Generator, want: Type, scope: Scope, depth: int) -> str:
 
 
 def bounds_of(g: Generator, type_: Type, scope: Scope, narrowing: float) -> str:
-    r"""Write the set S for a type invariant `x \in S`.
+    r"""Write the set S for a type invariant `x \in S`, such as `[a : Nat, b : SUBSET STRING]`.
 
-    Each component of S is, with probability `narrowing`, a random set instead of the set of all values of its type.
+    Normally each part of S holds all values of its type. With probability `narrowing`, a part is a random set instead,
+    so that the invariant may be violated.
     """
     if g.chance(narrowing):
         return g.expr(("set", type_), scope, 1)

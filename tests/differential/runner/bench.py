@@ -24,7 +24,10 @@ from .servers import Comitia, Tlc
 HASH_SEEDS = {"": 1, "#2": 2}
 RUNS = (TLC, "interpreted", "interpreted#2", "compiled", "compiled#2", "traces")
 UNCOMPILED = ("translated", "translated#2", "varied")
-"""The kinds of run that generate C++ without compiling it. `varied` also interprets the spec with other options."""
+"""Names of the ways to check a spec that generate C++ but do not compile it.
+
+`#2` means a second PYTHONHASHSEED. `varied` uses non-default options, and also runs the interpreter with them.
+"""
 STALE_SECONDS = 120
 
 
@@ -60,9 +63,9 @@ class Bench:
         """The optimisation that is switched off in the next runs, if any."""
 
     def run(self, spec: Spec, runs: Collection[str], *, is_tlc_alone: bool = False) -> dict[str, Outcome]:
-        """Check the spec once for each kind of run in `runs`, and return the outcomes.
+        """Check the spec in each way named in `runs`, such as `interpreted` or `compiled`, and return the outcomes.
 
-        Trace validation runs only for specs that were generated for it, with the focus `trace`.
+        `traces` (trace validation) is skipped unless the spec was generated for it, that is, its `focus` is "trace".
         """
         outcomes: dict[str, Outcome] = {}
         with tempfile.TemporaryDirectory(dir=self._setup.scratch) as name:

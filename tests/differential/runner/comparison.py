@@ -20,9 +20,9 @@ PRIME_LEVEL_ERROR = re.compile(
     r"Level error in applying operator ('|UNCHANGED):"
 )
 UNNAMED_CALL = "events cannot name the call"
-"""The start of the error message for an action that Next calls in a way that trace validation cannot follow.
+"""The start of an error message: trace validation cannot follow the way in which Next calls an action.
 
-It is also the name of the rule that tolerates this error.
+That error is a known limit, so it is tolerated. The text is also the name under which it is reported as tolerated.
 """
 
 
@@ -134,14 +134,18 @@ def _with_eager_except(text: str) -> str:
 
 
 def _with_unsplit_next(text: str) -> str:
-    """Make Next a conjunction, so that TLC does not split it into actions and evaluate their arguments early."""
+    r"""Rewrite `Next == A` to `Next == TRUE /\ (A)`.
+
+    TLC then does not split Next into actions before the search, and so does not evaluate their arguments early.
+    """
     return re.sub(r"(?m)^Next == (.*)$", r"Next == TRUE /\\ (\1)", text)
 
 
 def _with_expanded_element(text: str) -> str:
-    r"""Rewrite `\in {I!Value(a)}`, which `rare.partial_loop` generates, so that TLC enumerates the set `I!Value(a)`.
+    r"""Rewrite `\in {I!Value(a)}` so that TLC enumerates the inner set `I!Value(a)` instead of leaving it lazy.
 
-    The rewrite adds `TLCEval(I!Value(0))` as an element. That is the same set, because `Value` ignores its argument.
+    The generator's `rare.partial_loop` writes this pattern. The rewrite adds the element `TLCEval(I!Value(0))`, which
+    forces the enumeration. The meaning stays the same, because `Value` ignores its argument.
     """
     return re.sub(r"\\in \{(\w+)!Value\(", r"\\in {TLCEval(\1!Value(0))} \\cup {\1!Value(", text)
 
@@ -151,10 +155,10 @@ WORKAROUNDS: dict[str, tuple[str, Callable[[str], str]]] = {
     "TLC evaluates a constant disjunction in an argument beforehand": ("other counts", _with_unsplit_next),
     "TLC does not expand a set that is an element of a set": ("error instead of", _with_expanded_element),
 }
-"""Documented differences from TLC that cannot be recognised from the outcomes alone.
+"""Known deviations of TLC that can be confirmed only by running TLC again on a rewritten spec.
 
-Each has a prefix that `Difference.kind` must start with, and a function that rewrites a module. The rewritten module
-has the same meaning, but does not trigger TLC's deviation. See `with_workarounds`.
+Each entry is (prefix, rewrite). It applies to a difference whose `kind` starts with the prefix. The rewrite keeps the
+module's meaning but avoids the deviation. See `with_workarounds`.
 """
 
 
@@ -197,7 +201,8 @@ def differences(spec: Spec, outcomes: dict[str, Outcome]) -> list[Difference]:
     """Compare each of Comitia's runs with TLC. Also compare the runs under the two values of PYTHONHASHSEED with each
     other.
 
-    A run is named `interpreted`, `compiled`, `translated`, `varied` or `traces`, with `#2` for the second hash seed.
+    `outcomes` is keyed by the name of the run, such as `interpreted` or `compiled` (see `worker.RUNS`). The suffix `#2`
+    marks a run under the second value of PYTHONHASHSEED.
     """
     found: list[Difference] = []
     theirs = outcomes.get(TLC)

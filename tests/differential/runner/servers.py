@@ -131,8 +131,8 @@ def _tlc_outcome(output: str, code: int) -> Outcome:
     message = result.message
     if code == 150:
         message = output[max(output.find("*** Error"), output.find("***Parse"), 0) :]
-    # TLC prints the same kind of message for a violated action property and for a property that is false in the initial
-    # state.
+    # A property that is false in the initial state is parsed as a violated action property, because TLC prints the same
+    # kind of message for both. Tell them apart by the text.
     is_initial = result.verdict == "action" and "by the initial state" in output
     verdict = "property" if is_initial else str(result.verdict)
     counts = (result.generated, result.distinct, result.depth)

@@ -45,9 +45,9 @@ def _size(spec: Spec) -> int:
 
 
 def _deletions(files: dict[str, str]) -> Iterator[list[dict[str, str]]]:
-    """Yield versions of the spec that lack one configuration statement or one module line.
+    """Yield versions of the spec that each lack one configuration statement or one module line.
 
-    Lines that `_without_unused` removes anyway are not tried.
+    Definitions are not deleted here, because `_without_unused` deletes each one as soon as nothing mentions it.
     """
     for name, text in files.items():
         for line in text.splitlines():

@@ -113,7 +113,8 @@ def varied(folder: Path) -> Fields:
 def traces(folder: Path) -> Fields:
     """Test trace validation with traces made from a path through the spec's state graph.
 
-    The path must conform in several forms. With a step that is not in the graph, it must be refused.
+    The path is written as a trace in several ways, each of which must conform. A trace with a step that is not in the
+    graph must be refused.
     """
     graph = InterpretedEngine().check(problem_in(folder), LIMITS, options=Options(record_graph=True)).graph
     if graph is None or not graph.initial:

@@ -24,10 +24,11 @@ def test_order(tmp_path: Path) -> None:
     assert len(strings) == len(set(strings))
     wanted = {"zz", "root1", "aa", "s", "Seq", "k1", "k2", "other", "T1", "cc", "elt", "Append", "7", "SelectSeq", "t"}
     assert [s for s in strings if s in wanted | {"t2", "comment", "nested"}] == [
-        *("zz", "k2", "k1", "7", "cc"),  # tokens of the root module
-        "t2",  # then the tokens of the module it extends
-        *("Seq", "s", "t", "Append", "SelectSeq"),  # then the tokens of Sequences
-        *("T1", "other"),  # then string literals, a module's dependencies before the module
+        *("zz", "k2", "k1", "7", "cc"),  # first come the strings that the lexer sees in the root module
+        "t2",  # then those in the module that the root extends
+        *("Seq", "s", "t", "Append", "SelectSeq"),  # then those in the standard module Sequences
+        # Last come the string literals. Those of an imported module precede those of its importer.
+        *("T1", "other"),
         *("root1", "aa", "elt"),
     ]
 

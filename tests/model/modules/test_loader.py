@@ -92,7 +92,10 @@ def test_further_modules_in_the_file_of_the_root(tmp_path: Path) -> None:
 
 
 def test_modules_load_in_the_order_of_tlc(tmp_path: Path) -> None:
-    """SANY loads all pending EXTENDS before any INSTANCE (tla2sany/modanalyzer/SpecObj.java)."""
+    """Modules load in SANY's order: all that an EXTENDS names before any that an INSTANCE names.
+
+    The source is tla2sany/modanalyzer/SpecObj.java.
+    """
     root = write(tmp_path, Root="I == INSTANCE A\n---- MODULE In ----\nEXTENDS B\n====", A="EXTENDS C", B="", C="")
     assert load_module(root).module_names == ["Root", "B", "A", "C"]
 

@@ -23,7 +23,7 @@ from .shapes import expression, units
         ("A!1!<<!>>!:!@", "A!1!<<!>>!:!@"),
         ("A!(x)!2", "A!()(x)!2"),
         (r"A!+ = A!/\ ", r"=(A!+, A!/\)"),
-        # operators as arguments, and in function-call notation
+        # operators passed as arguments, and infix operators called in prefix form such as `+(1, 2)`
         ("F(+, -., *)", "F(+, -., *)"),
         (r"F( /\, \in, =, ', -, SUBSET, ~)", r"F(/\, \in, =, ', -, SUBSET, \lnot)"),
         ("F(+)", "F(+)"),
@@ -60,7 +60,7 @@ from .shapes import expression, units
         ("f[x, y][z].a.THEN", "Dot[Dot[FunctionApplication[FunctionApplication[f, <x, y>], <z>], a], THEN]"),
         ("f'[x]' = r.a'", "=('(FunctionApplication['(f), <x>]), '(Dot[r, a]))"),
         ("<<>>", "Tuple[<>]"),
-        # control
+        # IF, CASE, LET and labels
         ("IF a THEN b ELSE c + d", "If[a, b, +(c, d)]"),
         ("CASE a -> b [] c -> d [] OTHER -> e", "Case[<<a, b>, <c, d>>, e]"),
         ("CASE a -> CASE b -> c [] d -> e [] OTHER -> f", "Case[<<a, Case[<<b, c>, <d, e>>, f]>>, None]"),
@@ -104,9 +104,9 @@ def test_expression(text: str, expected: str | None) -> None:
     ],
 )
 def test_a_bracket_that_begins_like_a_bound_is_rejected(text: str, kind: str) -> None:
-    """An expression in brackets that starts with `x \\in S` but binds no variable is a syntax error, as in SANY.
+    r"""Text such as `[x \in S => P]_v` starts like a function or a set filter but is neither. It is a syntax error.
 
-    SANY accepts such an expression only if the membership test is in parentheses.
+    SANY rejects it too, and accepts it only with parentheses: `[(x \in S) => P]_v`.
     """
     with pytest.raises(ParseError, match=f"this begins a {kind}"):
         expression(text)

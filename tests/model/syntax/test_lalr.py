@@ -62,8 +62,8 @@ def refusal(tokens: list[Token]) -> tuple[int, frozenset[str]] | None:
         try:
             state.feed_token(lark.Token(token.type, token.value))
         except UnexpectedToken:
-            # lark may already have reduced on seeing the rejected token, which changes what it expects. So parse again
-            # without that token.
+            # lark may have applied grammar reductions before it rejected the token, and that changes the set of tokens
+            # it expects. So parse again, stopping just before the rejected token.
             return index, frozenset(fed(tokens[:index]).accepts())
     accepts = frozenset(state.accepts())
     return None if "$END" in accepts else (len(tokens), accepts)

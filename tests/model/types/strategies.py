@@ -27,7 +27,10 @@ from ..values.strategies import ATOMS, VALUES
 
 TAGGED = domain_of(frozenset(("f", "g")))
 TAGS = {TAGGED: "f"}
-"""In records with the fields f and g, the value of f tells the variants apart: f is their tag."""
+"""Maps a set of record fields to its tag, the field that tells the variants of such records apart.
+
+Here records with the fields f and g have the tag f, much as messages have a `type` field.
+"""
 
 SIMPLE = st.sampled_from(
     [BOOL, INT, NAT, STR, AnyType(Reason("given")), segment_of(None), segment_of(3)],

@@ -135,7 +135,10 @@ def test_sorting_by_key_is_sorting_by_comparison(values: list) -> None:
 
 @given(VALUES)
 def test_itf_round_trip(value: object) -> None:
-    """Encoding a value as ITF JSON and decoding it turns model values into strings. A second such pass is lossless."""
+    """Encode a value as ITF JSON and decode it. Doing that a second time must not change the result.
+
+    The first round trip is not compared with the original, because it turns model values into strings.
+    """
     once = from_itf(json.loads(json.dumps(to_itf(value))))
     assert from_itf(json.loads(json.dumps(to_itf(once)))) == once
 
