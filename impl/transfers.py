@@ -1,0 +1,84 @@
+"""Paces the retransmission of snapshots, so that copies of a large message do not pile up on a slow link."""
+
+from __future__ import annotations
+
+from collections.abc import Callable
+from dataclasses import dataclass
+from typing import Generic, TypeVar
+
+Position = TypeVar("Position")
+
+BYTES_PER_TIMEOUT = 2**16
+"""The slowest link that the backoff allows for carries this many bytes in one base timeout."""
+MAX_TIMEOUTS = 64
+"""Upper limit of the backoff, in base timeouts, however large the message is."""
+
+
+class RetryTimer:
+    """Retransmission timer for one message at a time.
+
+    The wait doubles with each retransmission, up to a limit that grows with the size of the message. A small message
+    is therefore always repeated after the base timeout.
+    """
+
+    def __init__(self) -> None:
+        self.longest_wait = 0
+        """The backoff limit for the last message, in ticks."""
+        self._wait = 0
+        self._due_at = 0
+        self._first_sent_at: int | None = None
+
+    def is_due(self, now: int) -> bool:
+        """Return True if no message is unanswered, or if the wait for its answer is over."""
+        return now >= self._due_at
+
+    def sent(self, now: int, size: int, timeout: int) -> None:
+        """Start the wait for the answer to a message of `size` bytes. `timeout` is the base timeout in ticks."""
+        if self._first_sent_at is None:
+            self._first_sent_at = now
+        else:
+            self._wait *= 2
+        self.longest_wait = timeout * min(MAX_TIMEOUTS, 1 + size // BYTES_PER_TIMEOUT)
+        self._wait = min(max(self._wait, timeout), self.longest_wait)
+        self._due_at = now + self._wait
+
+    def answered(self, now: int) -> None:
+        """Allow the next message at once, and give it twice the time that this one took."""
+        if self._first_sent_at is not None:
+            self._wait = 2 * (now - self._first_sent_at)
+        self._first_sent_at, self._due_at = None, now
+
+
+@dataclass(slots=True)
+class _Transfer(Generic[Position]):
+    """The last snapshot that was sent to one peer: the log position that it covers, and when to forget it."""
+
+    position: Position
+    timer: RetryTimer
+    expires_at: int
+
+
+class SnapshotTransfers(Generic[Position]):
+    """Tracks the snapshots that a server has recently sent, in protocols that send a snapshot as one message.
+
+    A peer keeps asking until its snapshot arrives, so most of these requests must go unanswered. Afterwards it needs
+    the log entries that follow the snapshot, so compaction must keep them for a while.
+    """
+
+    def __init__(self, draw_timeout_ticks: Callable[[], int]) -> None:
+        self._draw_timeout_ticks = draw_timeout_ticks
+        self._transfers: dict[str, _Transfer[Position]] = {}
+
+    def begin(self, peer: str, position: Position, size: int, now: int) -> bool:
+        """Record that `peer` is sent a snapshot up to `position`. Return False if it is too early to send another."""
+        last = self._transfers.get(peer)
+        timer = last.timer if last is not None and now < last.expires_at else RetryTimer()
+        if not timer.is_due(now):
+            return False
+        timer.sent(now, size, self._draw_timeout_ticks())
+        self._transfers[peer] = _Transfer(position, timer, now + 2 * timer.longest_wait)
+        return True
+
+    def positions(self, now: int) -> list[Position]:
+        """Return the log positions from which peers will soon fetch entries."""
+        return [transfer.position for transfer in self._transfers.values() if now < transfer.expires_at]
