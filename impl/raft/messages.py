@@ -69,7 +69,11 @@ class VoteResponse:
 
 @dataclass(frozen=True, slots=True)
 class AppendRequest:
-    """AppendEntries RPC, arguments (figure 2); `source` is leaderId; without entries it is a heartbeat."""
+    """AppendEntries RPC, arguments (figure 2); `source` is leaderId; without entries it is a heartbeat.
+
+    `joined_at` is the index of the entry with which this leader added the receiver to the cluster, or 0. The response
+    repeats it, so that the leader can tell this member from an earlier one with the same name.
+    """
 
     source: str
     dest: str
@@ -78,6 +82,7 @@ class AppendRequest:
     prev_log_term: int
     entries: tuple[Entry, ...]
     commit_index: int
+    joined_at: int = 0
 
     @property
     def last_new_index(self) -> int:
@@ -93,6 +98,7 @@ class AppendResponse:
     the end of the follower's log; on failure it is the prevLogIndex that did not match. Then the follower may say where
     to go on ("the follower can include the term of the conflicting entry and the first index it stores for that term",
     section 5.3): at `conflict_index`, unless the leader has entries of `conflict_term` itself. 0 says nothing.
+    `joined_at` is copied from the request.
     """
 
     source: str
@@ -102,6 +108,7 @@ class AppendResponse:
     index: int
     conflict_index: int = 0
     conflict_term: int = 0
+    joined_at: int = 0
 
 
 @dataclass(frozen=True, slots=True)
@@ -157,7 +164,7 @@ class HeartbeatResponse:
 @dataclass(frozen=True, slots=True)
 class SnapshotRequest:
     """InstallSnapshot RPC, arguments (thesis, figure 5.3): `data` is what the snapshot has from `offset` on, of `total`
-    bytes; it covers the log up to `last_index`."""
+    bytes; it covers the log up to `last_index`. For `joined_at` see `AppendRequest`."""
 
     source: str
     dest: str
@@ -168,6 +175,7 @@ class SnapshotRequest:
     offset: int
     data: bytes
     total: int
+    joined_at: int = 0
 
 
 @dataclass(frozen=True, slots=True)
@@ -273,6 +281,7 @@ def _is_append_request(message: AppendRequest) -> bool:
         and _is_position(message.prev_log_index, message.prev_log_term)
         and isinstance(message.entries, tuple)
         and _is_number(message.commit_index, 0)
+        and _is_number(message.joined_at, 0)
     ):
         return False
     latest = message.prev_log_term
@@ -290,6 +299,7 @@ def _is_append_response(message: AppendResponse) -> bool:
         and _is_number(message.index, 0)
         and _is_number(message.conflict_index, 0)
         and _is_number(message.conflict_term, 0)
+        and _is_number(message.joined_at, 0)
         and message.conflict_index <= message.index
         and not (message.success and message.conflict_index)
     )
@@ -309,6 +319,7 @@ def _is_snapshot_request(message: SnapshotRequest) -> bool:
         and isinstance(message.data, bytes)
         and _is_number(message.offset, 0)
         and _is_number(message.total, 0)
+        and _is_number(message.joined_at, 0)
         and message.offset + len(message.data) <= message.total
     )
 

@@ -70,7 +70,14 @@ class Replication(Server):
         prev = first - 1
         self._outbox.append(
             AppendRequest(
-                self.node_id, peer, self.current_term, prev, self.log.term_at(prev), entries, self.commit_index
+                self.node_id,
+                peer,
+                self.current_term,
+                prev,
+                self.log.term_at(prev),
+                entries,
+                self.commit_index,
+                flow.joined_at,
             )
         )
         flow.commit_index_sent = self.commit_index
@@ -86,11 +93,12 @@ class Replication(Server):
         if flow.snapshot is None:
             flow.begin_snapshot(latest, self._ticks)
         snapshot = flow.snapshot or latest
-        if flow.part_sent_at is not None and self._ticks - flow.part_sent_at < _PATIENCE * self.config.heartbeat_ticks:
+        if not flow.part_timer.is_due(self._ticks):
             return
         offset = flow.snapshot_offset
         data = snapshot.data[offset : offset + self.config.max_bytes_per_message]
-        flow.part_sent_at = self._ticks
+        flow.awaits_part_answer = True
+        flow.part_timer.sent(self._ticks, len(data), _PATIENCE * self.config.heartbeat_ticks)
         flow.commit_index_sent = self.commit_index
         self._outbox.append(
             SnapshotRequest(
@@ -103,6 +111,7 @@ class Replication(Server):
                 offset,
                 data,
                 len(snapshot.data),
+                flow.joined_at,
             )
         )
         self._act("SendSnapshot", j=peer, n=snapshot.index)
@@ -113,8 +122,7 @@ class Replication(Server):
         receiving = [
             flow.snapshot.index
             for flow in self._flows.values()
-            if flow.snapshot is not None
-            and self._ticks - flow.answered_at < 2 * _PATIENCE * self.config.heartbeat_ticks
+            if flow.snapshot is not None and self._ticks - flow.answered_at < 2 * flow.part_timer.longest_wait
         ]
         return max(self.config.retained_entries, index - min(receiving, default=index))
 
@@ -126,6 +134,8 @@ class Replication(Server):
             self._act("HandleAppendResponse", m=response)
             return
         flow = self._flows[peer]
+        if not flow.admits(response):
+            return
         if response.success:
             # Rules for leaders: "If successful: update nextIndex and matchIndex for follower".
             self.match_index[peer] = self._matched_index(response)
@@ -206,7 +216,7 @@ class Replication(Server):
             if peer in members:
                 self.next_index[peer] = self.log.last_index + 1
                 self.match_index[peer] = 0
-                self._flows[peer] = Flow(self.config)
+                self._flows[peer] = Flow(self.config, joined_at=self.log.last_index)
                 self._due.add(peer)
 
     def _advance_commit_index(self) -> None:
@@ -281,7 +291,11 @@ class Replication(Server):
         return max(self.log.first_index_of_term(term), self.commit_index + 1), term
 
     def _answer_append(self, request: AppendRequest, success: bool, index: int, *conflict: int) -> None:
-        self._outbox.append(AppendResponse(self.node_id, request.source, self.current_term, success, index, *conflict))
+        self._outbox.append(
+            AppendResponse(
+                self.node_id, request.source, self.current_term, success, index, *conflict, joined_at=request.joined_at
+            )
+        )
 
     def _on_heartbeat_request(self, request: HeartbeatRequest) -> None:
         if request.term == self.current_term:
@@ -307,7 +321,7 @@ class Replication(Server):
             self._install(
                 MachineSnapshot(request.last_index, request.last_term, request.membership, self._parts.take())
             )
-        self._outbox.append(AppendResponse(*header, True, request.last_index))
+        self._outbox.append(AppendResponse(*header, True, request.last_index, joined_at=request.joined_at))
         self._act("HandleSnapshotRequest", m=request)
 
     def _install(self, snapshot: MachineSnapshot) -> None:
