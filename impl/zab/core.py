@@ -149,8 +149,7 @@ class ZabCore:
                     else:
                         self._refused.append(context)
                 case Compaction(data):
-                    if applied > self.history.snapshot_place:
-                        self.history.compact(applied, data)
+                    self._compact(applied, data)
         if commands:
             self._propose(commands)
         if self.role is Role.LEADING:
@@ -175,6 +174,11 @@ class ZabCore:
             "committed": self.committed,
             "applied": self.applied,
         }
+
+    def _compact(self, place: int, data: bytes) -> None:
+        if place > self.history.snapshot_place:
+            needed = (follower.needed_after(self._ticks) for follower in self._followers.values())
+            self.history.compact(place, data, [after for after in needed if after is not None])
 
     def _effects(self) -> Effects:
         persist = self.history.take_changes()
@@ -238,7 +242,7 @@ class ZabCore:
             self._contexts.clear()
             self._followers.clear()
         self.role = Role.LOOKING
-        self._followed = self._intake = None
+        self._followed = None
         self._owes_ack = False
         self._supporters.clear()
         self._electors.clear()
@@ -292,6 +296,7 @@ class ZabCore:
 
     def _accept_epoch(self, epoch: int, leader: str) -> None:
         self.history.accepted_epoch = epoch
+        self._intake = None
         self._highest_epoch = max(self._highest_epoch, epoch)
         self.steps.append(Step("AckEpoch", epoch=epoch, leader=leader))
 
@@ -312,7 +317,7 @@ class ZabCore:
         self._initial_last = history.last
         self._round = 0
         self._patience = self._draw_timeout_ticks()
-        self._followers = {peer: Follower() for peer in self.peers}
+        self._followers = {peer: Follower(2 * self._ping_ticks) for peer in self.peers}
         for elector in self._electors.values():
             if elector.source != self.node_id:
                 self._synchronise(elector)
@@ -385,6 +390,12 @@ class ZabCore:
 
     def _on_part(self, part: Snap | Diff) -> None:
         """Take part of the history that the leader sends. Once all is here, take it over and enter the epoch."""
+        end = part.until if isinstance(part, Diff) else part.place
+        if self._has_entered(part.epoch) and end <= self.history.last:
+            # The transfer is complete, but the leader has not received the acknowledgement.
+            self._intake = None
+            self._owes_ack = True
+            return
         if isinstance(part, Diff) and not part.has_snapshot and part.keep > self.history.last:
             return
         if self._intake is None or not self._intake.is_of(part):
@@ -396,8 +407,7 @@ class ZabCore:
             return
         self._intake = None
         self._owes_ack = True
-        if not self._has_entered(part.epoch) or intake.last > self.history.last:
-            self._take_over(intake, part.epoch)
+        self._take_over(intake, part.epoch)
 
     def _take_over(self, intake: Intake, epoch: int) -> None:
         """The history and the epoch become durable as one."""
@@ -421,7 +431,7 @@ class ZabCore:
 
     def _synchronise(self, ack: AckEpoch) -> None:
         follower = self._followers[ack.source]
-        follower.synchronise(self.history, self.history.common_with(ack.ends), self._initial_last)
+        follower.synchronise(self.history, self.history.common_with(ack.ends), self._initial_last, self._ticks)
 
     def _propose(self, commands: list[bytes]) -> None:
         """The leader logs what it proposes; that is durable before it is sent."""
@@ -432,7 +442,8 @@ class ZabCore:
         self._log(transactions)
 
     def _on_ack(self, ack: Ack) -> None:
-        self._followers[ack.source].acknowledged(min(ack.last, self.history.last))
+        last = self.history.last
+        self._followers[ack.source].acknowledged(min(ack.last, last), last, self._ticks)
         self._reads.answered(ack.source, ack.round)
 
     def _ping(self) -> None:
@@ -454,7 +465,7 @@ class ZabCore:
         self._reads.settle(self.node_id, self._round_of_quorum)
         if self._reads.needs_round:
             self._reads.begin_round(self._ticks)
-            self._outbox += [self._sign(peer) for peer, follower in self._followers.items() if follower.has_entered]
+            self._outbox += [self._sign(peer) for peer, follower in self._followers.items() if follower.is_in_broadcast]
             self._reads.settle(self.node_id, self._round_of_quorum)
         for peer, follower in self._followers.items():
             self._send_to(peer, follower)
@@ -467,12 +478,12 @@ class ZabCore:
 
     def _send_to(self, peer: str, follower: Follower) -> None:
         epoch = self.history.current_epoch
-        if follower.has_entered and not follower.is_synchronising and follower.sent < self.history.base:
-            follower.synchronise(self.history, 0, self._initial_last)
-        part = follower.next_part(self.node_id, peer, epoch, self.history, self._max_message_bytes)
+        if follower.is_in_broadcast and follower.sent < self.history.base:
+            follower.synchronise(self.history, 0, self._initial_last, self._ticks)
+        part = follower.next_part(self.node_id, peer, epoch, self.history, self._max_message_bytes, self._ticks)
         if part is not None:
             self._outbox.append(part)
-        if follower.is_synchronising or not follower.has_entered:
+        if not follower.is_in_broadcast:
             return
         while follower.sent < self.history.last and len(follower.unanswered) < self._max_unanswered:
             after = follower.sent
@@ -523,7 +534,7 @@ class ZabCore:
                     if not (follower.has_entered or follower.is_synchronising):
                         self._synchronise(answer)
                 case Received():
-                    follower.received(answer)
+                    follower.received(answer, self._ticks)
                 case Ack():
                     self._on_ack(answer)
 

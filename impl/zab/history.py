@@ -7,7 +7,7 @@ servers that are a little behind.
 from __future__ import annotations
 
 from bisect import bisect_right
-from collections.abc import Sequence
+from collections.abc import Iterable, Sequence
 from dataclasses import dataclass
 
 from .messages import Recency, Transaction
@@ -154,10 +154,10 @@ class History:
             self.base, self._base_epoch = snapshot.place, snapshot.epoch
         self.append(transactions)
 
-    def compact(self, place: int, data: bytes) -> None:
-        """`data` stands for the history up to `place`."""
+    def compact(self, place: int, data: bytes, needed: Iterable[int] = ()) -> None:
+        """Store `data` as the snapshot up to `place`. Transactions after any place in `needed` stay in memory."""
         self.snapshot, self._has_new_snapshot = Snapshot(place, self.epoch_at(place), data), True
-        base = max(self.base, place - self._retained)
+        base = max(self.base, min([place - self._retained, *needed]))
         self._base_epoch = self.epoch_at(base)
         del self._transactions[: base - self.base]
         self.base = base

@@ -8,14 +8,15 @@ from __future__ import annotations
 
 from collections import deque
 
+from ..transfers import RetryTimer
 from .history import History, Snapshot
 from .messages import Diff, Received, Snap, Transaction
 
 
 class Follower:
-    """What a leader knows of one of the others."""
+    """A leader's record of one follower. An unanswered part is sent again after at least `retry_ticks`."""
 
-    def __init__(self) -> None:
+    def __init__(self, retry_ticks: int) -> None:
         self.is_heard = False
         """Whether it has answered lately."""
         self.has_entered = False
@@ -26,57 +27,91 @@ class Follower:
         """Where the proposals end that are on their way."""
         self.is_synchronising = False
         self._silent_pings = 0
-        # Of the synchronisation: the snapshot, if there is one, or else up to where the follower's history is right;
-        # what it has; where it ends; and whether a part is on its way.
+        # The transfer: its snapshot, if any, and the place from which transactions follow; how much of both the
+        # follower has; and the place at which the transfer ends.
         self._snapshot: Snapshot | None = None
         self._keep = 0
         self._offset = 0
         self._has_snapshot = False
         self._after = 0
         self._until = 0
-        self._is_waiting = False
+        self._retry_ticks = retry_ticks
+        self._timer = RetryTimer()
+        # When the follower last made progress, and the end of the leader's history when its last transfer ended.
+        self._advanced_at = 0
+        self._backlog_end = 0
 
-    def synchronise(self, history: History, common: int, initial_last: int) -> None:
+    @property
+    def is_in_broadcast(self) -> bool:
+        """True if the follower has entered the epoch and no transfer to it is under way."""
+        return self.has_entered and not self.is_synchronising
+
+    def needed_after(self, now: int) -> int | None:
+        """Return the place after which compaction must keep transactions for this follower, or None.
+
+        A follower that is catching up would otherwise need the next snapshot as soon as it has this one. A follower
+        that has stopped making progress holds nothing back.
+        """
+        if now - self._advanced_at > 2 * self._timer.longest_wait:
+            return None
+        if self.is_synchronising:
+            return self._after
+        return self.acked if self.acked < self._backlog_end else None
+
+    def synchronise(self, history: History, common: int, initial_last: int, now: int) -> None:
         """Begin to send the history behind `common`, or what stands for it."""
         self.is_synchronising = True
         self._snapshot = history.snapshot if common < history.base else None
         self._keep = common if self._snapshot is None else self._snapshot.place
         self._offset, self._has_snapshot, self._after = 0, False, self._keep
         self._until = max(initial_last, self._keep)
-        self._is_waiting = False
+        self._timer = RetryTimer()
+        self._advanced_at = now
 
-    def next_part(self, source: str, dest: str, epoch: int, history: History, limit: int) -> Snap | Diff | None:
+    def next_part(
+        self, source: str, dest: str, epoch: int, history: History, limit: int, now: int
+    ) -> Snap | Diff | None:
         """The part that the follower needs, unless it is on its way."""
-        if not self.is_synchronising or self._is_waiting:
+        if not self.is_synchronising or not self._timer.is_due(now):
             return None
         if self._after < history.base:
-            self.synchronise(history, 0, self._until)
-        self._is_waiting = True
+            self.synchronise(history, 0, self._until, now)
         snapshot = self._snapshot
         if snapshot is not None and not self._has_snapshot:
             data = snapshot.data[self._offset : self._offset + limit]
             size = len(snapshot.data)
+            self._timer.sent(now, len(data), self._retry_ticks)
             return Snap(source, dest, epoch, snapshot.place, snapshot.epoch, size, self._offset, data)
         transactions = history.part(self._after, limit)[: self._until - self._after]
+        self._timer.sent(now, sum(len(one.command) for one in transactions), self._retry_ticks)
         return Diff(source, dest, epoch, snapshot is not None, self._keep, self._after, self._until, transactions)
 
-    def received(self, answer: Received) -> None:
-        """The follower has that much."""
-        if self.is_synchronising and self._keep <= answer.last <= self._until:
-            size = 0 if self._snapshot is None else len(self._snapshot.data)
-            self._offset, self._has_snapshot = min(answer.offset, size), answer.has_snapshot
-            self._after = answer.last
-            self._is_waiting = False
-            self._silent_pings = 0
+    def received(self, answer: Received, now: int) -> None:
+        """Continue the transfer from the position that the follower reports.
 
-    def acknowledged(self, last: int) -> None:
-        """The follower has entered the epoch and logged everything up to `last`."""
-        if not self.has_entered or self.is_synchronising:
+        A repeated answer sends nothing. If it did, each retransmitted part would double all later parts.
+        """
+        size = 0 if self._snapshot is None else len(self._snapshot.data)
+        position = min(answer.offset, size), answer.has_snapshot, answer.last
+        is_new = position != (self._offset, self._has_snapshot, self._after)
+        if is_new and self.is_synchronising and self._keep <= answer.last <= self._until:
+            self._offset, self._has_snapshot, self._after = position
+            self._timer.answered(now)
+            self._advanced_at = now
+
+    def acknowledged(self, last: int, leader_last: int, now: int) -> None:
+        """Record that the follower has entered the epoch and logged everything up to `last`.
+
+        This ends a transfer only if it reaches the transfer's end: the answer to an earlier message may arrive late.
+        """
+        if not self.has_entered or (self.is_synchronising and last >= self._until):
             self.has_entered, self.is_synchronising = True, False
+            self._backlog_end = leader_last
             self.sent = last
             self.unanswered.clear()
         if last > self.acked:
             self.acked = last
+            self._advanced_at = now
             self._silent_pings = 0
         self.sent = max(self.sent, last)
         while self.unanswered and self.unanswered[0] <= last:
@@ -94,7 +129,6 @@ class Follower:
             self._silent_pings = 0
             self.sent = self.acked
             self.unanswered.clear()
-            self._is_waiting = False
 
 
 class Intake:

@@ -9,12 +9,14 @@ from comitia.impl.zab.history import History, Snapshot
 from comitia.impl.zab.messages import (
     MAX_NUMBER,
     MESSAGE_TYPES,
+    Ack,
     AckEpoch,
     Candidacy,
     Diff,
     FollowerInfo,
     NewEpoch,
     Propose,
+    Received,
     Recency,
     Refuse,
     Snap,
@@ -245,3 +247,15 @@ def test_wrong_use_raises() -> None:
     for node, peers in (("a", ("a", "b")), ("a", ("c", "c"))):
         with pytest.raises(ValueError, match="no set of servers"):
             ZabCore(node, peers, lambda: 1)
+
+
+def test_a_late_acknowledgement_does_not_end_a_transfer() -> None:
+    cluster = led_cluster(retained=0, max_message_bytes=2)
+    leader = cluster.cores["a"]
+    leader.handle([Proposal(b"x")])
+    leader.handle([Receipt(Ack("b", "a", 1, 1, 0))])
+    leader.handle([Compaction(b"abcdef")])
+    assert [part.offset for part in leader.handle([Tick()] * 4).send if isinstance(part, Snap)] == [0]
+    (part,) = leader.handle([Receipt(Received("c", "a", 1, 2, False, 1))]).send
+    assert part.offset == 2
+    assert leader.handle([Receipt(Ack("c", "a", 1, 0, 0))]).send == ()
