@@ -16,6 +16,7 @@ from ..ballots import Ballots
 from ..quorum import distinct_peers, index_held_by_majority, majority
 from ..reads import Reads
 from ..replication import Compaction, Decided, Effects, Input, Proposal, Read, Receipt, Tick
+from ..transfers import SnapshotTransfers
 from .log import DurableState, Log
 from .messages import (
     Accept,
@@ -88,6 +89,10 @@ class MultiPaxosCore:
         self._ticks = 0
         self._patience = draw_timeout_ticks()
         self._fetch_at = 0
+        self._transfers = SnapshotTransfers[int](draw_timeout_ticks)
+        # When a leader was last heard, and the candidates that this server has waited for since then.
+        self._leader_heard_at = 0
+        self._awaited: set[str] = set()
         # Of a follower: the ballot of the leader, and up to where the votes that it waits for are cast.
         self._followed = 0
         self._held = 0
@@ -208,7 +213,7 @@ class MultiPaxosCore:
 
     def _compact(self, data: bytes) -> None:
         if self.applied > self.log.base:
-            self.log.compact(self.applied, data)
+            self.log.compact(self.applied, data, self._transfers.positions(self._ticks))
             self.steps.append(("Trim", self.applied, None))
 
     def _wait(self) -> None:
@@ -253,12 +258,27 @@ class MultiPaxosCore:
         request to which it has already responded, then it responds to the request with a promise not to accept any more
         proposals numbered less than n and with the highest-numbered proposal (if any) that it has accepted."
         """
-        if request.ballot > self.log.promised:
+        if request.ballot < self.log.promised:
+            self._refuse(request.source, request.ballot)
+        elif request.ballot > self.log.promised and not self._has_other_leader(request.source):
+            patience = self._patience
             self._promise(request.ballot)
             self._outbox.append(self._report(request.source, request.ballot))
-            self._wait()
-        elif request.ballot < self.log.promised:
-            self._refuse(request.source, request.ballot)
+            # Each candidate restarts the election timer only once. Otherwise one that never receives its promises
+            # could keep the other servers from ever starting a ballot.
+            if request.source in self._awaited:
+                self._patience = patience
+            self._awaited.add(request.source)
+
+    def _has_other_leader(self, candidate: str) -> bool:
+        """Return True if this server leads, or has just heard from a leader other than `candidate`.
+
+        Such a server ignores the candidate, which would otherwise depose a working leader whenever it cannot hear it.
+        """
+        if self.role is Role.LEADER:
+            return True
+        is_recent = self._ticks - self._leader_heard_at <= 2 * self._heartbeat_ticks
+        return is_recent and self.leader not in (None, candidate)
 
     def _promise(self, ballot: int) -> None:
         """Take part in no ballot below this one, not even as a leader."""
@@ -287,6 +307,8 @@ class MultiPaxosCore:
         if request.ballot != self._followed:
             self._followed, self._held = request.ballot, 0
         self.leader = request.source
+        self._leader_heard_at = self._ticks
+        self._awaited.clear()
         self._held = max(self._held, request.chosen)
         self._wait()
         return True
@@ -355,7 +377,9 @@ class MultiPaxosCore:
         votes = log.chosen_from(request.chosen + 1, self._max_message_bytes)
         if votes is not None:
             self._outbox.append(Entries(self.node_id, request.source, request.chosen + 1, votes, log.chosen))
-        elif log.snapshot is not None:
+        elif log.snapshot is not None and self._transfers.begin(
+            request.source, log.base, len(log.snapshot), self._ticks
+        ):
             self._outbox.append(
                 Snapshot(self.node_id, request.source, log.promised, log.base, log.snapshot, log.chosen)
             )
@@ -432,6 +456,7 @@ class MultiPaxosCore:
         self.start = self._last = self._sent = self._told = latest.chosen
         self._peer_held = dict.fromkeys(self.peers, self.start)
         self._last_beat = {}
+        self._awaited.clear()
         self._heard = set()
         self._wait()
         commands = self._recover()

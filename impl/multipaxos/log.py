@@ -7,7 +7,7 @@ memory, for servers that are a little behind.
 
 from __future__ import annotations
 
-from collections.abc import Iterator
+from collections.abc import Iterable, Iterator
 from dataclasses import dataclass, field
 
 from .messages import Vote
@@ -95,10 +95,10 @@ class Log:
             self._votes[slot] = self._changed[slot] = vote
             self.last = max(self.last, slot)
 
-    def compact(self, base: int, snapshot: bytes) -> None:
-        """`snapshot` covers everything up to `base`, which is chosen."""
+    def compact(self, base: int, snapshot: bytes, needed: Iterable[int]) -> None:
+        """Store `snapshot`, which covers the chosen slots up to `base`. Votes after any slot in `needed` are kept."""
         self.base, self.snapshot, self._has_new_snapshot = base, snapshot, True
-        self._drop_before(base + 1 - self._retained)
+        self._drop_before(min([base - self._retained, *needed]) + 1)
 
     def install(self, base: int, snapshot: bytes) -> None:
         """Another server's snapshot takes the place of what is here up to `base`."""

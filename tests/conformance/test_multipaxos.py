@@ -16,7 +16,9 @@ from ..impl.multipaxos.seeded import SEEDED
 from .harness import replay
 from .replication_campaign import find_failure, run_campaign, validator_of
 
-ELECTION = [Tick()] * 5
+ELECTION = [Tick()] * 6
+SILENCE = [Tick()] * 5
+"""Long enough for a follower to miss its leader, but not to start a ballot."""
 
 
 class Script:
@@ -24,7 +26,7 @@ class Script:
 
     def __init__(self, make_core: CoreFactory) -> None:
         self._cores = {
-            node: make_core(node, [peer for peer in "abc" if peer != node], lambda: 5, None) for node in "abc"
+            node: make_core(node, [peer for peer in "abc" if peer != node], lambda: 6, None) for node in "abc"
         }
         self._tracers = {node: PROTOCOL.make_tracer(core, False) for node, core in self._cores.items()}
         self.recorder = TraceRecorder(PROTOCOL.make_header("abc", [b"x", b"y"]))
@@ -51,6 +53,7 @@ def leave_gap(script: Script) -> None:
     script.deliver(script.give("a", ELECTION), "abc")
     script.give("a", [Proposal(b"x")])
     script.deliver(script.give("a", [Proposal(b"y")]), "c")
+    script.give("b", SILENCE)
     script.deliver(script.give("c", ELECTION), "bc")
 
 
@@ -65,8 +68,10 @@ def vote_twice(script: Script) -> None:
     """Let a alone vote for x, then b and c vote for y in a later ballot, then a lead again with c's promise."""
     script.deliver(script.give("a", ELECTION), "abc")
     script.give("a", [Proposal(b"x")])
+    script.give("c", SILENCE)
     script.deliver(script.give("b", ELECTION), "bc")
     script.deliver(script.give("b", [Proposal(b"y")]), "c")
+    script.give("c", SILENCE)
     script.deliver(script.give("a", 3 * ELECTION), "ac")
 
 

@@ -162,3 +162,20 @@ def test_no_input_raises_or_takes_a_promise_back(batches: list[list[object]]) ->
             assert effects.persist.promised >= durable.promised
             durable = durable.after(effects.persist)
         assert all(message.source == "b" and message.dest in ("a", "c") for message in effects.send)
+
+
+def test_a_candidate_is_ignored_while_another_leader_is_heard() -> None:
+    cores = cluster()
+    for node in "ab":
+        assert cores[node].handle([Receipt(Prepare("c", node, 30))]).send == ()
+        assert cores[node].leader == "a"
+    (promise,) = cores["b"].handle([Receipt(Prepare("a", "b", 31))]).send
+    assert isinstance(promise, Promise)
+
+
+def test_a_candidate_that_never_wins_does_not_keep_others_from_standing() -> None:
+    follower = core()
+    sent = []
+    for ballot in range(3, 21, 3):
+        sent += follower.handle([Receipt(Prepare("c", "b", ballot)), Tick()]).send
+    assert any(isinstance(message, Prepare) for message in sent)
