@@ -124,14 +124,19 @@ class PaxosCore:
                 self._start_ballot()
         return self._effects()
 
-    def propose(self, value: bytes) -> Effects:
-        """A client wants `value` to be chosen. Another one may be; `Effects.chosen` says which. Raises TypeError."""
+    def propose(self, value: bytes, priority: int = 0) -> Effects:
+        """Try to get `value` chosen. Another value may win; `Effects.chosen` says which did.
+
+        The ballot skips `priority` rounds of ballot numbers, so that it beats simultaneous proposals with a lower
+        priority. Raises TypeError if `value` is not bytes.
+        """
         if not isinstance(value, bytes):
             raise TypeError(f"a value is bytes, not {type(value).__name__}")
         if self._wish is None:
             self._wish = value
         self._is_involved = True
         if self.chosen is None and self.phase is Phase.IDLE:
+            self._highest += priority * (len(self.peers) + 1)
             self._start_ballot()
         return self._effects()
 

@@ -19,6 +19,7 @@ from typing import Protocol, TypeAlias, TypeGuard
 
 from ..ballots import is_ballot
 from ..replication import Compaction, Decided, Effects, Input, Proposal, Read, Receipt, Tick
+from ..transfers import SnapshotTransfers
 from . import core
 from .core import DurableState, PaxosCore, Snapshot
 from .messages import Accept, Choices, Chosen, Installation, Message, Prepare, Query, is_well_formed
@@ -152,6 +153,9 @@ class PaxosLog:
         self._proposals: deque[Proposal] = deque()
         self._reads: list[object] = []
         self._attempt: _Attempt | None = None
+        # The number of slots in a row that went to other servers. It is the priority of the next attempt, so that
+        # every server gets its turn under steady load.
+        self._defeats = 0
         self._own: dict[int, _Attempt] = {}
         self._lost: list[object] = []
         # What the next effects have.
@@ -160,6 +164,8 @@ class PaxosLog:
         self._asked: set[str] = set()
         self._silence = draw_timeout_ticks()
         self._queries = 0
+        self._ticks = 0
+        self._transfers = SnapshotTransfers[int](draw_timeout_ticks)
         self.steps: list[tuple[int, Snapshot, Snapshot]] = []
         """What the cores did in the last `handle`: the slot, and the core's state before and after."""
         for slot in self._acceptors:
@@ -251,7 +257,9 @@ class PaxosLog:
             self._attempt = None
             if attempt.value == value:
                 self._own[slot] = attempt
+                self._defeats = 0
             else:
+                self._defeats += 1
                 self._proposals.extendleft(reversed(attempt.proposals))
                 self._reads = attempt.reads + self._reads
 
@@ -270,11 +278,12 @@ class PaxosLog:
                 size += len(command)
             reads, self._reads = self._reads, []
             attempt = self._attempt = _Attempt(self._undecided, b"".join(parts), taken, reads)
-            self._give(attempt.slot, lambda one, value=attempt.value: one.propose(value))
+            self._give(attempt.slot, lambda one, value=attempt.value: one.propose(value, self._defeats))
 
     # Other servers ---------------------------------------------------------------------------------------------------
 
     def _tick(self) -> None:
+        self._ticks += 1
         self._asked.clear()
         for slot in list(self._cores):
             self._give(slot, PaxosCore.tick)
@@ -319,7 +328,8 @@ class PaxosLog:
             self._query(peer)
         elif slot <= self._snapshot.slot and slot not in self._values:
             covered = self._snapshot
-            self._outbox.append(Installation(self.node_id, peer, covered.slot, covered.commands, covered.state))
+            if self._transfers.begin(peer, covered.slot, len(covered.state), self._ticks):
+                self._outbox.append(Installation(self.node_id, peer, covered.slot, covered.commands, covered.state))
         else:
             values, size = list[bytes](), 0
             while slot + len(values) in self._values and size < MAX_ANSWER_BYTES and len(values) < MAX_ANSWER_VALUES:
@@ -358,7 +368,8 @@ class PaxosLog:
             for slot in [slot for slot in known if slot <= snapshot.slot]:
                 del known[slot]
         self._confirmed = [slot for slot in self._confirmed if slot > snapshot.slot]
-        for slot in [slot for slot in self._values if slot <= snapshot.slot - KEPT_SLOTS]:
+        floor = min([snapshot.slot - KEPT_SLOTS, *self._transfers.positions(self._ticks)])
+        for slot in [slot for slot in self._values if slot <= floor]:
             del self._values[slot]
 
     def _apply(self) -> tuple[list[Decided], list[object]]:
