@@ -10,7 +10,7 @@ from __future__ import annotations
 from collections.abc import Sequence
 
 from ..replication import Compaction, Effects, Input, Proposal, Read, Receipt, Tick
-from .interference import Index
+from .catch_up import CatchingUpReplica
 from .log import DurableState
 from .messages import (
     ACCEPTED,
@@ -36,16 +36,13 @@ from .messages import (
     Waiting,
     is_well_formed,
 )
-from .recovery import RecoveringReplica
 from .replica import Attempt, with_own
 
 MAX_RECOVERIES = 64
 """So many commands are taken up in one tick because they are late."""
-MAX_FETCHED = 512
-"""So many commands are sent at once to a server that lacks them."""
 
 
-class EPaxosCore(RecoveringReplica):
+class EPaxosCore(CatchingUpReplica):
     """One of the servers `node_id` and `peers`, all of them with the same set.
 
     `draw_timeout_ticks` gives how long a server waits for a command to be committed, before it recovers it. Commands
@@ -73,13 +70,14 @@ class EPaxosCore(RecoveringReplica):
                 case Receipt(message):
                     self._receive(message)
                 case Proposal(command, context):
-                    self._submit(command, context)
+                    self._on_proposal(command, context)
                 case Tick():
                     self._tick()
                 case Read(context):
                     self._reads.ask(context)
                 case Compaction(data) if self._restore is None:  # else `data` was saved before another state came
-                    self.log.compact(self.executed, self.applied, self._done.up_to(self.executed), data)
+                    self._compact(data)
+        self._install_pending()
         self._conclude_all()
         return self._effects()
 
@@ -97,16 +95,26 @@ class EPaxosCore(RecoveringReplica):
             "uncommitted": len(self._timers),
         }
 
+    def _compact(self, data: bytes) -> None:
+        needed = self._transfers.positions(self._timers.now)
+        self.log.compact(self.executed, self.applied, self._done.up_to(self.executed), data, needed)
+
     def _effects(self) -> Effects:
-        apply = tuple(self._execute())
+        apply = self._execute()
+        if self._held and not self._is_blocked():
+            held, self._held = self._held, []
+            for command, context in held:
+                self._submit(command, context)
+            apply += self._execute()
         number = self._reads.begin_round(self.heard, self._timers.now + self._draw_timeout_ticks())
         if number is not None:
+            self.log.reserve_round(number)
             self._broadcast(lambda peer: Ask(self.node_id, peer, number))
         restore, self._restore = self._restore, None
         send, self._outbox = tuple(self._outbox), []
         undecided, self._undecided = tuple(self._undecided), []
         reads = self._reads.take(self.executed)
-        return Effects(self.log.take_changes(), send, restore, apply, reads, (), undecided)
+        return Effects(self.log.take_changes(), send, restore, tuple(apply), reads, (), undecided)
 
     def _receive(self, message: object) -> None:
         if not is_well_formed(message, len(self.members)):
@@ -122,8 +130,8 @@ class EPaxosCore(RecoveringReplica):
                 self._on_accept(message)
             case Accepted():
                 self._on_accepted(message)
-            case Commit(id=id, command=command, deps=deps):
-                self._learn(id, command, deps)
+            case Commit():
+                self._on_commit(message)
             case Recover():
                 self._on_recover(message)
             case Joined():
@@ -147,10 +155,24 @@ class EPaxosCore(RecoveringReplica):
 
     # The first round -------------------------------------------------------------------------------------------------
 
-    def _submit(self, command: bytes, context: object) -> None:
-        """Propose a command under the next number, with all that it has to follow."""
+    def _on_proposal(self, command: bytes, context: object) -> None:
         if not isinstance(command, bytes):
             raise TypeError(f"a command is bytes, not {type(command).__name__}")
+        if self._held or self._is_blocked():
+            self._held.append((command, context))
+        else:
+            self._submit(command, context)
+
+    def _is_blocked(self) -> bool:
+        """Return True if this server's oldest unexecuted command is committed, and so waits only for its dependencies.
+
+        New commands are held back meanwhile. They could not be executed before that command anyway, and under steady
+        load they would extend its chain of dependencies for ever (Tollman et al., "EPaxos Revisited", NSDI 2021).
+        """
+        return self._is_committed((self.place, self.execution.executed[self.place] + 1))
+
+    def _submit(self, command: bytes, context: object) -> None:
+        """Propose a command under this server's next number, with all dependencies that are known here."""
         id = self.place, self._mentioned[self.place] + 1
         deps = with_own(self.log.heard.last(set(self._keys(command))), id, id[1] - 1)
         self._contexts[id] = command, context
@@ -250,65 +272,3 @@ class EPaxosCore(RecoveringReplica):
                 if peer not in attempt.answers
             ]
             self._settle(id, attempt)
-
-    # What a server lacks ---------------------------------------------------------------------------------------------
-
-    def _on_known(self, answer: Known) -> None:
-        self._mention(answer.heard)
-        if answer.round:
-            self._reads.answered(answer.round, answer.source, answer.heard)
-        lacks = any(number <= answer.executed[owner] for owner, number in self.execution.missing)
-        if lacks and (self._timers.now >= self._fetch_at or answer.source == self._fetched_from):
-            self._fetch_at = self._timers.now + self._draw_timeout_ticks()
-            self._fetched_from = answer.source
-            self._outbox.append(Fetch(self.node_id, answer.source, self.executed))
-
-    def _on_fetch(self, request: Fetch) -> None:
-        """Send what is committed behind that, or a snapshot if it is gone."""
-        log = self.log
-        if any(number < gone for number, gone in zip(request.executed, log.floor, strict=True)):
-            if log.snapshot is not None:
-                self._outbox.append(
-                    Snapshot(
-                        *(self.node_id, request.source, log.base, log.applied),
-                        *(log.heard_at_base, log.done_at_base, log.snapshot),
-                    )
-                )
-            return
-        lacking = [
-            (owner, number)
-            for owner, last in enumerate(self.executed)
-            for number in range(request.executed[owner] + 1, last + 1)
-        ]
-        for id in sorted(lacking, key=lambda id: id[1])[:MAX_FETCHED]:
-            self._tell(request.source, id)
-        if len(lacking) > MAX_FETCHED:
-            self._outbox.append(Known(self.node_id, request.source, 0, self.heard, self.executed))
-
-    def _on_snapshot(self, answer: Snapshot) -> None:
-        """Take over the state if it has commands that this server lacks. No-ops have no place in the order: where only
-        they are missing, the own state stays."""
-        executed = self.executed
-        cut = answer.executed
-        lacking = [(owner, k) for owner, last in enumerate(cut) for k in range(executed[owner] + 1, last + 1)]
-        if self._is_ordered and answer.applied <= self.applied:
-            for id in lacking:
-                self._learn(id, None, self._noop_deps(id))
-            return
-        if self._is_ordered:
-            cut = tuple(map(max, cut, executed))
-        if not lacking or not all(map(int.__le__, self.log.base, cut)):
-            return
-        self.log.install(cut, answer.applied, answer.heard, answer.done, answer.state)
-        self.execution.jump(cut)
-        self.applied = answer.applied
-        self._done = Index(len(self.members), answer.done)
-        self._restore = answer.state
-        self._mention(self.heard)
-        for id in [id for id in self._timers if id[1] <= cut[id[0]]]:
-            self._forget(id)
-        for id in [id for id in self._contexts if id[1] <= cut[id[0]]]:
-            self._undecided.append(self._contexts.pop(id)[1])
-        for id in self._waiting:
-            self._attempts.pop(id, None)
-        self.steps.append(("Install", None, cut))

@@ -6,16 +6,22 @@ memory until the next one, for servers that are a little behind.
 
 from __future__ import annotations
 
-from collections.abc import Iterator
+from collections.abc import Iterable, Iterator, Mapping
 from dataclasses import dataclass, field
 
 from .interference import Index
 from .messages import BLANK, Entry, Id, Vector
 
+ROUND_BLOCK = 2**32
+"""Numbers for read rounds are reserved on disk in blocks of this size, so only the first read after a start writes.
+
+The first block is never used: earlier releases counted from 1 after every start.
+"""
+
 
 @dataclass(frozen=True, slots=True)
 class Persist:
-    """What has changed. With a `snapshot`, the fields behind `entries` are meant; otherwise they are empty."""
+    """Changes to the durable state. The fields from `base` to `done` describe `snapshot`, and are empty without one."""
 
     entries: dict[Id, Entry]
     base: Vector = ()
@@ -23,6 +29,7 @@ class Persist:
     heard: dict[bytes, Vector] = field(default_factory=dict)
     done: dict[bytes, Vector] = field(default_factory=dict)
     snapshot: bytes | None = None
+    reserved_rounds: int = 0
 
 
 @dataclass(frozen=True, slots=True)
@@ -36,6 +43,8 @@ class DurableState:
     heard: dict[bytes, Vector] = field(default_factory=dict)
     done: dict[bytes, Vector] = field(default_factory=dict)
     snapshot: bytes | None = None
+    reserved_rounds: int = 0
+    """No read round of this server has had a higher number."""
 
     def after(self, *persists: Persist) -> DurableState:
         """The state once `persists` are durable too."""
@@ -47,7 +56,8 @@ class DurableState:
                 last = persist
         if last is not self:
             entries = {id: entry for id, entry in entries.items() if id[1] > last.base[id[0]]}
-        return DurableState(entries, last.base, last.applied, last.heard, last.done, last.snapshot)
+        rounds = max(one.reserved_rounds for one in (self, *persists))
+        return DurableState(entries, last.base, last.applied, last.heard, last.done, last.snapshot, rounds)
 
 
 class Log:
@@ -65,6 +75,19 @@ class Log:
         self._entries = dict(durable.entries)
         self._changed: dict[Id, Entry] = {}
         self._has_new_snapshot = False
+        self._reserved_rounds = durable.reserved_rounds
+        self._has_new_reservation = False
+
+    @property
+    def last_round(self) -> int:
+        """An upper bound on the numbers that this server has given to read rounds."""
+        return max(self._reserved_rounds, ROUND_BLOCK)
+
+    def reserve_round(self, number: int) -> None:
+        """Make sure that the read round `number` is not used again after a restart."""
+        if number > self._reserved_rounds:
+            self._reserved_rounds = self.last_round + ROUND_BLOCK
+            self._has_new_reservation = True
 
     def get(self, id: Id) -> Entry:
         """What there is of a command."""
@@ -82,10 +105,26 @@ class Log:
         """All entries, in no order."""
         yield from self._entries.items()
 
-    def compact(self, base: Vector, applied: int, done: dict[bytes, Vector], snapshot: bytes) -> None:
-        """`snapshot` is the state after the commands up to `base`."""
-        self._drop(self.base)
+    def compact(
+        self, base: Vector, applied: int, done: dict[bytes, Vector], snapshot: bytes, needed: Iterable[Vector]
+    ) -> None:
+        """Store `snapshot`, the state after the commands up to `base`, and drop the entries of the previous snapshot.
+
+        Entries after any of the positions in `needed` are kept.
+        """
+        self._drop(tuple(map(min, zip(self.base, *needed, strict=True))))
         self._keep(base, applied, self.heard.up_to(base), done, snapshot)
+
+    def reopen(self, cut: Vector, refetched: Mapping[Id, Entry]) -> None:
+        """Make the entries between `cut` and `base` durable again, before a snapshot that lacks them is installed.
+
+        `refetched` supplies those that are no longer in memory.
+        """
+        for owner, last in enumerate(self.base):
+            for number in range(cut[owner] + 1, last + 1):
+                id = owner, number
+                self.write(id, refetched[id] if self.is_gone(id) else self._entries[id])
+        self.floor = tuple(map(min, self.floor, cut))
 
     def install(
         self, base: Vector, applied: int, heard: dict[bytes, Vector], done: dict[bytes, Vector], snapshot: bytes
@@ -111,16 +150,19 @@ class Log:
 
     def take_changes(self) -> Persist | None:
         """What has to be made durable since the last call."""
-        if not (self._changed or self._has_new_snapshot):
+        if not (self._changed or self._has_new_snapshot or self._has_new_reservation):
             return None
         changed, self._changed = self._changed, {}
+        rounds, self._has_new_reservation = self._reserved_rounds, False
         if not self._has_new_snapshot:
-            return Persist(changed)
+            return Persist(changed, reserved_rounds=rounds)
         self._has_new_snapshot = False
-        return Persist(changed, self.base, self.applied, self.heard_at_base, self.done_at_base, self.snapshot)
+        return Persist(changed, self.base, self.applied, self.heard_at_base, self.done_at_base, self.snapshot, rounds)
 
     def durable_state(self) -> DurableState:
         """All of it."""
         entries = {id: entry for id, entry in self._entries.items() if id[1] > self.base[id[0]]}
         base = () if self.snapshot is None else self.base
-        return DurableState(entries, base, self.applied, self.heard_at_base, self.done_at_base, self.snapshot)
+        return DurableState(
+            entries, base, self.applied, self.heard_at_base, self.done_at_base, self.snapshot, self._reserved_rounds
+        )

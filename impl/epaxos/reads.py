@@ -18,12 +18,16 @@ class _Round:
 
 
 class Reads:
-    """The reads that one server has taken and not answered."""
+    """The unanswered reads of one server.
 
-    def __init__(self, node_id: str, majority: int) -> None:
+    Rounds are numbered from `last_round + 1`. No number may be used twice, even after a restart: a late answer to the
+    earlier round would confirm a read that began after the answer was sent.
+    """
+
+    def __init__(self, node_id: str, majority: int, last_round: int) -> None:
         self._node_id = node_id
         self._majority = majority
-        self._last_round = 0
+        self._last_round = last_round
         self._asked: list[object] = []
         self._rounds: dict[int, _Round] = {}
         self._confirmed: list[tuple[Vector, list[object]]] = []

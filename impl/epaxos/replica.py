@@ -10,6 +10,7 @@ from typing import Any, TypeAlias
 from ..ballots import Ballots
 from ..quorum import distinct_peers, majority
 from ..replication import Decided
+from ..transfers import SnapshotTransfers
 from .execution import Execution
 from .interference import EVERYTHING, Index
 from .log import DurableState, Log
@@ -27,6 +28,7 @@ from .messages import (
     PreAccept,
     Recover,
     Refuse,
+    Snapshot,
     Validate,
     Vector,
 )
@@ -91,7 +93,7 @@ class Replica:
         self._draw_timeout_ticks = draw_timeout_ticks
         self._ballots = Ballots(self.members)
         self._timers = Timers()
-        self._reads = Reads(node_id, majority(servers))
+        self._reads = Reads(node_id, majority(servers), self.log.last_round)
         self._attempts: dict[Id, Attempt] = {}
         # Of recoveries: the last ballot that others have joined; what was found when this server was asked; the ballots
         # that it had joined before it started; those of its own that wait for others, and how many agree in such ones.
@@ -101,6 +103,8 @@ class Replica:
         self._waiting: set[Id] = set()
         self._agreeing: dict[Id, int] = {}
         self._contexts: dict[Id, tuple[bytes, object]] = {}
+        # The commands, with their contexts, that are not proposed until execution has caught up.
+        self._held: list[tuple[bytes, object]] = []
         self._undecided: list[object] = []
         self._outbox: list[Message] = []
         # When to ask the next peer what there is, and when to fetch from another one.
@@ -108,6 +112,11 @@ class Replica:
         self._asked_last = 0
         self._fetch_at = 0
         self._fetched_from = ""
+        self._fetched_after: Vector = ()
+        self._transfers = SnapshotTransfers[Vector](draw_timeout_ticks)
+        # A snapshot that cannot be installed yet, and the compacted entries that have been fetched again for it.
+        self._pending: Snapshot | None = None
+        self._refetched: dict[Id, Entry] = {}
         # The last command of each server that was mentioned here.
         self._mentioned = list(self.log.base)
         for id, entry in self.log.items():
@@ -232,7 +241,7 @@ class Replica:
     def _learn(self, id: Id, command: bytes | None, deps: Vector, step: str = "Learn") -> None:
         if self._is_committed(id):
             return
-        entry = Entry(COMMITTED, is_noop=command is None, command=command, deps=deps)
+        entry = committed_entry(command, deps)
         self.log.write(id, entry)
         self.steps.append((step, id, entry))
         self._hear(id, command)
@@ -267,6 +276,11 @@ class Replica:
                 decided.append(Decided(number, command, context))
             self.steps.append(("Execute", component[0], self.executed))
         return decided
+
+
+def committed_entry(command: bytes | None, deps: Vector) -> Entry:
+    """Return the log entry of a committed command, or of a no-op if `command` is None."""
+    return Entry(COMMITTED, is_noop=command is None, command=command, deps=deps)
 
 
 def with_own(deps: Vector, id: Id, number: int) -> Vector:

@@ -6,14 +6,9 @@ import pytest
 from comitia.impl.epaxos import PROTOCOL
 
 from ..impl.epaxos.seeded import SEEDED
-from .replication_campaign import find_failure, run_campaign
+from .replication_campaign import find_failure
 
 
 @pytest.mark.parametrize("bug", SEEDED)
 def test_a_missing_rule_is_noticed(bug: str) -> None:
     assert find_failure(PROTOCOL, SEEDED[bug])
-
-
-def test_older_saved_state_does_not_overwrite_a_snapshot():
-    """With this seed, saved state and a snapshot reach the core together, and then the server crashes."""
-    assert run_campaign(PROTOCOL, [995]).faults == []

@@ -1,0 +1,82 @@
+"""Tests EPaxos* reads across restarts, and catch-up from snapshots."""
+
+from __future__ import annotations
+
+from dataclasses import replace
+
+import pytest
+from comitia.impl.epaxos import EPaxosCore
+from comitia.impl.epaxos.catch_up import MAX_FETCHED
+from comitia.impl.epaxos.messages import Commit, Fetch, Known, Snapshot
+from comitia.impl.replication import Compaction, Proposal, Read, Receipt
+
+from ..timed_cluster import TimedCluster
+
+
+@pytest.mark.parametrize("is_from_earlier_release", [False, True])
+def test_an_answer_from_before_a_restart_confirms_no_later_read(is_from_earlier_release: bool) -> None:
+    cluster = TimedCluster(EPaxosCore)
+    cluster.isolate("a")
+    question = cluster.give("a", Read("before")).send[0]
+    (late,) = cluster.give("b", Receipt(replace(question, round=1) if is_from_earlier_release else question)).send
+    cluster.give("b", Proposal(b"x"))
+    cluster.run(5)
+    cluster.restart("a")
+    cluster.heal()
+    cluster.give("a", Read("after"))
+    cluster.give("a", Receipt(late))
+    cluster.run(50)
+    assert cluster.reads == {"after": [b"x"]}
+
+
+def test_only_the_first_read_after_a_start_writes_to_the_disk() -> None:
+    core = EPaxosCore("a", ["b", "c"], lambda: 10)
+    before = core.durable_state()
+    assert before.after(core.handle([Read(1)]).persist) == core.durable_state() != before
+    assert core.handle([Read(2)]).persist is None
+
+
+@pytest.mark.parametrize(("compactions", "restarts"), [(1, False), (1, True), (2, False)])
+@pytest.mark.parametrize("own_commands", [1, MAX_FETCHED + 5])
+def test_a_snapshot_that_lacks_compacted_commands_is_installed(
+    own_commands: int, compactions: int, restarts: bool
+) -> None:
+    cluster = TimedCluster(EPaxosCore, keys=lambda command: [command[:1]])
+    cluster.isolate("a")
+    for command in (b"y1", b"y2"):
+        cluster.give("b", Proposal(command))
+        cluster.run(4)
+        cluster.compact("b")
+        cluster.compact("c")
+    cluster.heal()
+    own = [b"x%d" % number for number in range(own_commands)]
+    cluster.give("a", *map(Proposal, own))
+    cluster.run(2)
+    assert cluster.applied["a"] == own
+    for _ in range(compactions):
+        cluster.compact("a")
+    if restarts:
+        cluster.restart("a")
+    cluster.give("a", Read("read"))
+    cluster.run(40)
+    assert cluster.reads["read"] == [b"y1", b"y2", *own]
+
+    cluster.isolate("a")
+    cluster.restart("a")
+    cluster.run(1)
+    assert cluster.applied["a"] == [b"y1", b"y2", *own]
+
+
+def test_a_fetch_continues_after_commands_that_cannot_be_executed_yet() -> None:
+    core = EPaxosCore("a", ["b", "c"], lambda: 10)
+    core.handle([])
+    known = Receipt(Known("b", "a", 0, (0, 2, 1), (0, 2, 1)))
+    assert core.handle([known, known]).send == (Fetch("a", "b", (0, 0, 0)),)
+    core.handle([Receipt(Commit("b", "a", (1, 1), b"x", (0, 0, 1)))])
+    assert core.handle([known]).send == (Fetch("a", "b", (0, 1, 0)),)
+
+
+def test_state_saved_before_a_snapshot_arrived_does_not_overwrite_it() -> None:
+    core = EPaxosCore("a", ["b", "c"], lambda: 10)
+    core.handle([Receipt(Snapshot("b", "a", (0, 1, 0), 1, {}, {}, b"newer")), Compaction(b"older")])
+    assert core.durable_state().snapshot == b"newer"
