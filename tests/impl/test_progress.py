@@ -1,0 +1,137 @@
+"""Tests that the crash-tolerant cores make progress under steady load, over broken links and over slow links."""
+
+from __future__ import annotations
+
+from collections.abc import Callable
+from typing import Any
+
+import pytest
+from comitia.impl.paxos import log as paxos_log
+from comitia.impl.replication import Proposal, Read
+
+from .timed_cluster import CORES, TimedCluster, snapshot_bytes
+
+MIB = 2**20
+FAULTS: dict[str, Callable[[Any, str, str], bool]] = {
+    "deaf": lambda message, victim, other: message.dest == victim,
+    "mute": lambda message, victim, other: message.source == victim,
+    "cut link": lambda message, victim, other: {message.source, message.dest} == {victim, other},
+    "one-way link": lambda message, victim, other: (message.source, message.dest) == (other, victim),
+}
+"""For each lasting fault, a test for the messages that it loses."""
+
+
+@pytest.mark.parametrize("protocol", CORES)
+def test_commands_are_applied_while_every_client_keeps_sending(protocol: str) -> None:
+    cluster = TimedCluster(CORES[protocol], seed=1, delay=2)
+    cluster.elect()
+    for tick in range(300):
+        for name in cluster.leaders():
+            cluster.give(name, Proposal(f"{name}{tick}".encode()))
+        cluster.run(1)
+    for name in cluster.leaders():
+        assert f"{name}200".encode() in cluster.applied[name]
+
+
+@pytest.mark.parametrize("fault", FAULTS)
+@pytest.mark.parametrize("hits_leader", [False, True])
+@pytest.mark.parametrize("protocol", CORES)
+def test_a_connected_majority_works_despite_a_lasting_fault(protocol: str, hits_leader: bool, fault: str) -> None:
+    cluster = TimedCluster(CORES[protocol])
+    leader = cluster.elect()
+    follower, bystander = (name for name in cluster.names if name != leader)
+    victim, other = (leader, follower) if hits_leader else (follower, leader)
+    cluster.passes = lambda message: not FAULTS[fault](message, victim, other)
+    cluster.run(80)
+    leaders = cluster.leaders()
+    for tick in range(300):
+        assert cluster.leaders() == leaders
+        for name in leaders:
+            cluster.give(name, Proposal(f"{name}{tick}".encode()))
+        cluster.run(1)
+    served = [name for name in leaders if f"{name}200".encode() in cluster.applied[bystander]]
+    # In Paxos a server that cannot hear one of its rivals learns each decision late, and may lose every slot.
+    expected = {bystander} if protocol == "paxos" else set(leaders) - {victim}
+    assert served and set(served) >= expected
+
+
+def cluster_with_straggler(protocol: str, size: int) -> tuple[TimedCluster, str, str]:
+    """Return a cluster, its leader, and an isolated server that can only catch up by a snapshot of `size` bytes."""
+    cluster = TimedCluster(CORES[protocol])
+    leader = cluster.elect()
+    straggler = next(name for name in cluster.names if name != leader)
+    cluster.isolate(straggler)
+    for batch in range(2):
+        propose_and_compact(cluster, leader, straggler, f"old{batch}", size)
+    cluster.snapshot_bytes_sent = 0
+    return cluster, leader, straggler
+
+
+def propose_and_compact(cluster: TimedCluster, leader: str, straggler: str, prefix: str, size: int) -> None:
+    """Commit more commands than any core retains behind a snapshot, then compact the servers that are up to date."""
+    count = 1100 if len(cluster.leaders()) == 1 else 10
+    cluster.give(leader, *[Proposal(f"{prefix}.{number}".encode()) for number in range(count)])
+    cluster.run(12)
+    for name in cluster.names.replace(straggler, ""):
+        cluster.compact(name, size)
+
+
+@pytest.fixture(autouse=True)
+def _paxos_retains_no_slots(monkeypatch: pytest.MonkeyPatch) -> None:
+    monkeypatch.setattr(paxos_log, "KEPT_SLOTS", 0)
+
+
+@pytest.mark.parametrize("ticks_per_mib", [0, 10, 30])
+@pytest.mark.parametrize("protocol", CORES)
+def test_a_snapshot_arrives_under_reads_without_many_copies(protocol: str, ticks_per_mib: int) -> None:
+    cluster, leader, straggler = cluster_with_straggler(protocol, 6 * MIB)
+    cluster.bandwidth = MIB // ticks_per_mib if ticks_per_mib else 2**40
+    cluster.heal()
+    for tick in range(60 + 14 * ticks_per_mib):
+        for name in cluster.leaders() if tick % 2 else ():
+            cluster.give(name, Read(tick))
+        cluster.run(1)
+    assert cluster.applied[straggler] == cluster.applied[leader]
+    copies = 2 if protocol in ("raft", "zab") or not ticks_per_mib else 10
+    assert cluster.snapshot_bytes_sent <= copies * 6 * MIB
+
+
+@pytest.mark.parametrize("protocol", CORES)
+def test_a_straggler_catches_up_while_the_others_keep_compacting(protocol: str) -> None:
+    cluster, leader, straggler = cluster_with_straggler(protocol, 4 * MIB)
+    cluster.bandwidth = MIB // 8
+    cluster.heal()
+    for batch in range(16):
+        leader = leader if leader in cluster.leaders() else cluster.elect()
+        propose_and_compact(cluster, leader, straggler, f"new{batch}", 4 * MIB)
+    assert b"new14.0" in cluster.applied[straggler]
+    assert cluster.restores[straggler] <= 4
+
+
+@pytest.mark.parametrize("protocol", ["raft", "zab"])
+def test_a_lost_final_acknowledgement_does_not_restart_a_transfer(protocol: str) -> None:
+    cluster, leader, straggler = cluster_with_straggler(protocol, 6 * MIB)
+    lost: list[object] = []
+
+    def passes(message: Any) -> bool:
+        if lost or message.source != straggler or not cluster.restores[straggler]:
+            return True
+        if type(message).__name__ in ("Ack", "AppendResponse"):
+            lost.append(message)
+        return not lost
+
+    cluster.passes = passes
+    cluster.run(150)
+    assert lost and cluster.applied[straggler] == cluster.applied[leader]
+    assert cluster.snapshot_bytes_sent <= 7 * MIB
+
+
+@pytest.mark.parametrize("protocol", CORES)
+def test_a_server_that_never_receives_its_snapshot_is_sent_few_copies(protocol: str) -> None:
+    cluster, leader, straggler = cluster_with_straggler(protocol, 4 * MIB)
+    cluster.passes = lambda message: not snapshot_bytes(message)
+    for tick in range(300):
+        cluster.give(leader, Proposal(b"%d" % tick))
+        cluster.give(straggler, Read(tick))
+        cluster.run(1)
+    assert 0 < cluster.snapshot_bytes_sent <= 10 * 4 * MIB
