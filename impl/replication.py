@@ -1,19 +1,18 @@
-"""What the protocols that replicate a service have in common for whoever drives them: the inputs of a core, and its
-effects.
+"""The interface between a replication protocol's core and its driver: inputs and effects.
 
-A core is pure: it has no clock, disk or network. Its driver hands it whatever has arrived, all at once, and carries out
-the effects in this order, each wholly before the next:
+A core is pure: it has no clock, disk or network. The driver passes it all pending inputs in one batch, and carries out
+the effects in this order, finishing each step before the next:
 
-1. `persist` is made durable (fsync has returned), as one unit.
-2. `send` leaves. Messages may be lost, duplicated, delayed and reordered.
-3. `restore` replaces the state of the state machine. `apply` goes to it in the order given.
-4. `reads` are answered from the state machine as it is then.
+1. Make `persist` durable as one unit (fsync has returned).
+2. Send the messages in `send`. They may be lost, duplicated, delayed and reordered.
+3. Replace the state machine's state by `restore`, then apply the commands in `apply` in order.
+4. Answer `reads` from the state machine.
 
-The next inputs are given after that. If the server crashes before `persist` is durable, the inputs never happened. If
-persisting fails, the server must stop for good.
+Only then may the driver pass the next inputs. If the server crashes before `persist` is durable, the inputs never
+happened. If persisting fails, the server must stop for good.
 
-The state machine of a server that starts is empty: `restore` and `apply` bring it all that was applied before, from the
-durable state or from other servers. `restore` never takes it back.
+A server starts with an empty state machine. `restore` and `apply` rebuild it, from the durable state or from other
+servers. `restore` never moves it back to an earlier state.
 """
 
 from __future__ import annotations
@@ -32,14 +31,14 @@ class Tick:
 
 @dataclass(frozen=True, slots=True)
 class Receipt:
-    """A message has arrived. Whatever it is, the core does not raise."""
+    """A message has arrived. The core raises no exception, even if the message is malformed."""
 
     message: object
 
 
 @dataclass(frozen=True, slots=True)
 class Proposal:
-    """A client wants `command` to be applied. `context` comes back with what becomes of it."""
+    """A client asks for `command` to be applied. The effects return `context` with the outcome."""
 
     command: bytes
     context: object = None
@@ -47,14 +46,14 @@ class Proposal:
 
 @dataclass(frozen=True, slots=True)
 class Read:
-    """A client wants to read. `context` comes back when the state machine has all that was acknowledged before."""
+    """A client asks to read. The effects return `context` once all earlier acknowledged writes are applied."""
 
     context: object
 
 
 @dataclass(frozen=True, slots=True)
 class Compaction:
-    """`data` is the state of the state machine after all that was applied so far: the log before can go."""
+    """A snapshot of the state machine after all commands applied so far. The core may drop their log entries."""
 
     data: bytes
 
@@ -64,9 +63,9 @@ Input: TypeAlias = Tick | Receipt | Proposal | Read | Compaction
 
 @dataclass(frozen=True, slots=True)
 class Decided:
-    """A command to apply. Every server applies the same command under the same `number`, and no other number twice.
+    """A command to apply. All servers give a command the same `number`, and never give that number to another.
 
-    `context` is that of the proposal, if it was made here since the last start.
+    `context` is the proposal's context if the command was proposed at this server since its last start.
     """
 
     number: int
@@ -76,10 +75,10 @@ class Decided:
 
 @dataclass(frozen=True, slots=True)
 class Effects:
-    """The whole outcome of the inputs; see above for the order.
+    """The result of a batch of inputs. The module's docstring gives the order in which to carry it out.
 
-    `refused` has the contexts of proposals and reads that were not taken: nothing has happened, another server may take
-    them. `undecided` has those of proposals that were taken, of which this server will not learn what becomes of them.
+    `refused` has the contexts of rejected proposals and reads: they had no effect and can be retried at another server.
+    `undecided` has the contexts of accepted proposals whose outcome this server will never learn.
     """
 
     persist: Any = None
@@ -99,36 +98,36 @@ class Core(Protocol):
 
     @property
     def leader(self) -> str | None:
-        """Whom clients should ask, as far as this server knows: itself where every server takes commands."""
+        """The server that clients should contact, if known. In a leaderless protocol it is this server."""
         ...
 
     @property
     def has_more(self) -> bool:
-        """Whether `handle` has something to do without further inputs."""
+        """True if `handle` has work to do even without new inputs."""
         ...
 
     def handle(self, inputs: Sequence[Input]) -> Effects:
-        """Take all that has arrived."""
+        """Process a batch of inputs and return their effects."""
         ...
 
     def durable_state(self) -> Any:
-        """All that is durable once the effects of the last inputs are, for a checkpoint and a restart.
+        """Return the state that is on disk once the last effects are carried out, for checkpoints and restarts.
 
-        It has a method `after(*persists)`, which gives the state once these are durable too.
+        Its method `after(*persists)` returns the state with further changes applied.
         """
         ...
 
     def status(self) -> dict[str, object]:
-        """Where this server is, for people and metrics: `role`, `leader`, `applied`, and what the protocol has."""
+        """Return `role`, `leader`, `applied` and protocol-specific values, for operators and metrics."""
         ...
 
 
 class Tracer(Protocol):
-    """Tells the steps of one core, between a start and a crash, as events of its specification."""
+    """Turns the steps of one core, from a start to a crash, into events of its specification."""
 
     def take(self) -> list[Event]:
-        """The steps of the last `handle`, for whoever records them once its `persist` is durable, before it sends.
+        """Return the events of the last `handle`. Record them after its `persist` is durable and before sending.
 
-        It is called once after each `handle`, and once before the first, when it tells of the restart if this is one.
+        The driver calls this once after each `handle`, and once before the first, to get the restart event, if any.
         """
         ...

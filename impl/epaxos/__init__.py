@@ -1,8 +1,9 @@
 """EPaxos* (Ryabinin, Gotsman, Sutra 2025) as a pure core: servers order commands without a leader.
 
-`core` has the contract with the driver and the rounds of a command's owner, `recovery` those of whoever takes over,
-`replica` what both build on. `execution` finds the order, `interference` says which commands need one, `log` is what a
-server must not forget, `messages` what travels between servers, and `tracing` turns steps into events of a trace.
+`core` has the driver interface and the rounds that a command's owner runs. `recovery` finishes stalled commands,
+`catch_up` fetches missed ones, and `replica` has the state that all three share. `execution` orders the commands,
+`interference` says which ones need an order, `log` holds the durable state, `messages` defines the messages, and
+`tracing` turns steps into trace events.
 """
 
 from ..protocols import ReplicationProtocol

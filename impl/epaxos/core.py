@@ -1,8 +1,8 @@
-"""The pure core of a server of EPaxos*. `comitia.impl.replication` has the contract with its driver.
+"""The pure core of an EPaxos* server. `comitia.impl.replication` has the contract with its driver.
 
-Every server takes commands. It proposes each to the others, with the dependencies that it knows of; if enough of them
-add nothing, the command is committed after one round trip. A command is executed here before its result is known, so
-that whoever has it can rely on its place in the order.
+Every server accepts commands, and proposes each to the others with the dependencies that it knows. If enough of them
+add no dependency, the command is committed after one round trip. The client gets its result only once the command is
+executed here, so it can rely on the command's place in the order.
 """
 
 from __future__ import annotations
@@ -39,31 +39,32 @@ from .messages import (
 from .replica import Attempt, with_own
 
 MAX_RECOVERIES = 64
-"""So many commands are taken up in one tick because they are late."""
+"""The maximum number of overdue commands that are retried or recovered in one tick."""
 
 
 class EPaxosCore(CatchingUpReplica):
-    """One of the servers `node_id` and `peers`, all of them with the same set.
+    """The EPaxos* server `node_id`. All servers of a cluster must be given the same members.
 
-    `draw_timeout_ticks` gives how long a server waits for a command to be committed, before it recovers it. Commands
-    interfere if `keys` gives them a key in common; without it, any two do. Where some do not, servers may apply them in
-    different orders, and the numbers of what is applied tell only which command it is.
+    `draw_timeout_ticks` returns how long a server waits for a command to be committed before it recovers it. Two
+    commands interfere if `keys` gives them a common key; without `keys`, all commands interfere. Servers may apply
+    commands that do not interfere in different orders, so with `keys` the number of an applied command only identifies
+    it.
     """
 
     # For the driver --------------------------------------------------------------------------------------------------
 
     @property
     def leader(self) -> str | None:
-        """Every server takes commands."""
+        """This server, because every server accepts commands."""
         return self.node_id
 
     @property
     def has_more(self) -> bool:
-        """Whether there is something to restore or to apply."""
+        """True if there is a snapshot to restore or a command to apply."""
         return self._restore is not None or self.execution.is_ready
 
     def handle(self, inputs: Sequence[Input]) -> Effects:
-        """Take all that has arrived."""
+        """Process a batch of inputs and return their effects."""
         self.steps = []
         for cause in inputs:
             match cause:
@@ -75,18 +76,18 @@ class EPaxosCore(CatchingUpReplica):
                     self._tick()
                 case Read(context):
                     self._reads.ask(context)
-                case Compaction(data) if self._restore is None:  # else `data` was saved before another state came
+                case Compaction(data) if self._restore is None:  # else `data` predates the snapshot being restored
                     self._compact(data)
         self._install_pending()
         self._conclude_all()
         return self._effects()
 
     def durable_state(self) -> DurableState:
-        """All that is durable once the effects of the last inputs are."""
+        """Return the state that is on disk once the last effects are carried out."""
         return self.log.durable_state()
 
     def status(self) -> dict[str, object]:
-        """Where this server is."""
+        """Return this server's role and progress, for operators and metrics."""
         return {
             "role": "REPLICA",
             "leader": self.node_id,
@@ -189,7 +190,7 @@ class EPaxosCore(CatchingUpReplica):
         self._mention(with_own(deps, id, id[1]))
 
     def _on_preaccept(self, request: PreAccept) -> None:
-        """Add to the dependencies what this server knows of besides."""
+        """Answer a proposal with its dependencies, extended by the interfering commands that this server knows."""
         id = request.id
         entry = self.log.get(id)
         if self._is_committed(id):
@@ -215,8 +216,11 @@ class EPaxosCore(CatchingUpReplica):
             self._settle(answer.id, attempt)
 
     def _settle(self, id: Id, attempt: Attempt) -> None:
-        """Commit on the fast path if enough have added nothing; otherwise propose all that was added, as soon as that
-        path is closed, or late."""
+        """Commit on the fast path if enough servers added no dependency.
+
+        Otherwise, once a quorum has answered and the fast path has failed or timed out, propose the union of their
+        dependencies.
+        """
         entry = self.log.get(id)
         agreeing = [deps for deps in attempt.answers.values() if self._adds_nothing(deps, entry.offer)]
         if len(agreeing) + 1 >= self.fast_quorum:
@@ -247,12 +251,12 @@ class EPaxosCore(CatchingUpReplica):
             self._outbox.append(Ask(self.node_id, self.peers[self._asked_last], 0))
 
     def _is_own(self, id: Id) -> bool:
-        """Whether this server still acts as the owner of a command: nobody has joined a later ballot."""
+        """Return True if this server owns the command and knows of no recovery ballot for it."""
         entry = self.log.get(id)
         return id[0] == self.place and entry.ballot == 0 and entry.phase != HEARD and id not in self._highest
 
     def _resend(self, id: Id) -> None:
-        """Ask those again who have not answered the owner."""
+        """Resend the owner's current request to the peers that have not answered it."""
         entry = self.log.get(id)
         attempt = self._attempts.setdefault(id, Attempt(0))
         self._timers.start(id, self._draw_timeout_ticks())

@@ -1,9 +1,9 @@
-"""The order of execution. A command follows what it depends on; commands that depend on each other, which are a
-component, are executed together, in the order of their numbers.
+"""Computes the execution order. A command runs after its dependencies. Commands that depend on each other form a
+strongly connected component, and run together in the order of their numbers.
 
-Dependencies hold all earlier commands of the same server, so that what has been executed is a vector too. For the next
-command of each server a walk collects all that it leads to, as far as that is committed. It goes on from where it
-stopped once the missing command is there: a command is looked at once for each server, however long others wait.
+A command depends on all earlier commands of its owner, so the executed set is a vector too. For each server's next
+command, a walk collects the transitive dependencies. It pauses at an uncommitted command and resumes there once that is
+committed. So a command is visited once per server, however long others wait.
 """
 
 from __future__ import annotations
@@ -14,7 +14,7 @@ from .messages import Id, Vector
 
 
 class _Walk:
-    """What the command `head` leads to: all up to `reached`, of which those up to `looked` have been looked at."""
+    """A resumable search of the dependencies of `head`: found up to `reached`, visited up to `looked`."""
 
     def __init__(self, head: Id, executed: list[int]) -> None:
         self.head = head
@@ -24,9 +24,9 @@ class _Walk:
 
 
 class Execution:
-    """What one server has executed, and what it can execute next.
+    """Tracks the commands that one server has executed, and finds those that it can execute next.
 
-    `deps_of` gives the dependencies of a command that is committed, and None for any other.
+    `deps_of` returns the dependencies of a committed command, and None for any other.
     """
 
     def __init__(self, executed: Vector, deps_of: Callable[[Id], Vector | None]) -> None:
@@ -39,24 +39,24 @@ class Execution:
 
     @property
     def is_ready(self) -> bool:
-        """Whether there may be something to execute."""
+        """True if a command may be ready to execute."""
         return bool(self._ready)
 
     @property
     def missing(self) -> Collection[Id]:
-        """The commands that have to be committed before anything else can be executed: one for each server at most."""
+        """The uncommitted commands that block execution, at most one per server."""
         return self._waiting.keys()
 
     def committed(self, id: Id) -> None:
-        """A command has been committed."""
+        """Resume the walks that were waiting for `id` to be committed."""
         self._ready.update(self._waiting.pop(id, ()))
 
     def jump(self, executed: Vector) -> None:
-        """The state is another one, to which the commands up to `executed` have led."""
+        """Restart from a snapshot that covers the commands up to `executed`."""
         self.__init__(executed, self._deps_of)
 
     def components(self) -> Iterator[list[Id]]:
-        """What can be executed now, component by component. `executed` has those that were taken."""
+        """Yield the components that can be executed now, in order, and advance `executed` past each."""
         while self._ready:
             owner = self._ready.pop()
             walk = self._walks[owner]
@@ -73,7 +73,7 @@ class Execution:
                 yield component
 
     def _follow(self, walk: _Walk) -> Id | None:
-        """Go on to the first command that is not committed; None if there is none."""
+        """Advance a walk. Return the uncommitted command that stops it, or None if it is complete."""
         looked, reached = walk.looked, walk.reached
         is_complete = False
         while not is_complete:
@@ -93,7 +93,7 @@ class Execution:
         return None
 
     def _sort(self, reached: list[int]) -> list[list[Id]]:
-        """The components of all that is between `executed` and `reached`, each after those that it depends on."""
+        """Return the components of the commands between `executed` and `reached`, dependencies first."""
         executed = tuple(self.executed)
 
         def successors(id: Id) -> Iterator[Id]:
@@ -110,8 +110,7 @@ def _rank(id: Id) -> tuple[int, int]:
 
 
 def _components(ids: list[Id], successors: Callable[[Id], Iterator[Id]]) -> list[list[Id]]:
-    """The strongly connected components, each after those that it leads to: Tarjan's algorithm (1972), without
-    recursion."""
+    """Return the strongly connected components, successors first, by an iterative form of Tarjan's algorithm (1972)."""
     if len(ids) == 1:
         return [ids]
     found: list[list[Id]] = []
@@ -144,7 +143,7 @@ def _components(ids: list[Id], successors: Callable[[Id], Iterator[Id]]) -> list
                     component = stack[start:]
                     del stack[start:]
                     for member in component:
-                        # What has its component is in `order`, and no more in `lowest`.
+                        # A command that is assigned to a component stays in `order` but leaves `lowest`.
                         del lowest[member]
                     found.append(component)
     return found

@@ -1,4 +1,4 @@
-"""Which commands interfere: those that have a key in common. All others may be executed in any order."""
+"""Interference between commands. Two commands interfere if they share a key; others may be executed in any order."""
 
 from __future__ import annotations
 
@@ -11,12 +11,12 @@ EVERYTHING = b""
 
 
 def interfere(keys: Collection[bytes], others: Collection[bytes]) -> bool:
-    """Whether commands that touch these interfere."""
+    """Return True if commands with these two sets of keys interfere."""
     return EVERYTHING in keys or EVERYTHING in others or not set(keys).isdisjoint(others)
 
 
 class Index:
-    """The last command of each server that touches a key, in time that does not depend on how many there were."""
+    """Maps each key to every server's last command with that key. Lookups do not slow down as commands accumulate."""
 
     def __init__(self, servers: int, vectors: Mapping[bytes, Vector]) -> None:
         self._servers = servers
@@ -24,7 +24,7 @@ class Index:
         self._of_all = [max(column) for column in zip([0] * servers, *vectors.values(), strict=True)]
 
     def add(self, id: Id, keys: Iterable[bytes]) -> None:
-        """The command `id` touches `keys`."""
+        """Record that the command `id` touches `keys`."""
         owner, number = id
         for key in keys:
             vector = self._vectors.get(key)
@@ -34,19 +34,19 @@ class Index:
         self._of_all[owner] = max(self._of_all[owner], number)
 
     def last(self, keys: Collection[bytes]) -> Vector:
-        """The last command of each server that interferes with one that touches `keys`."""
+        """Return each server's last command that interferes with a command touching `keys`."""
         if EVERYTHING in keys:
             return tuple(self._of_all)
         vectors = [self._vectors[key] for key in (EVERYTHING, *keys) if key in self._vectors]
         return tuple(map(max, zip([0] * self._servers, *vectors, strict=True)))
 
     def merge(self, vectors: Mapping[bytes, Vector]) -> None:
-        """Take over what another server has."""
+        """Add the contents of another server's index."""
         for key, vector in vectors.items():
             for owner, number in enumerate(vector):
                 self.add((owner, number), (key,))
 
     def up_to(self, last: Iterable[int]) -> dict[bytes, Vector]:
-        """The same for the commands up to `last`, to be kept. Of others the last one counts as `last`."""
+        """Return the index with every command number capped at `last`, for storing with a snapshot."""
         bound = tuple(last)
         return {key: tuple(map(min, vector, bound)) for key, vector in self._vectors.items()}

@@ -1,7 +1,7 @@
-"""What one server holds of all commands, and what of it has to be made durable.
+"""The log of an EPaxos* server, and its changes that are not yet durable.
 
-A snapshot covers the commands up to `base`, of which `applied` were no no-ops. The entries that it covers stay in
-memory until the next one, for servers that are a little behind.
+A snapshot covers the commands up to `base`; `applied` counts those that were not no-ops. The covered entries stay in
+memory until the next snapshot, for servers that are slightly behind.
 """
 
 from __future__ import annotations
@@ -34,8 +34,10 @@ class Persist:
 
 @dataclass(frozen=True, slots=True)
 class DurableState:
-    """What a server must not forget: its entries behind the last snapshot, and this. `heard` and `done` say which
-    commands below it interfere with later ones."""
+    """The state that survives a crash: the last snapshot and the entries after it.
+
+    `heard` and `done` are the interference indexes of the known and of the executed commands in the snapshot.
+    """
 
     entries: dict[Id, Entry] = field(default_factory=dict)
     base: Vector = ()
@@ -47,7 +49,7 @@ class DurableState:
     """No read round of this server has had a higher number."""
 
     def after(self, *persists: Persist) -> DurableState:
-        """The state once `persists` are durable too."""
+        """Return the state after `persists` have been written."""
         entries = dict(self.entries)
         last: DurableState | Persist = self
         for persist in persists:
@@ -61,7 +63,7 @@ class DurableState:
 
 
 class Log:
-    """The entries of a server, one of `servers`."""
+    """The log entries of one server in a cluster of `servers` servers."""
 
     def __init__(self, durable: DurableState, servers: int) -> None:
         self.base = durable.base or (0,) * servers
@@ -71,7 +73,7 @@ class Log:
         self.heard_at_base = durable.heard
         self.done_at_base = durable.done
         self.floor = self.base
-        """The entries up to here are gone."""
+        """The entries up to this vector have been dropped from memory."""
         self._entries = dict(durable.entries)
         self._changed: dict[Id, Entry] = {}
         self._has_new_snapshot = False
@@ -90,19 +92,19 @@ class Log:
             self._has_new_reservation = True
 
     def get(self, id: Id) -> Entry:
-        """What there is of a command."""
+        """Return the entry of a command, or a blank one if there is none."""
         return self._entries.get(id, BLANK)
 
     def is_gone(self, id: Id) -> bool:
-        """Whether only a snapshot has what became of it."""
+        """Return True if the command's entry has been compacted away."""
         return id[1] <= self.floor[id[0]]
 
     def write(self, id: Id, entry: Entry) -> None:
-        """Change the entry of a command that no snapshot covers."""
+        """Set the entry of a command, and mark it for persisting."""
         self._entries[id] = self._changed[id] = entry
 
     def items(self) -> Iterator[tuple[Id, Entry]]:
-        """All entries, in no order."""
+        """Yield all entries, in no particular order."""
         yield from self._entries.items()
 
     def compact(
@@ -129,7 +131,7 @@ class Log:
     def install(
         self, base: Vector, applied: int, heard: dict[bytes, Vector], done: dict[bytes, Vector], snapshot: bytes
     ) -> None:
-        """Another server's snapshot takes the place of what is here up to `base`."""
+        """Replace the entries up to `base` by another server's snapshot."""
         self._drop(base)
         self.heard.merge(heard)
         self._keep(base, applied, self.heard.up_to(base), done, snapshot)
@@ -149,7 +151,7 @@ class Log:
         self.floor = tuple(map(max, self.floor, floor))
 
     def take_changes(self) -> Persist | None:
-        """What has to be made durable since the last call."""
+        """Return the changes to persist since the last call, or None."""
         if not (self._changed or self._has_new_snapshot or self._has_new_reservation):
             return None
         changed, self._changed = self._changed, {}
@@ -160,7 +162,7 @@ class Log:
         return Persist(changed, self.base, self.applied, self.heard_at_base, self.done_at_base, self.snapshot, rounds)
 
     def durable_state(self) -> DurableState:
-        """All of it."""
+        """Return the complete durable state, including changes that are not persisted yet."""
         entries = {id: entry for id, entry in self._entries.items() if id[1] > self.base[id[0]]}
         base = () if self.snapshot is None else self.base
         return DurableState(

@@ -1,8 +1,8 @@
-"""The messages of EPaxos*, and the test of whether one is well formed.
+"""The messages of EPaxos*, and their validation.
 
-Servers are numbered by their place in the order of names, from 0. A command is known by the place of its owner and its
-number there, from 1. A vector has a number for each server: the last of its commands that is meant, and all before.
-What is proposed for a command is the command itself, or None: a no-op takes its place.
+Servers are numbered from 0 in the order of their names. A command's id is its owner's number and a sequence number that
+starts at 1. A vector has one sequence number per server, and stands for that command and all earlier ones of that
+server. A proposed value is the command itself, or None for a no-op.
 """
 
 from __future__ import annotations
@@ -21,8 +21,10 @@ HEARD, PREACCEPTED, ACCEPTED, COMMITTED = range(4)
 
 @dataclass(frozen=True, slots=True)
 class Entry:
-    """What a server has of one command: `ballot` is the last that it has joined, `voted` the last in which it has
-    voted. `offer` has the dependencies that the owner has proposed; it is empty as long as they are not known.
+    """One server's record of one command.
+
+    `ballot` is the last ballot that the server joined, and `voted` the last in which it voted. `offer` has the
+    dependencies that the owner proposed, and is empty while they are unknown.
     """
 
     phase: int = HEARD
@@ -35,7 +37,7 @@ class Entry:
 
     @property
     def value(self) -> bytes | None:
-        """What was accepted or committed."""
+        """The accepted or committed command, or None for a no-op."""
         return None if self.is_noop else self.command
 
 
@@ -55,7 +57,7 @@ class PreAccept:
 
 @dataclass(frozen=True, slots=True)
 class PreAccepted:
-    """The dependencies, with what the source has added."""
+    """Answers `PreAccept` with the proposed dependencies plus those that the sender has added."""
 
     source: str
     dest: str
@@ -87,7 +89,7 @@ class Accepted:
 
 @dataclass(frozen=True, slots=True)
 class Commit:
-    """This is committed."""
+    """Announces that a command, or a no-op in its place, is committed with these dependencies."""
 
     source: str
     dest: str
@@ -98,7 +100,7 @@ class Commit:
 
 @dataclass(frozen=True, slots=True)
 class Recover:
-    """Asks to join `ballot` for a command that was not committed in time."""
+    """Asks the receiver to join `ballot`, to recover a command that was not committed in time."""
 
     source: str
     dest: str
@@ -108,7 +110,7 @@ class Recover:
 
 @dataclass(frozen=True, slots=True)
 class Joined:
-    """The source takes part in no ballot below this one. It had `entry` of the command."""
+    """Promises to take part in no ballot below `ballot`. `entry` is the sender's record from before the promise."""
 
     source: str
     dest: str
@@ -119,7 +121,7 @@ class Joined:
 
 @dataclass(frozen=True, slots=True)
 class Refuse:
-    """The source takes no part in `ballot`: it has joined a later one."""
+    """Rejects a request in `ballot`, because the sender has joined the later ballot `joined`."""
 
     source: str
     dest: str
@@ -130,7 +132,7 @@ class Refuse:
 
 @dataclass(frozen=True, slots=True)
 class Validate:
-    """Asks which commands contradict that this was committed with these dependencies."""
+    """Asks for the commands that conflict with `command` having been committed with `deps`."""
 
     source: str
     dest: str
@@ -142,7 +144,7 @@ class Validate:
 
 @dataclass(frozen=True, slots=True)
 class Validated:
-    """The commands that may be committed without a dependency between them and this one, and whether they are."""
+    """Lists the commands that could commit with no dependency to or from `id`. The value is True for committed ones."""
 
     source: str
     dest: str
@@ -153,7 +155,7 @@ class Validated:
 
 @dataclass(frozen=True, slots=True)
 class Waiting:
-    """A recovery waits for others. So many of those that it has asked agree with the owner of the command."""
+    """Announces that a recovery waits for other commands. `agreeing` servers in its quorum agree with the owner."""
 
     source: str
     dest: str
@@ -163,7 +165,7 @@ class Waiting:
 
 @dataclass(frozen=True, slots=True)
 class Ask:
-    """Asks which commands there are; with a `round` above 0, for reads."""
+    """Asks for the commands that the receiver knows. A `round` above 0 identifies a round of reads."""
 
     source: str
     dest: str
@@ -172,7 +174,7 @@ class Ask:
 
 @dataclass(frozen=True, slots=True)
 class Known:
-    """The commands that the source has heard of, and has executed."""
+    """Answers `Ask` with the commands that the sender has heard of and those that it has executed."""
 
     source: str
     dest: str
@@ -183,7 +185,7 @@ class Known:
 
 @dataclass(frozen=True, slots=True)
 class Fetch:
-    """Asks for what is committed behind `executed`."""
+    """Asks for the committed commands after `executed`."""
 
     source: str
     dest: str
@@ -192,8 +194,10 @@ class Fetch:
 
 @dataclass(frozen=True, slots=True)
 class Snapshot:
-    """The state of the state machine after the commands up to `executed`, of which `applied` were no no-ops; and which
-    of them still matter for what interferes with them."""
+    """The state machine's state after the commands up to `executed`, of which `applied` were not no-ops.
+
+    `heard` and `done` are the interference indexes of those commands.
+    """
 
     source: str
     dest: str
@@ -227,7 +231,7 @@ MESSAGE_TYPES = (
 
 
 def is_well_formed(message: object, servers: int) -> bool:
-    """Whether one of so many servers that follow the protocol could have sent it."""
+    """Return True if a correct member of a cluster of `servers` servers could have sent `message`."""
 
     def is_id(id: object) -> bool:
         return isinstance(id, tuple) and len(id) == 2 and _are_numbers(*id) and id[0] < servers and id[1] > 0

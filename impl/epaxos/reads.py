@@ -1,5 +1,8 @@
-"""Linearizable reads without commands. A read asks a majority which commands they have heard of. Whatever was
-acknowledged before is among them; the read waits until this server has executed them all."""
+"""Linearizable reads without log entries.
+
+A read asks a majority which commands they have heard of. These include every write that was acknowledged earlier. The
+read is answered once this server has executed all of them.
+"""
 
 from __future__ import annotations
 
@@ -33,12 +36,11 @@ class Reads:
         self._confirmed: list[tuple[Vector, list[object]]] = []
 
     def ask(self, context: object) -> None:
-        """A read waits for the next round."""
+        """Queue a read for the next round."""
         self._asked.append(context)
 
     def begin_round(self, heard: Vector, due: int) -> int | None:
-        """Number the round for all reads that wait for one; None if there are none. After tick `due` they are asked
-        again."""
+        """Begin a round for the queued reads and return its number, or None if there are none. It expires at `due`."""
         if not self._asked:
             return None
         self._last_round += 1
@@ -48,7 +50,7 @@ class Reads:
         return self._last_round
 
     def answered(self, number: int, member: str, heard: Vector) -> None:
-        """`member` has heard of these commands."""
+        """Record that `member` answered round `number` with the commands up to `heard`."""
         asked = self._rounds.get(number)
         if asked is None:
             return
@@ -59,12 +61,12 @@ class Reads:
             self._confirmed.append((asked.heard, asked.contexts))
 
     def tick(self, now: int) -> None:
-        """Ask again what was not answered in time."""
+        """Queue the reads of expired rounds again."""
         for number in [number for number, asked in self._rounds.items() if asked.due <= now]:
             self._asked += self._rounds.pop(number).contexts
 
     def take(self, executed: Iterable[int]) -> tuple[object, ...]:
-        """The contexts of the reads that can be answered with the commands up to `executed`."""
+        """Remove and return the contexts of the reads that need only the commands up to `executed`."""
         if not self._confirmed:
             return ()
         bound = tuple(executed)

@@ -1,7 +1,7 @@
-"""The recovery of EPaxos*, after F. Ryabinin, A. Gotsman, P. Sutra, "Making Democracy Work: Fixing and Simplifying
-Egalitarian Paxos" (2025), figure 5. Whoever misses what became of a command starts a ballot for it.
+"""Recovery in EPaxos*, after F. Ryabinin, A. Gotsman, P. Sutra, "Making Democracy Work: Fixing and Simplifying
+Egalitarian Paxos" (2025), figure 5. A server that does not learn a command's outcome in time starts a ballot for it.
 
-A rule that a test must be able to take away, to prove that something notices, is a method of its own.
+Each safety rule is a separate method, so that a test can remove it and check that the bug is detected.
 """
 
 from __future__ import annotations
@@ -27,9 +27,9 @@ from .replica import Attempt, Replica, with_own
 
 
 class RecoveringReplica(Replica):
-    """Joins ballots of others, and leads its own."""
+    """Runs recovery ballots, and takes part in those of other servers."""
 
-    # Whoever is asked ------------------------------------------------------------------------------------------------
+    # Answering a recovery ---------------------------------------------------------------------------------------------
 
     def _on_recover(self, request: Recover) -> None:
         id, ballot = request.id, request.ballot
@@ -43,7 +43,7 @@ class RecoveringReplica(Replica):
             self._refuse(request, ballot)
 
     def _join(self, id: Id, ballot: int) -> Entry:
-        """Take part in no earlier ballot any more. Returns what there was of the command before."""
+        """Promise to take part in no ballot below `ballot`. Return the command's previous entry."""
         had = self.log.get(id)
         self.log.write(id, self._joined(had, ballot))
         self.steps.append(("Join", id, self.log.get(id)))
@@ -53,7 +53,7 @@ class RecoveringReplica(Replica):
         return had
 
     def _joined(self, entry: Entry, ballot: int) -> Entry:
-        """To join a ballot is not to vote in it."""
+        """Return `entry` after joining `ballot`. Joining is not voting, so `voted` stays."""
         return replace(entry, ballot=ballot)
 
     def _on_validate(self, request: Validate) -> None:
@@ -67,8 +67,10 @@ class RecoveringReplica(Replica):
             self._outbox.append(Validated(self.node_id, request.source, id, ballot, conflicts))
 
     def _check(self, id: Id, command: bytes, deps: Vector) -> dict[Id, bool]:
-        """Find what contradicts that the command was committed with these dependencies, and let later ones depend on
-        it. The same question gets the same answer."""
+        """Return the conflicts with committing `command` with `deps`, and make later commands depend on it.
+
+        The result is cached, so a repeated request gets the same answer.
+        """
         conflicts = self._checked.get(id)
         if conflicts is None:
             conflicts = self._checked[id] = self._conflicts(id, command, deps)
@@ -79,10 +81,12 @@ class RecoveringReplica(Replica):
         return conflicts
 
     def _conflicts(self, id: Id, command: bytes, deps: Vector) -> dict[Id, bool]:
-        """The commands that interfere with this one and may be committed though neither depends on the other; and
-        whether they are."""
+        """Return the interfering commands that could commit with no dependency to or from `id`.
+
+        The value is True for those that are already committed.
+        """
         keys = set(self._keys(command))
-        # This one is not executed here, so that nothing that is depends on it.
+        # The command `id` is not executed here, so no executed command depends on it.
         done = self._done.last(keys)
         found = {(owner, last): True for owner, last in enumerate(done) if last > deps[owner]}
         for owner, last in enumerate(self.heard):
@@ -97,10 +101,10 @@ class RecoveringReplica(Replica):
                     found[other] = is_committed
         return found
 
-    # Whoever recovers ------------------------------------------------------------------------------------------------
+    # Leading a recovery -----------------------------------------------------------------------------------------------
 
     def _recover(self, id: Id) -> None:
-        """Start a ballot above all that are known."""
+        """Start a recovery ballot above all known ballots."""
         ballot = self._ballots.next(self.node_id, max(self.log.get(id).ballot, self._highest.pop(id, 0)))
         if ballot is None:
             return
@@ -126,8 +130,11 @@ class RecoveringReplica(Replica):
             self._choose(answer.id, attempt)
 
     def _choose(self, id: Id, attempt: Attempt) -> None:
-        """With the answers of a quorum, propose what was accepted last. If nothing was, only the fast path can have
-        committed the command, and not even that if its owner is here, or if too few agree with it."""
+        """Choose a value once a quorum has joined: the last accepted one, if there is any.
+
+        Otherwise only the fast path can have committed the command. That is ruled out too if the owner has joined, or
+        if too few servers agree with the owner.
+        """
         if len(attempt.joined) < self.quorum:
             return
         accepted = [entry for entry in attempt.joined.values() if entry.phase == ACCEPTED]
@@ -142,7 +149,7 @@ class RecoveringReplica(Replica):
             self._validate(id, attempt, agreeing[0])
 
     def _agrees(self, entry: Entry) -> bool:
-        """Whether this server has added nothing to what the owner has proposed."""
+        """Return True if `entry` is pre-accepted with exactly the dependencies that the owner proposed."""
         return entry.phase == PREACCEPTED and entry.deps == entry.offer
 
     def _cannot_be_committed(self, id: Id, attempt: Attempt) -> bool:
@@ -150,7 +157,7 @@ class RecoveringReplica(Replica):
         return is_answered or attempt.agreeing < len(attempt.joined) - self.fast_faults
 
     def _validate(self, id: Id, attempt: Attempt, agreeing: Entry) -> None:
-        """Ask those who have answered whether the command can be committed as its owner has proposed it."""
+        """Ask the servers that joined whether the command can be committed as its owner proposed it."""
         command, deps = agreeing.command, agreeing.offer
         assert command is not None
         attempt.offer = command, deps
@@ -182,8 +189,10 @@ class RecoveringReplica(Replica):
         self._conclude(id, attempt)
 
     def _is_refuted(self, attempt: Attempt) -> bool:
-        """Whether the command is not committed: another one is that contradicts it, or one whose owner cannot be among
-        those who agree."""
+        """Return True if the conflicts prove that the command was not committed.
+
+        They do if a conflicting command is committed, or if its owner cannot be among the servers that agree.
+        """
         return any(attempt.conflicts.values()) or (
             attempt.agreeing == len(attempt.quorum) - self.fast_faults
             and any(self.members[owner] not in attempt.quorum for owner, _ in attempt.conflicts)
@@ -194,7 +203,7 @@ class RecoveringReplica(Replica):
             self._agreeing[message.id] = max(message.agreeing, self._agreeing.get(message.id, 0))
 
     def _conclude(self, id: Id, attempt: Attempt) -> None:
-        """Propose as soon as it is certain what can be committed."""
+        """Propose the command or a no-op, as soon as validation shows which is safe."""
         if not attempt.conflicts:
             self._propose_recovered(id, attempt, "Conclude", *attempt.offer)
         elif self._is_refuted(attempt):
@@ -214,7 +223,7 @@ class RecoveringReplica(Replica):
             self._propose_noop(id, attempt, "Conclude")
 
     def _conclude_all(self) -> None:
-        """See whether the recoveries that wait can go on."""
+        """Re-examine the recoveries that wait for other commands."""
         for id in list(self._waiting):
             attempt = self._attempts.get(id)
             if attempt is None or attempt.proposal is not None or attempt.missing or not attempt.quorum:
@@ -227,16 +236,18 @@ class RecoveringReplica(Replica):
         self._propose(id, attempt, command, deps)
 
     def _propose_noop(self, id: Id, attempt: Attempt, step: str) -> None:
-        """Nothing can have been committed: let nothing be executed under this number."""
+        """Propose a no-op in place of a command that cannot have been committed."""
         self._propose_recovered(id, attempt, step, None, self._noop_deps(id))
 
     def _contradicts(self, other: Id, id: Id) -> bool | None:
-        """Whether `other` is committed, and neither depends on the other; None as long as nobody knows, or if its entry
-        is gone: then another ballot will tell."""
+        """Return True if `other` is committed as a command that does not depend on `id`.
+
+        Return None if its outcome is unknown here or has been compacted away; a later ballot then decides.
+        """
         entry = self.log.get(other)
         return None if entry.phase != COMMITTED else not entry.is_noop and entry.deps[id[0]] < id[1]
 
     def _yields(self, attempt: Attempt) -> bool:
-        """Another recovery waits too, and more agree on that command than could if this one were committed."""
+        """Return True if more servers agree on a conflicting, waiting command than could if this one were committed."""
         most = self.quorum - self.fast_faults
         return any(self._agreeing.get(other, 0) > most for other in attempt.conflicts)

@@ -1,5 +1,4 @@
-"""What a server of EPaxos* does for every command, whoever proposes it: it votes, learns what is committed and executes
-it. `recovery` and `core` build on this."""
+"""The base of an EPaxos* server: voting, learning and executing commands, whichever server proposed them."""
 
 from __future__ import annotations
 
@@ -36,32 +35,31 @@ from .reads import Reads
 from .timers import Timers
 
 Step: TypeAlias = tuple[str, Any, Any]
-"""What a server did, for the tracer: an action of the specification, the command or how far it has executed, and what
-else belongs to it."""
+"""One step for the tracer: the name of an action of the specification, a command's id, and the action's details."""
 
 
 @dataclass(slots=True)
 class Attempt:
-    """What this server does to get one command committed: in ballot 0 as its owner, or in a later one."""
+    """This server's attempt to commit one command: in ballot 0 as its owner, or in a later ballot as a recovery."""
 
     ballot: int
-    # The first round of an owner.
+    # The owner's first round: the answers so far, and whether it has timed out.
     answers: dict[str, Vector] = field(default_factory=dict)
     is_late: bool = False
-    # Those of a recovery. In its validation, `quorum` is asked, and `missing` has not answered.
+    # Recovery: the servers that joined. Validation asks `quorum`, of which `missing` have not answered.
     joined: dict[str, Entry] = field(default_factory=dict)
     quorum: frozenset[str] = frozenset()
     missing: set[str] = field(default_factory=set)
     offer: tuple[bytes, Vector] = b"", ()
     agreeing: int = 0
     conflicts: dict[Id, bool] = field(default_factory=dict)
-    # What is proposed, and who has voted for it.
+    # The proposed value and dependencies, and the servers that have voted for them.
     proposal: tuple[bytes | None, Vector] | None = None
     votes: set[str] = field(default_factory=set)
 
 
 class Replica:
-    """The state of one server, and what all parts of the protocol do with it."""
+    """The state of one server, and the operations that all parts of the protocol share."""
 
     def __init__(
         self,
@@ -77,7 +75,8 @@ class Replica:
         self.members = tuple(sorted([node_id, *peers]))
         self.place = self.members.index(node_id)
         servers = len(self.members)
-        # So many servers may crash, and so many before the fast path closes: n >= max(2e + f - 1, 2f + 1).
+        # The protocol tolerates f = `faults` crashes, and the fast path e = `fast_faults`, with n >= max(2e + f - 1, 2f
+        # + 1).
         self.faults = (servers - 1) // 2
         self.fast_faults = min(self.faults, (servers + 1 - self.faults) // 2)
         self.quorum = servers - self.faults
@@ -95,8 +94,9 @@ class Replica:
         self._timers = Timers()
         self._reads = Reads(node_id, majority(servers), self.log.last_round)
         self._attempts: dict[Id, Attempt] = {}
-        # Of recoveries: the last ballot that others have joined; what was found when this server was asked; the ballots
-        # that it had joined before it started; those of its own that wait for others, and how many agree in such ones.
+        # Recovery state per command, in this order: the highest ballot that others have joined; cached validation
+        # results; the ballot joined before the last restart; this server's waiting recoveries; and the number of
+        # agreeing servers that waiting recoveries have announced.
         self._highest: dict[Id, int] = {}
         self._checked: dict[Id, dict[Id, bool]] = {}
         self._joined_before: dict[Id, int] = {id: entry.ballot for id, entry in self.log.items() if entry.ballot}
@@ -107,7 +107,7 @@ class Replica:
         self._held: list[tuple[bytes, object]] = []
         self._undecided: list[object] = []
         self._outbox: list[Message] = []
-        # When to ask the next peer what there is, and when to fetch from another one.
+        # Catch-up: when to poll the next peer, and when, from whom and after which commands this server fetches.
         self._ask_at = draw_timeout_ticks()
         self._asked_last = 0
         self._fetch_at = 0
@@ -117,14 +117,14 @@ class Replica:
         # A snapshot that cannot be installed yet, and the compacted entries that have been fetched again for it.
         self._pending: Snapshot | None = None
         self._refetched: dict[Id, Entry] = {}
-        # The last command of each server that was mentioned here.
+        # Each server's last command that this server knows to exist.
         self._mentioned = list(self.log.base)
         for id, entry in self.log.items():
             if entry.phase != HEARD or entry.offer:
                 self._hear(id, entry.value)
         self._mention(self.log.heard.last((EVERYTHING,)))
 
-    # What there is ---------------------------------------------------------------------------------------------------
+    # Known commands ---------------------------------------------------------------------------------------------------
 
     @property
     def heard(self) -> Vector:
@@ -147,15 +147,15 @@ class Replica:
         return self.members[id[0]] == member
 
     def _noop_deps(self, id: Id) -> Vector:
-        """A no-op depends on nothing but the earlier commands of its owner."""
+        """Return the dependencies of a no-op, which are only the earlier commands of its owner."""
         return with_own((0,) * len(self.members), id, id[1] - 1)
 
     def _hear(self, id: Id, command: bytes | None) -> None:
-        """Later commands that interfere with this one depend on it. Nobody knows what a no-op stands for."""
+        """Make later interfering commands depend on `id`. A no-op counts as interfering with every command."""
         self.log.heard.add(id, (EVERYTHING,) if command is None else self._keys(command))
 
     def _mention(self, vector: Vector) -> None:
-        """There are commands up to here: each has to be committed some time."""
+        """Note that the commands up to `vector` exist, and start a recovery timer for each new uncommitted one."""
         for owner, last in enumerate(vector):
             for number in range(self._mentioned[owner] + 1, last + 1):
                 if not self._is_committed((owner, number)):
@@ -168,7 +168,7 @@ class Replica:
         self._outbox += [make(peer) for peer in self.peers]
 
     def _tell(self, member: str, id: Id) -> None:
-        """Say what became of a command that is committed."""
+        """Send `member` a committed command, or this server's progress if the command has been compacted away."""
         if self.log.is_gone(id):
             self._outbox.append(Known(self.node_id, member, 0, self.heard, self.executed))
         else:
@@ -181,7 +181,7 @@ class Replica:
             self._outbox.append(Refuse(self.node_id, request.source, request.id, ballot, joined))
 
     def _may_vote(self, id: Id, ballot: int) -> bool:
-        """No vote in a ballot below one that was joined."""
+        """Return True unless this server has joined a later ballot for the command."""
         return ballot >= self.log.get(id).ballot
 
     def _on_accept(self, request: Accept) -> None:
@@ -198,7 +198,7 @@ class Replica:
             self._refuse(request, ballot)
 
     def _vote(self, id: Id, ballot: int, command: bytes | None, deps: Vector) -> bool:
-        """Vote for a proposal; False if that was done before."""
+        """Vote for a proposal. Return False if this server has already voted in that ballot."""
         entry = self.log.get(id)
         if entry.phase == ACCEPTED and entry.voted == ballot:
             return False
@@ -213,7 +213,7 @@ class Replica:
         return True
 
     def _propose(self, id: Id, attempt: Attempt, command: bytes | None, deps: Vector) -> None:
-        """Ask everybody to vote, this server first, unless it has joined a later ballot."""
+        """Ask all peers to vote, and vote here too unless this server has joined a later ballot."""
         attempt.proposal = command, deps
         self._broadcast(lambda peer: Accept(self.node_id, peer, id, attempt.ballot, command, deps))
         if self._may_vote(id, attempt.ballot):
@@ -236,7 +236,7 @@ class Replica:
         self._learn(id, command, deps)
         self._broadcast(lambda peer: Commit(self.node_id, peer, id, command, deps))
 
-    # What is committed -----------------------------------------------------------------------------------------------
+    # Committed commands -----------------------------------------------------------------------------------------------
 
     def _learn(self, id: Id, command: bytes | None, deps: Vector, step: str = "Learn") -> None:
         if self._is_committed(id):
@@ -249,11 +249,11 @@ class Replica:
         self._forget(id)
         self.execution.committed(id)
         if command is None and id in self._contexts:
-            # Nobody will ever execute it under this number.
+            # A no-op took the command's place, so propose it again under a new number.
             self._submit(*self._contexts.pop(id))
 
     def _forget(self, id: Id) -> None:
-        """Nothing has to be done any more to get a command committed."""
+        """Drop the timer and the recovery state of a command that is committed."""
         self._timers.stop(id)
         for kept in (self._attempts, self._highest, self._checked, self._joined_before, self._agreeing):
             kept.pop(id, None)
@@ -262,7 +262,7 @@ class Replica:
         raise NotImplementedError
 
     def _execute(self) -> list[Decided]:
-        """Execute what can be."""
+        """Execute all commands that are ready, and return them in order."""
         decided: list[Decided] = []
         for component in self.execution.components():
             for id in component:
@@ -284,7 +284,7 @@ def committed_entry(command: bytes | None, deps: Vector) -> Entry:
 
 
 def with_own(deps: Vector, id: Id, number: int) -> Vector:
-    """The dependencies of a command, with another number for those of its owner."""
+    """Return `deps` with the component of the owner of `id` set to `number`."""
     return (*deps[: id[0]], number, *deps[id[0] + 1 :])
 
 

@@ -1,4 +1,4 @@
-"""When something has to be done about which command."""
+"""Retry and recovery timers for commands."""
 
 from __future__ import annotations
 
@@ -8,7 +8,7 @@ from .messages import Id
 
 
 class Timers:
-    """One timer for each command at most. A tick takes time only for what is due then."""
+    """At most one timer per command. The cost of a tick depends only on the timers that expire in it."""
 
     def __init__(self) -> None:
         self.now = 0
@@ -22,17 +22,17 @@ class Timers:
         return iter(self._due)
 
     def start(self, id: Id, ticks: int) -> None:
-        """Let the command be due in so many ticks, and not before."""
+        """Start or restart a command's timer, to expire after `ticks` ticks."""
         due = self.now + max(1, ticks)
         self._due[id] = due
         self._at.setdefault(due, []).append(id)
 
     def stop(self, id: Id) -> None:
-        """Nothing has to be done any more."""
+        """Cancel a command's timer, if it has one."""
         self._due.pop(id, None)
 
     def tick(self) -> list[Id]:
-        """Go on to the next tick, and tell what is due then. Its timers have stopped."""
+        """Advance by one tick, and return the commands whose timers expire."""
         self.now += 1
         due = [id for id in dict.fromkeys(self._at.pop(self.now, ())) if self._due.get(id) == self.now]
         for id in due:

@@ -1,4 +1,4 @@
-"""Events of a trace from the steps of a core. They bear the names of the actions of specs/epaxos/EPaxos.tla."""
+"""Turns the steps of a core into trace events, named after the actions of specs/epaxos/EPaxos.tla."""
 
 from __future__ import annotations
 
@@ -13,12 +13,12 @@ from .messages import HEARD, Entry, Id, Vector
 SPEC = "EPaxos"
 NO_OP = "∅"
 NONE = "?∅"
-"""No command is called like these, as their texts are in Latin-1."""
+"""These names cannot clash with a command, because commands are decoded as Latin-1."""
 PHASES = ("heard", "preaccepted", "accepted", "committed")
 
 
 def make_header(nodes: Sequence[str], commands: Iterable[bytes]) -> Header:
-    """The header of a trace of these servers, which are asked for these commands."""
+    """Return the trace header for these servers and the commands that may be proposed to them."""
     constants: dict[str, Value] = {
         "Replica": frozenset(nodes),
         "Command": frozenset(map(_value, commands)),
@@ -29,7 +29,7 @@ def make_header(nodes: Sequence[str], commands: Iterable[bytes]) -> Header:
 
 
 class Tracer:
-    """Tells what `core` does between a start and a crash."""
+    """Turns the steps of `core`, from a start to a crash, into trace events."""
 
     def __init__(self, core: Core, is_restart: bool = False) -> None:
         assert isinstance(core, EPaxosCore)
@@ -47,7 +47,7 @@ class Tracer:
             self._restart.append(Event(node, "Restart", {"r": node, "cut": cut}, observed))
 
     def take(self) -> list[Event]:
-        """The steps of the last `handle`, after the restart if there was one."""
+        """Return the events of the last `handle`, preceded by the restart event on the first call after a crash."""
         events, self._restart = self._restart, []
         events += [self._event(*step) for step in self._core.steps]
         return events
@@ -87,7 +87,7 @@ class Tracer:
         return Event(node, action, args, {f"log[{node}]' \\ log[{node}]": frozenset([self._entry(id, detail)])})
 
     def _conflicts(self, id: Id, conflicts: Mapping[Id, bool]) -> dict[str, Value]:
-        """Of the conflicts that are committed a server knows that there are some, not all."""
+        """Return the observations of a validation. A server knows if committed conflicts exist, but not all of them."""
         owner = self._members[id[0]]
         found = f'ConflictsAt("{self._core.node_id}", [owner |-> "{owner}", number |-> {id[1]}])'
         return {

@@ -1,7 +1,7 @@
 """Multi-Paxos (Lamport 2001, van Renesse and Altinbuken 2015) as a pure core: servers choose a sequence of commands.
 
-`core` holds the protocol, `log` what an acceptor must not forget, `messages` what travels between servers, `tracing`
-what turns the core's steps into events of a trace.
+`core` has the protocol, `log` an acceptor's durable state, and `messages` the messages. `tracing` turns the core's
+steps into trace events.
 """
 
 from ..protocols import ReplicationProtocol

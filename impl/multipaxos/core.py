@@ -1,9 +1,9 @@
 """The pure core of a Multi-Paxos server, which is acceptor, leader and replica. `comitia.impl.replication` has the
 contract with its driver.
 
-A ballot is for all slots of the log at once. Its leader needs the first phase once, when it is elected; then a command
-costs one round trip to a quorum, and several are on their way at a time. Quotations are from L. Lamport, "Paxos Made
-Simple" (2001). A rule that a test must be able to take away, to prove that something notices, is a method of its own.
+A ballot covers all slots of the log. Its leader runs phase 1 once, when it is elected. After that a command costs one
+round trip to a quorum, and commands are pipelined. Quotations are from L. Lamport, "Paxos Made Simple" (2001). Each
+safety rule is a separate method, so that a test can remove it and check that the bug is detected.
 """
 
 from __future__ import annotations
@@ -35,9 +35,9 @@ from .messages import (
 )
 
 Step: TypeAlias = tuple[str, int, Any]
-"""What a server did, for the tracer: an action of the specification, a number, and what else belongs to it.
+"""One step for the tracer: the name of an action of the specification, a number, and details.
 
-    Promise  ballot  up to where a snapshot goes and all is chosen, and the votes behind
+    Promise  ballot  the snapshot's last slot, the last chosen slot, and the later votes
     Elect    start   ballot and commands
     Install, Trim    slot, None
     Propose, Accept, Learn, Fetch: slot and vote
@@ -45,7 +45,7 @@ Step: TypeAlias = tuple[str, int, Any]
 
 
 class Role(Enum):
-    """What a server does for the log."""
+    """A server's role in the current ballot."""
 
     FOLLOWER = "FOLLOWER"
     CANDIDATE = "CANDIDATE"
@@ -53,11 +53,12 @@ class Role(Enum):
 
 
 class MultiPaxosCore:
-    """One of the servers `node_id` and `peers`, all of them with the same set.
+    """The Multi-Paxos server `node_id`. All servers of a cluster must be given the same members.
 
-    `draw_timeout_ticks` gives how long a server waits for a leader, or a leader for a quorum. A heartbeat is sent
-    every `heartbeat_ticks`. A message carries about `max_message_bytes` of commands, but at least one. One `handle`
-    applies at most `max_applied` commands. `retained_slots` are kept in memory although a snapshot covers them.
+    `draw_timeout_ticks` returns how long a server waits for a leader, or a leader for a quorum. The leader sends a
+    heartbeat every `heartbeat_ticks`. A message carries up to about `max_message_bytes` of commands, but at least one
+    command. One `handle` applies at most `max_applied` commands. The last `retained_slots` slots that a snapshot covers
+    stay in memory.
     """
 
     def __init__(
@@ -93,13 +94,15 @@ class MultiPaxosCore:
         # When a leader was last heard, and the candidates that this server has waited for since then.
         self._leader_heard_at = 0
         self._awaited: set[str] = set()
-        # Of a follower: the ballot of the leader, and up to where the votes that it waits for are cast.
+        # Follower state: the leader's ballot, and the slot up to which this server has cast every vote that the leader
+        # needs.
         self._followed = 0
         self._held = 0
-        # Of a candidate.
+        # Candidate state.
         self._promises: dict[str, Promise] = {}
-        # Of a leader: the last slot that has been proposed and that has been sent; what the others have; what has been
-        # told of `chosen`; the last slot in which an earlier leader's command may have been chosen.
+        # Leader state. `_last` and `_sent` are the last slots proposed and sent, and `_peer_held` is how far each peer
+        # has voted. `_recovered` is the last slot in which an earlier leader's command may have been chosen. `_told` is
+        # the last value of `chosen` announced to the peers.
         self.ballot = 0
         self.start = 0
         self._last = 0
@@ -121,11 +124,11 @@ class MultiPaxosCore:
 
     @property
     def has_more(self) -> bool:
-        """Whether there is something to restore or to apply."""
+        """True if there is a snapshot to restore or a command to apply."""
         return self._restore is not None or self.applied < self.log.chosen
 
     def handle(self, inputs: Sequence[Input]) -> Effects:
-        """Take all that has arrived."""
+        """Process a batch of inputs and return their effects."""
         self.steps = []
         for cause in inputs:
             match cause:
@@ -144,11 +147,11 @@ class MultiPaxosCore:
         return self._effects()
 
     def durable_state(self) -> DurableState:
-        """All that is durable once the effects of the last inputs are."""
+        """Return the state that is on disk once the last effects are carried out."""
         return self.log.durable_state()
 
     def status(self) -> dict[str, object]:
-        """Where this server is."""
+        """Return this server's role and progress, for operators and metrics."""
         return {
             "role": self.role.value,
             "leader": self.leader,
@@ -189,7 +192,7 @@ class MultiPaxosCore:
         self._cast(command)
 
     def _read(self, context: object) -> None:
-        """A read waits for a quorum that still follows, and for all that may have been acknowledged before."""
+        """Queue a read until a quorum confirms this leader and all possibly acknowledged writes are applied."""
         if self.role is Role.LEADER:
             self._reads.ask(max(self.log.chosen, self._recovered), context)
         else:
@@ -217,7 +220,7 @@ class MultiPaxosCore:
             self.steps.append(("Trim", self.applied, None))
 
     def _wait(self) -> None:
-        """A ballot makes progress: do not disturb it for a while."""
+        """Restart the election timer, to give the current ballot time to make progress."""
         self._patience = self._draw_timeout_ticks()
 
     # Messages --------------------------------------------------------------------------------------------------------
@@ -281,7 +284,7 @@ class MultiPaxosCore:
         return is_recent and self.leader not in (None, candidate)
 
     def _promise(self, ballot: int) -> None:
-        """Take part in no ballot below this one, not even as a leader."""
+        """Promise to take part in no ballot below `ballot`, and stop leading or campaigning."""
         if ballot <= self.log.promised:
             return
         self._rest()
@@ -290,7 +293,7 @@ class MultiPaxosCore:
         self.steps.append(("Promise", ballot, (self.log.base, self.log.chosen, self.log.open_votes())))
 
     def _report(self, dest: str, ballot: int) -> Promise:
-        """What is known to be chosen need not be told in full: the leader can fetch it."""
+        """Return this server's promise. It omits the chosen slots, which the candidate can fetch."""
         return Promise(self.node_id, dest, ballot, self.log.chosen, self.log.open_votes())
 
     def _refuse(self, source: str, ballot: int) -> None:
@@ -299,7 +302,7 @@ class MultiPaxosCore:
         self._outbox.append(Refuse(self.node_id, source, ballot, promised, is_led))
 
     def _obeys(self, request: Accept | Commit) -> bool:
-        """Whether the source leads, as far as this server knows. If so, follow it."""
+        """Follow the sender and return True, or refuse the request and return False if its ballot is outdated."""
         if not self._may_take_part(request.ballot):
             self._refuse(request.source, request.ballot)
             return False
@@ -320,7 +323,7 @@ class MultiPaxosCore:
         return ballot >= self.log.promised
 
     def _join(self, ballot: int) -> None:
-        """To take part in a ballot is a promise too: this server takes part in no earlier one."""
+        """Promise `ballot`, because taking part in a ballot also rules out all earlier ones."""
         self._promise(ballot)
 
     def _on_accept(self, request: Accept) -> None:
@@ -355,18 +358,18 @@ class MultiPaxosCore:
                 self._fetch(message.source)
 
     def _learn(self, ballot: int, chosen: int) -> None:
-        """The leader of `ballot` says that everything up to `chosen` is chosen."""
+        """Mark the slots up to `chosen` as chosen, as far as this server holds their votes from `ballot`."""
         log = self.log
         while log.chosen < chosen and (vote := log.vote(log.chosen + 1)) is not None and self._is_of(vote, ballot):
             log.chosen += 1
             self.steps.append(("Learn", log.chosen, vote))
 
     def _is_of(self, vote: Vote, ballot: int) -> bool:
-        """Whether a vote is for what the leader of `ballot` has proposed, which alone it speaks of."""
+        """Return True if `vote` was cast in `ballot`. A leader's commit notice holds only for its own proposals."""
         return vote.ballot == ballot
 
     def _fetch(self, source: str) -> None:
-        """Ask for what is missing; not again before an answer, or a while."""
+        """Ask `source` for the missing chosen slots, and allow the next request after an answer or a timeout."""
         self._fetch_at = self._ticks + self._draw_timeout_ticks()
         self._outbox.append(Fetch(self.node_id, source, self.log.chosen))
 
@@ -420,8 +423,10 @@ class MultiPaxosCore:
     # Candidate -------------------------------------------------------------------------------------------------------
 
     def _start_ballot(self) -> None:
-        """Begin a ballot of one's own above all that are known. The promise to take part in it, which is durable before
-        anybody hears of it, keeps this server from using it again."""
+        """Start this server's next ballot above all known ones.
+
+        Its own promise is durable before the ballot is announced, so it cannot reuse the ballot after a restart.
+        """
         self._fetch_at = self._ticks
         self._wait()
         ballot = self._ballots.next(self.node_id, self._highest)
@@ -435,7 +440,7 @@ class MultiPaxosCore:
         self._lead_if_promised()
 
     def _belongs(self, answer: Promise | Accepted | Alive) -> bool:
-        """Whether an answer is one to the present ballot."""
+        """Return True if `answer` is for this server's current ballot."""
         return answer.ballot == self.ballot
 
     def _on_promise(self, promise: Promise) -> None:
@@ -467,8 +472,10 @@ class MultiPaxosCore:
         self._beat()
 
     def _recover(self) -> list[bytes | None]:
-        """What to propose for the slots behind `start` in which something may have been chosen: "the value of the
-        highest-numbered proposal among the responses", and a no-op in the gaps between."""
+        """Return the commands to propose for the slots after `start` in which a value may have been chosen.
+
+        Each is "the value of the highest-numbered proposal among the responses". Gaps are filled with no-ops.
+        """
         latest: dict[int, Vote] = {}
         for promise in self._promises.values():
             for slot, vote in promise.votes.items():
@@ -481,8 +488,10 @@ class MultiPaxosCore:
         return vote.ballot > other.ballot
 
     def _on_refuse(self, answer: Refuse) -> None:
-        """Give up, and try again after a while. But a leader that is refused because somebody has tried in vain to take
-        its place, as a server does that was out of touch, leads on with a new ballot."""
+        """Step down after a refusal, unless the later ballot has no leader.
+
+        That happens when a disconnected server has campaigned in vain. The leader then continues with a new ballot.
+        """
         self._highest = max(self._highest, answer.promised)
         if answer.ballot != self.ballot or self.role is Role.FOLLOWER:
             return
@@ -494,7 +503,7 @@ class MultiPaxosCore:
     # Leader ----------------------------------------------------------------------------------------------------------
 
     def _cast(self, command: bytes | None) -> None:
-        """Propose for the next slot, and vote for it."""
+        """Propose `command` for the next slot, and vote for it."""
         self._last += 1
         vote = Vote(self.ballot, command)
         if self._last > self._recovered:
@@ -502,12 +511,12 @@ class MultiPaxosCore:
         self._accept(self._last, vote)
 
     def _beat(self) -> None:
-        """Ask who still follows."""
+        """Send a heartbeat, which also begins a confirmation round for reads."""
         number = self._reads.begin_round(self._ticks)
         self._outbox += [Commit(self.node_id, peer, self.ballot, self.log.chosen, number) for peer in self.peers]
 
     def _resend(self) -> None:
-        """Propose again to those that have voted for nothing since the last heartbeat, though they had to."""
+        """Resend proposals to the peers that owe votes and have made no progress since the last heartbeat."""
         for peer, held in self._peer_held.items():
             if self._last_beat.get(peer) == held and held < self._sent_at_beat:
                 self._send([peer], held + 1)
@@ -520,7 +529,7 @@ class MultiPaxosCore:
             self._peer_held[answer.source] = max(self._peer_held[answer.source], answer.last)
 
     def _lead(self) -> None:
-        """See what a quorum has voted for, and tell the others: with new proposals, if there are any."""
+        """Mark as chosen the slots that a quorum has voted for, and announce them, with any new proposals."""
         self._learn(self.ballot, self._held_by_quorum())
         if self._reads.needs_round:
             self._beat()
@@ -533,11 +542,11 @@ class MultiPaxosCore:
         self._reads.settle(self.node_id, self._round_answered)
 
     def _held_by_quorum(self) -> int:
-        """The last slot up to which a quorum has voted for everything that was not known to be chosen."""
+        """Return the last slot up to which a quorum has voted for all open slots."""
         return index_held_by_majority([self._last, *self._peer_held.values()])
 
     def _send(self, peers: Iterable[str], first: int) -> None:
-        """Propose what has to be voted for from slot `first` on. What is chosen is not: it can be fetched."""
+        """Send `peers` the proposals from slot `first` on. Chosen slots are skipped, because peers can fetch them."""
         log = self.log
         first = max(first, log.chosen + 1)
         while first <= self._last:
@@ -546,11 +555,11 @@ class MultiPaxosCore:
             first += len(commands)
 
     def _round_answered(self, answers: Mapping[str, int]) -> int:
-        """The last round of heartbeats that a quorum has answered."""
+        """Return the last heartbeat round that a quorum has answered."""
         return index_held_by_majority(answers.get(member, 0) for member in (self.node_id, *self.peers))
 
     def _rest(self) -> None:
-        """Lead no more, nor try to, and wait for a leader."""
+        """Become a follower and wait for a leader."""
         if self.role is Role.LEADER:
             self._reads.resign()
             for slot in [slot for slot in self._contexts if slot > self.log.chosen]:

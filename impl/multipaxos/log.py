@@ -1,8 +1,8 @@
-"""What one acceptor holds: its promise, its votes, and what of them it knows to be chosen.
+"""The state of one acceptor: its promise, its votes, and the slots that it knows to be chosen.
 
-A snapshot covers the slots up to `base`. Those up to `chosen` are chosen, and their votes are here unless a snapshot
-covers them. The votes behind are here as they came, with gaps. A few of those that the snapshot covers remain in
-memory, for servers that are a little behind.
+A snapshot covers the slots up to `base`. The slots up to `chosen` are chosen, and their votes are kept unless the
+snapshot covers them. Later votes may have gaps. Some votes that the snapshot covers stay in memory, for servers that
+are slightly behind.
 """
 
 from __future__ import annotations
@@ -15,7 +15,7 @@ from .messages import Vote
 
 @dataclass(frozen=True, slots=True)
 class Persist:
-    """What has changed and has to be made durable. A snapshot, if there is one, covers the slots up to `base`."""
+    """Changes to the durable state. `snapshot`, if present, covers the slots up to `base`."""
 
     promised: int
     chosen: int
@@ -26,7 +26,7 @@ class Persist:
 
 @dataclass(frozen=True, slots=True)
 class DurableState:
-    """What an acceptor must not forget. Of `chosen` it may know less than it did."""
+    """The state of an acceptor that survives a crash. `chosen` may lag behind the value that it had in memory."""
 
     promised: int = 0
     chosen: int = 0
@@ -35,7 +35,7 @@ class DurableState:
     snapshot: bytes | None = None
 
     def after(self, *persists: Persist) -> DurableState:
-        """The state once `persists` are durable too."""
+        """Return the state after `persists` have been written."""
         promised, chosen, base, snapshot = self.promised, self.chosen, self.base, self.snapshot
         votes = dict(self.votes)
         for persist in persists:
@@ -47,7 +47,7 @@ class DurableState:
 
 
 class Log:
-    """The state of an acceptor, and what of it has yet to be made durable."""
+    """The state of an acceptor, and its changes that are not yet durable."""
 
     def __init__(self, durable: DurableState, retained: int) -> None:
         self.promised = durable.promised
@@ -64,19 +64,19 @@ class Log:
         self._has_new_snapshot = False
 
     def vote(self, slot: int) -> Vote | None:
-        """The last vote in a slot, as far as it is here."""
+        """Return the last vote in `slot`, or None if there is none in memory."""
         return self._votes.get(slot)
 
     def chosen_from(self, first: int, limit: int) -> tuple[Vote, ...] | None:
-        """What is chosen from slot `first` on, but no more than about `limit` bytes; None if it is here no more."""
+        """Return about `limit` bytes of chosen votes from slot `first` on, or None if that slot is compacted away."""
         return None if first < self._first else tuple(self._run(first, self.chosen, limit))
 
     def votes_from(self, first: int, limit: int) -> tuple[Vote, ...]:
-        """The votes from slot `first` on, where there is no gap, but no more than about `limit` bytes."""
+        """Return about `limit` bytes of votes from slot `first` on. These slots must have no gaps."""
         return tuple(self._run(first, self.last, limit))
 
     def _run(self, first: int, last: int, limit: int) -> Iterator[Vote]:
-        """At least one vote, and no more than fit into `limit` bytes."""
+        """Yield the votes from `first` to `last` that fit into `limit` bytes, but at least one."""
         for slot in range(first, last + 1):
             vote = self._votes[slot]
             limit -= len(vote.command or b"") + _OVERHEAD_BYTES
@@ -85,12 +85,12 @@ class Log:
             yield vote
 
     def open_votes(self) -> dict[int, Vote]:
-        """The votes in slots that are not known to be chosen."""
+        """Return the votes in the slots that are not known to be chosen."""
         slots = range(self.chosen + 1, self.last + 1)
         return {slot: self._votes[slot] for slot in slots if slot in self._votes}
 
     def accept(self, slot: int, vote: Vote) -> None:
-        """Vote, unless a snapshot has the slot."""
+        """Record a vote, unless the snapshot covers its slot."""
         if slot > self.base:
             self._votes[slot] = self._changed[slot] = vote
             self.last = max(self.last, slot)
@@ -101,14 +101,14 @@ class Log:
         self._drop_before(min([base - self._retained, *needed]) + 1)
 
     def install(self, base: int, snapshot: bytes) -> None:
-        """Another server's snapshot takes the place of what is here up to `base`."""
+        """Replace the slots up to `base` by another server's snapshot."""
         self.base, self.snapshot, self._has_new_snapshot = base, snapshot, True
         self.chosen = max(self.chosen, base)
         self.last = max(self.last, base)
         self._drop_before(base + 1)
 
     def take_changes(self) -> Persist | None:
-        """What has to be made durable since the last call."""
+        """Return the changes to persist since the last call, or None."""
         if not (self._changed or self._has_new_snapshot or self.promised != self._durable_promise):
             return None
         changed, self._changed = self._changed, {}
@@ -119,7 +119,7 @@ class Log:
         return Persist(self.promised, self.chosen, changed, self.base, self.snapshot)
 
     def durable_state(self) -> DurableState:
-        """All of it."""
+        """Return the complete durable state, including changes that are not persisted yet."""
         votes = {slot: vote for slot, vote in self._votes.items() if slot > self.base}
         return DurableState(self.promised, self.chosen, votes, self.base, self.snapshot)
 

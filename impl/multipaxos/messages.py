@@ -1,6 +1,6 @@
-"""The messages of Multi-Paxos, and the test of whether one is well formed.
+"""The messages of Multi-Paxos, and their validation.
 
-Slots of the log and ballots are numbered from 1. A command is None where a leader has filled a gap.
+Slots and ballots are numbered from 1. A command of None is a no-op with which a leader has filled a gap.
 """
 
 from __future__ import annotations
@@ -13,7 +13,7 @@ from ..ballots import is_ballot
 
 @dataclass(frozen=True, slots=True)
 class Vote:
-    """What an acceptor has accepted last in a slot."""
+    """The proposal that an acceptor last accepted in a slot."""
 
     ballot: int
     command: bytes | None
@@ -21,7 +21,7 @@ class Vote:
 
 @dataclass(frozen=True, slots=True)
 class Prepare:
-    """Asks to promise `ballot`, for all slots."""
+    """Asks the receiver to promise `ballot` for all slots."""
 
     source: str
     dest: str
@@ -30,8 +30,10 @@ class Prepare:
 
 @dataclass(frozen=True, slots=True)
 class Promise:
-    """The source takes part in no ballot below this one. All slots up to `chosen` are chosen; `votes` has what it has
-    accepted behind them."""
+    """Promises to take part in no ballot below `ballot`.
+
+    All slots up to `chosen` are chosen, and `votes` has the sender's votes in later slots.
+    """
 
     source: str
     dest: str
@@ -75,7 +77,7 @@ class Commit:
 
 @dataclass(frozen=True, slots=True)
 class Alive:
-    """The source has promised nothing beyond `ballot` and has got the heartbeat of this round."""
+    """Answers the heartbeat of `round`: the sender has promised no ballot above `ballot`."""
 
     source: str
     dest: str
@@ -85,8 +87,7 @@ class Alive:
 
 @dataclass(frozen=True, slots=True)
 class Refuse:
-    """The source takes no part in `ballot`: it has promised a later one, which has a leader as far as it knows, or has
-    not."""
+    """Rejects `ballot`, because the sender has promised a later one. `is_led` is True if it knows that one's leader."""
 
     source: str
     dest: str
@@ -97,7 +98,7 @@ class Refuse:
 
 @dataclass(frozen=True, slots=True)
 class Fetch:
-    """The source knows what is chosen up to slot `chosen`, and asks for what follows."""
+    """Asks for the chosen slots after `chosen`, the last one that the sender knows."""
 
     source: str
     dest: str
@@ -106,7 +107,7 @@ class Fetch:
 
 @dataclass(frozen=True, slots=True)
 class Entries:
-    """What is chosen in the slots from `first` on. The source knows all up to `chosen`."""
+    """The chosen votes for the slots from `first` on. The sender knows all slots up to `chosen`."""
 
     source: str
     dest: str
@@ -117,8 +118,10 @@ class Entries:
 
 @dataclass(frozen=True, slots=True)
 class Snapshot:
-    """The state of the state machine after slot `last`. Nothing up to there was chosen in a ballot after `ballot`. The
-    source knows all up to `chosen`."""
+    """The state machine's state after slot `last`.
+
+    No slot up to `last` was chosen in a ballot above `ballot`. The sender knows all slots up to `chosen`.
+    """
 
     source: str
     dest: str
@@ -133,7 +136,7 @@ MESSAGE_TYPES = (Prepare, Promise, Accept, Accepted, Commit, Alive, Refuse, Fetc
 
 
 def is_well_formed(message: object) -> bool:
-    """Whether a server that follows the protocol could have sent it."""
+    """Return True if a correct server could have sent `message`."""
     match message:
         case Accept(_, _, ballot, first, commands, chosen):
             fits = (

@@ -1,4 +1,4 @@
-"""Events of a trace from the steps of a core. They bear the names of the actions of specs/multipaxos/MultiPaxos.tla."""
+"""Turns the steps of a core into trace events, named after the actions of specs/multipaxos/MultiPaxos.tla."""
 
 from __future__ import annotations
 
@@ -11,11 +11,11 @@ from .messages import Vote
 
 SPEC = "MultiPaxos"
 NO_OP = "∅"
-"""What a leader fills gaps with. No command is called like it, as their texts are in Latin-1."""
+"""The name of a no-op in traces. It cannot clash with a command, because commands are decoded as Latin-1."""
 
 
 def make_header(nodes: Sequence[str], commands: Iterable[bytes]) -> Header:
-    """The header of a trace of these servers, which are asked for these commands."""
+    """Return the trace header for these servers and the commands that may be proposed to them."""
     constants: dict[str, Value] = {
         "Acceptor": frozenset(nodes),
         "Value": frozenset(map(_value, commands)),
@@ -25,7 +25,7 @@ def make_header(nodes: Sequence[str], commands: Iterable[bytes]) -> Header:
 
 
 class Tracer:
-    """Tells what `core` does between a start and a crash."""
+    """Turns the steps of `core`, from a start to a crash, into trace events."""
 
     def __init__(self, core: Core, is_restart: bool = False) -> None:
         assert isinstance(core, MultiPaxosCore)
@@ -37,7 +37,7 @@ class Tracer:
             self._restart.append(Event(node, "Restart", {"a": node, "n": log.chosen}, observed))
 
     def take(self) -> list[Event]:
-        """The steps of the last `handle`, after the restart if there was one."""
+        """Return the events of the last `handle`, preceded by the restart event on the first call after a crash."""
         events, self._restart = self._restart, []
         events += [_event(self._core.node_id, step) for step in self._core.steps]
         return events
@@ -77,7 +77,7 @@ def _event(node: str, step: Step) -> Event:
 
 
 def _acceptor(node: str, promised: int, base: int, chosen: int, votes: Mapping[int, Vote]) -> dict[str, Value]:
-    """What an acceptor tells the leader of a ballot."""
+    """Return the observations of the state that an acceptor reports in a promise."""
     return {
         f"promised[{node}]": promised,
         f"trimmed[{node}]": base,

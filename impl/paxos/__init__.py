@@ -1,8 +1,7 @@
-"""Paxos (Lamport 2001) as a pure core: some servers choose one value for good, or one after the other.
+"""Paxos (Lamport 2001) as a pure core: servers choose one value, or a sequence of values.
 
-`core` has the protocol for one value, and the contract with its driver. `log` replicates a service: it takes a core for
-each command or batch of them. `messages` has what travels between servers, `tracing` turns steps of the cores into
-events of a trace.
+`core` has the protocol for one value, and the contract with its driver. `log` replicates a service with one core per
+batch of commands. `messages` defines the messages, and `tracing` turns the cores' steps into trace events.
 """
 
 from ..protocols import ReplicationProtocol

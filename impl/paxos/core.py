@@ -1,15 +1,14 @@
-"""The pure core of a Paxos server, which is acceptor, proposer and learner: inputs in, one frozen `Effects` out.
+"""The pure core of a Paxos server, which is acceptor, proposer and learner. Each input returns a frozen `Effects`.
 
 A `PaxosCore` does no I/O, reads no clock and draws no random numbers. Its driver calls `tick()` at regular intervals,
-`step(message)` for each message received and `propose(value)` for what a client wants to be chosen, and carries out the
-effects before it calls again:
+`step(message)` for each received message and `propose(value)` for each client's value. Before the next call it must:
 
-  1. make `persist` durable, if it is not None,
-  2. then send `send`: a promise or a vote that is forgotten in a crash breaks the protocol,
-  3. tell clients of `chosen`, which is given once.
+1. make `persist` durable, if it is not None;
+2. only then send `send`, because a promise or vote that is lost in a crash breaks the protocol;
+3. report `chosen` to the clients. The core returns it only once.
 
-A driver that starts again hands in what was durable. Quotations are from L. Lamport, "Paxos Made Simple" (2001). A rule
-that a test must be able to take away, to prove that something notices, is a method of its own.
+After a restart the driver passes in the durable state. Quotations are from L. Lamport, "Paxos Made Simple" (2001). Each
+safety rule is a separate method, so that a test can remove it and check that the bug is detected.
 """
 
 from __future__ import annotations
@@ -35,7 +34,7 @@ from .messages import (
 
 
 class Phase(Enum):
-    """What the ballot of this server is doing."""
+    """The phase of this server's own ballot."""
 
     IDLE = "IDLE"
     PREPARING = "PREPARING"
@@ -44,19 +43,19 @@ class Phase(Enum):
 
 @dataclass(frozen=True, slots=True)
 class DurableState:
-    """What an acceptor must not forget."""
+    """The state of an acceptor that survives a crash."""
 
     promised: int = 0
     accepted: Vote = NO_VOTE
 
     def after(self, persist: DurableState) -> DurableState:
-        """The state once `persist` is durable too."""
+        """Return the state after `persist` has been written."""
         return persist
 
 
 @dataclass(frozen=True, slots=True)
 class Effects:
-    """What the driver has to do. `is_refused` says of a message that no server can have sent it."""
+    """The work that an input leaves for the driver. `is_refused` is True for a malformed or misaddressed message."""
 
     persist: DurableState | None = None
     send: tuple[Message, ...] = ()
@@ -66,7 +65,7 @@ class Effects:
 
 @dataclass(frozen=True, slots=True)
 class Snapshot:
-    """The state of a server, for observers. `ballot` is its own last one, `proposal` what it proposed there."""
+    """A server's state, for observers. `ballot` is its own last ballot, and `proposal` its value there."""
 
     promised: int
     accepted: Vote
@@ -77,12 +76,11 @@ class Snapshot:
 
 
 class PaxosCore:
-    """One of the servers `node_id` and `peers`, all of them with the same set.
+    """The Paxos server `node_id`. All servers of a cluster must be given the same members.
 
-    `draw_timeout_ticks` gives the number of ticks after which this server starts a ballot, if it has heard of none that
-    makes progress; it differs from server to server and from time to time, so that they do not disturb each other for
-    ever. Servers that take several decisions number them: `slot` is in all messages, and each slot favours the ballots
-    of another server.
+    `draw_timeout_ticks` returns how long this server waits without progress before it starts a ballot. The result
+    should be random, so that servers do not preempt each other for ever. `slot` numbers the decision when there are
+    several. Every message carries it, and each slot assigns the first ballot to a different server.
     """
 
     def __init__(
@@ -103,7 +101,7 @@ class PaxosCore:
         self._ballots = Ballots([node_id, *peers], first=slot)
         self._quorum = majority(len(peers) + 1)
         self._wish: bytes | None = None
-        # Whoever knows of nothing has no reason to ask the others.
+        # A server that has seen no proposal or message for this decision starts no ballots.
         self._is_involved = self._durable != DurableState()
         self._ballot = 0
         self._highest = self._durable.promised
@@ -117,7 +115,7 @@ class PaxosCore:
     # Inputs ----------------------------------------------------------------------------------------------------------
 
     def tick(self) -> Effects:
-        """One unit of logical time has passed."""
+        """Advance logical time by one tick."""
         if self.chosen is None and self._is_involved:
             self._patience -= 1
             if self._patience <= 0:
@@ -141,7 +139,7 @@ class PaxosCore:
         return self._effects()
 
     def step(self, message: object) -> Effects:
-        """A message has arrived. Whatever it is, this does not raise."""
+        """Handle a received message. A malformed one raises no exception."""
         if not is_well_formed(message) or not self._is_addressed(message):
             return Effects(is_refused=True)
         self._is_involved = True
@@ -169,7 +167,7 @@ class PaxosCore:
         return message.dest == self.node_id and message.source in self.peers and message.slot == self.slot
 
     def snapshot(self) -> Snapshot:
-        """A frozen copy of the state."""
+        """Return a frozen copy of the state."""
         state = self._durable
         return Snapshot(state.promised, state.accepted, self.phase, self._ballot, self._proposal, self.chosen)
 
@@ -215,7 +213,7 @@ class PaxosCore:
         self._highest = max(self._highest, vote.ballot)
 
     def _promise_with(self, vote: Vote) -> int:
-        """What is promised by a vote: it takes part in no earlier ballot either."""
+        """Return the promised ballot after casting `vote`, which also rules out all earlier ballots."""
         return max(self._durable.promised, vote.ballot)
 
     def _refuse(self, source: str, ballot: int) -> None:
@@ -225,8 +223,10 @@ class PaxosCore:
     # Proposer --------------------------------------------------------------------------------------------------------
 
     def _start_ballot(self) -> None:
-        """Begin a ballot whose number nobody else uses, above all that are known. The promise to take part in it, which
-        is durable before anybody hears of it, keeps this server from using it again."""
+        """Start this server's next ballot above all known ones.
+
+        Its own promise is durable before the ballot is announced, so it cannot reuse the ballot after a restart.
+        """
         ballot = self._ballots.next(self.node_id, self._highest)
         if ballot is None:
             return
@@ -246,7 +246,7 @@ class PaxosCore:
             self._propose_if_promised()
 
     def _belongs(self, answer: Promise | Accepted) -> bool:
-        """Whether an answer is one to the present ballot."""
+        """Return True if `answer` is for this server's current ballot."""
         return answer.ballot == self._ballot
 
     def _propose_if_promised(self) -> None:
@@ -290,11 +290,11 @@ class PaxosCore:
             self.phase = Phase.IDLE
 
     def _wait(self) -> None:
-        """A ballot makes progress: do not disturb it for a while."""
+        """Restart the timer, to give the current ballot time to make progress."""
         self._patience = self._draw_timeout_ticks()
 
     def _rest(self) -> None:
-        """The own ballot has failed, or there is none."""
+        """Abandon this server's ballot, if it has one, and restart the timer."""
         self.phase = Phase.IDLE
         self._wait()
 

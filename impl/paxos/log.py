@@ -1,12 +1,12 @@
-"""A Paxos server that replicates a service: each slot of a log is one decision of a `PaxosCore`.
+"""A Paxos server that replicates a service: each slot of the log is one decision of a `PaxosCore`.
 
 "A server … executes a sequence of separate instances of the Paxos consensus algorithm, the value chosen by the i-th
-instance being the i-th state machine command" (Lamport 2001, section 3). Every server proposes what its clients want in
-the first slot that it does not know to be decided. If another value is chosen there, it tries the next one. So a slot
-is in use only once all before it are decided, and no gaps remain.
+instance being the i-th state machine command" (Lamport 2001, section 3). Every server proposes its clients' commands in
+the first slot that it does not know to be decided. If another value wins, it tries the next slot. So a slot is used
+only once all earlier ones are decided, and the log has no gaps.
 
-A value is all commands that were waiting, behind a tag that no other value has: who finds its value chosen knows that
-it was its own. Reads wait for such a value too, which may have no commands.
+A value is a unique tag followed by the waiting commands. The tag lets a server recognise its own value when that is
+chosen. Reads also wait for such a value, which may have no commands.
 """
 
 from __future__ import annotations
@@ -26,20 +26,20 @@ from .messages import Accept, Choices, Chosen, Installation, Message, Prepare, Q
 
 LogMessage: TypeAlias = Message | Query | Choices | Installation
 MAX_VALUE_BYTES = 2**18
-"""A value takes no more commands once it has so many bytes."""
+"""No further command is added to a value of this size."""
 MAX_COMMANDS_A_STEP = 4096
 MAX_ANSWER_BYTES = 2**20
 MAX_ANSWER_VALUES = 1024
 WINDOW = 64
-"""How far beyond the first undecided slot this server takes part."""
+"""The number of slots after the first undecided one in which this server takes part."""
 KEPT_SLOTS = 1024
-"""So many slots stay in memory when a snapshot covers them, for servers that are a little behind."""
+"""The number of slots that stay in memory although a snapshot covers them, for servers that are slightly behind."""
 _TAG = struct.Struct(">HQQ")
 _LENGTH = struct.Struct(">I")
 
 
 class SlotFactory(Protocol):
-    """What makes the core of a slot: `PaxosCore` itself, or a variant of it."""
+    """A constructor for the core of one slot: `PaxosCore` or a variant of it."""
 
     def __call__(
         self,
@@ -53,7 +53,7 @@ class SlotFactory(Protocol):
 
 @dataclass(frozen=True, slots=True)
 class MachineSnapshot:
-    """The state of the state machine after all slots up to `slot`, which had so many `commands`."""
+    """The state machine's state after the slots up to `slot`, which held `commands` commands in total."""
 
     slot: int = 0
     commands: int = 0
@@ -62,9 +62,10 @@ class MachineSnapshot:
 
 @dataclass(frozen=True, slots=True)
 class Persist:
-    """What becomes durable: the new state of some acceptors, then what is chosen.
+    """Changes to the durable state: new acceptor states first, then chosen values.
 
-    In the slots `confirmed` it is what this server has accepted last. `starts` counts the starts of this server.
+    In the `confirmed` slots the chosen value is the one that this server last accepted. `starts` counts this server's
+    starts.
     """
 
     starts: int
@@ -76,7 +77,7 @@ class Persist:
 
 @dataclass(frozen=True, slots=True)
 class DurableLog:
-    """What is on the disk: the acceptors of undecided slots, what is chosen in others, and the latest snapshot."""
+    """The state that survives a crash: the acceptors of undecided slots, the chosen values, and the latest snapshot."""
 
     starts: int = 0
     acceptors: dict[int, DurableState] = field(default_factory=dict)
@@ -84,7 +85,7 @@ class DurableLog:
     snapshot: MachineSnapshot = MachineSnapshot()
 
     def after(self, *persists: Persist) -> DurableLog:
-        """The state once these are durable too."""
+        """Return the state after `persists` have been written."""
         starts, snapshot, acceptors, chosen = self.starts, self.snapshot, dict(self.acceptors), dict(self.chosen)
         for persist in persists:
             starts = persist.starts
@@ -94,7 +95,7 @@ class DurableLog:
 
 
 def merge(acceptors: dict[int, DurableState], chosen: dict[int, bytes], persist: Persist) -> None:
-    """Change what was durable by `persist`."""
+    """Apply `persist` to `acceptors` and `chosen` in place."""
     acceptors.update(persist.acceptors)
     for slot in persist.confirmed:
         chosen[slot] = acceptors.pop(slot).accepted.value
@@ -109,7 +110,7 @@ def merge(acceptors: dict[int, DurableState], chosen: dict[int, bytes], persist:
 
 @dataclass(slots=True)
 class _Attempt:
-    """The value that this server proposes in `slot`, and for whom."""
+    """The value that this server proposes in `slot`, and the proposals and reads that wait for it."""
 
     slot: int
     value: bytes
@@ -118,7 +119,7 @@ class _Attempt:
 
 
 class PaxosLog:
-    """One of the servers `node_id` and `peers`, all of them with the same set; see `PaxosCore`."""
+    """The server `node_id` of a replicated log. See `PaxosCore` for the arguments."""
 
     def __init__(
         self,
@@ -136,20 +137,20 @@ class PaxosLog:
         self._number = sorted([node_id, *peers]).index(node_id)
         self._starts, self._start = durable.starts, durable.starts + 1
         self._values_made = 0
-        # What is durable, and what is about to be.
+        # The durable state, and the changes that are not yet persisted.
         self._acceptors, self._chosen = dict(durable.acceptors), dict(durable.chosen)
         self._snapshot = durable.snapshot
         self._new_acceptors: dict[int, DurableState] = {}
         self._new_chosen: dict[int, bytes] = {}
         self._confirmed: list[int] = []
         self._is_compacted = False
-        # The log: what is known to be chosen, and the servers' cores where nothing is.
+        # The log: the chosen values, and a core for each undecided slot.
         self._values = dict(durable.chosen)
         self._cores: dict[int, PaxosCore] = {}
         self._applied, self._commands = durable.snapshot.slot, durable.snapshot.commands
         self._undecided = self._applied + 1
         self._advance()
-        # Clients: who waits for a value, in the order of time.
+        # The waiting client requests, oldest first.
         self._proposals: deque[Proposal] = deque()
         self._reads: list[object] = []
         self._attempt: _Attempt | None = None
@@ -158,7 +159,7 @@ class PaxosLog:
         self._defeats = 0
         self._own: dict[int, _Attempt] = {}
         self._lost: list[object] = []
-        # What the next effects have.
+        # Pending effects, and the state of catch-up.
         self._outbox: list[LogMessage] = []
         self._restore = self._snapshot.state if self._snapshot.slot else None
         self._asked: set[str] = set()
@@ -167,7 +168,7 @@ class PaxosLog:
         self._ticks = 0
         self._transfers = SnapshotTransfers[int](draw_timeout_ticks)
         self.steps: list[tuple[int, Snapshot, Snapshot]] = []
-        """What the cores did in the last `handle`: the slot, and the core's state before and after."""
+        """The steps of the last `handle`, each as a slot with its core's state before and after."""
         for slot in self._acceptors:
             self._core(slot)
 
@@ -175,7 +176,7 @@ class PaxosLog:
 
     @property
     def leader(self) -> str:
-        """Every server takes commands."""
+        """This server, because every server accepts commands."""
         return self.node_id
 
     @property
@@ -183,7 +184,7 @@ class PaxosLog:
         return self._restore is not None or self._applied + 1 < self._undecided
 
     def handle(self, inputs: Sequence[Input]) -> Effects:
-        """Take all that has arrived; see `comitia.impl.replication`."""
+        """Process a batch of inputs and return their effects; see `comitia.impl.replication`."""
         self.steps.clear()
         for cause in inputs:
             match cause:
@@ -228,7 +229,7 @@ class PaxosLog:
         return known
 
     def _give(self, slot: int, take: Callable[[PaxosCore], core.Effects]) -> None:
-        """Let the core of a slot take an input, and collect what it leads to."""
+        """Run `take` on the core of `slot`, and collect its effects."""
         one = self._core(slot)
         before = one.snapshot()
         effects = take(one)
@@ -242,7 +243,7 @@ class PaxosLog:
             self._learn(slot, effects.chosen)
 
     def _learn(self, slot: int, value: bytes) -> None:
-        """`value` is chosen. If it is what this server has accepted, it is enough to note so with the next write."""
+        """Record that `value` is chosen. If this server has accepted it, a note in the next write is enough."""
         accepted = self._new_acceptors.get(slot, self._acceptors.get(slot, DurableState())).accepted
         if accepted.ballot and accepted.value == value:
             self._confirmed.append(slot)
@@ -289,7 +290,7 @@ class PaxosLog:
             self._give(slot, PaxosCore.tick)
         self._silence -= 1
         if self._silence <= 0 and self.peers:
-            # Somebody may know of slots that this server has never heard of.
+            # Poll the peers in turn, because one may know slots that this server has never heard of.
             self._silence = self._draw_timeout_ticks()
             self._queries += 1
             self._query(self.peers[self._queries % len(self.peers)])
@@ -323,7 +324,7 @@ class PaxosLog:
                     self._give(message.slot, lambda one: one.step(message))
 
     def _answer(self, peer: str, slot: int) -> None:
-        """Tell `peer` what is chosen from `slot` on, or ask it for what is missing here."""
+        """Send `peer` the chosen values from `slot` on or a snapshot, or query it if it is ahead of this server."""
         if slot > self._undecided:
             self._query(peer)
         elif slot <= self._snapshot.slot and slot not in self._values:
@@ -341,7 +342,7 @@ class PaxosLog:
     # The state machine -----------------------------------------------------------------------------------------------
 
     def _compact(self, state: bytes) -> None:
-        # After another server's snapshot this one is out of date.
+        # If another server's snapshot has just been installed, `state` is out of date.
         if self._restore is None and self._applied > self._snapshot.slot:
             self._cover(MachineSnapshot(self._applied, self._commands, state))
 
@@ -362,7 +363,7 @@ class PaxosLog:
         self._advance()
 
     def _cover(self, snapshot: MachineSnapshot) -> None:
-        """`snapshot` stands for the log up to its slot."""
+        """Replace the log up to the slot of `snapshot` by that snapshot."""
         self._snapshot, self._is_compacted = snapshot, True
         for known in (self._cores, self._new_acceptors, self._new_chosen):
             for slot in [slot for slot in known if slot <= snapshot.slot]:
@@ -402,7 +403,7 @@ class PaxosLog:
 
 
 def commands_in(value: bytes) -> list[bytes]:
-    """The commands of a value that a server has made; of anything else, what there is."""
+    """Return the commands in a value. A malformed value raises no exception, and yields whatever can be parsed."""
     commands, at = list[bytes](), _TAG.size
     while at + _LENGTH.size <= len(value):
         (length,) = _LENGTH.unpack_from(value, at)
@@ -412,7 +413,7 @@ def commands_in(value: bytes) -> list[bytes]:
 
 
 def _is_sound(message: object) -> TypeGuard[LogMessage]:
-    """Whether a server that follows the protocol could have sent it."""
+    """Return True if a correct server could have sent `message`."""
     match message:
         case Query(source, dest, slot):
             fits = is_ballot(slot)

@@ -1,7 +1,7 @@
-"""The messages of Paxos, and the test of whether one is well formed.
+"""The messages of Paxos, and their validation.
 
-A ballot is a number from 1 on; 0 stands for that of a vote that was not cast. `slot` says which decision a message is
-of, where servers take several.
+Ballots are numbered from 1; ballot 0 means that no vote was cast. `slot` identifies the decision when there are
+several.
 """
 
 from __future__ import annotations
@@ -14,7 +14,7 @@ from ..ballots import is_ballot
 
 @dataclass(frozen=True, slots=True)
 class Vote:
-    """What an acceptor has accepted last."""
+    """The proposal that an acceptor last accepted."""
 
     ballot: int = 0
     value: bytes = b""
@@ -25,7 +25,7 @@ NO_VOTE = Vote()
 
 @dataclass(frozen=True, slots=True)
 class Prepare:
-    """Asks to promise `ballot`."""
+    """Asks the receiver to promise `ballot`."""
 
     source: str
     dest: str
@@ -35,7 +35,7 @@ class Prepare:
 
 @dataclass(frozen=True, slots=True)
 class Promise:
-    """The source takes part in no ballot below this one; its last vote is `accepted`."""
+    """Promises to take part in no ballot below `ballot`. `accepted` is the sender's last vote."""
 
     source: str
     dest: str
@@ -67,7 +67,7 @@ class Accepted:
 
 @dataclass(frozen=True, slots=True)
 class Refuse:
-    """The source takes no part in `ballot`: it has promised a later one."""
+    """Rejects `ballot`, because the sender has promised a later one."""
 
     source: str
     dest: str
@@ -88,7 +88,7 @@ class Chosen:
 
 @dataclass(frozen=True, slots=True)
 class Query:
-    """The source knows what is chosen in all slots before `slot`, and asks for the rest."""
+    """Asks for the chosen values from `slot` on. The sender knows all earlier ones."""
 
     source: str
     dest: str
@@ -97,7 +97,7 @@ class Query:
 
 @dataclass(frozen=True, slots=True)
 class Choices:
-    """`values` are chosen in `slot` and those that follow. The source knows all slots before `known`."""
+    """The chosen `values` of consecutive slots from `slot` on. The sender knows all slots before `known`."""
 
     source: str
     dest: str
@@ -108,7 +108,7 @@ class Choices:
 
 @dataclass(frozen=True, slots=True)
 class Installation:
-    """The state of the state machine after `slot`, which has applied so many `commands`."""
+    """A snapshot of the state machine after `slot`, when it had applied `commands` commands."""
 
     source: str
     dest: str
@@ -121,7 +121,7 @@ Message: TypeAlias = Prepare | Promise | Accept | Accepted | Refuse | Chosen
 
 
 def is_well_formed(message: object) -> TypeGuard[Message]:
-    """Whether a server that follows the protocol could have sent it."""
+    """Return True if a correct server could have sent `message`."""
     match message:
         case Prepare(source, dest, ballot) | Accepted(source, dest, ballot):
             fits = is_ballot(ballot)

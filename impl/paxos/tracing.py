@@ -1,11 +1,11 @@
-"""Derives trace events from the outside of the cores: their state before an input, and after.
+"""Derives trace events by comparing a core's state before and after an input.
 
-Events bear the names of the actions of the specification (specs/paxos/Paxos.tla). One input may be several steps, in
-this order: Promise, Propose, Accept, and Learn, which is none of an acceptor: whoever knows of a value says that it is
-the one that the specification holds to be chosen.
+Events are named after the actions of specs/paxos/Paxos.tla. One input may produce several, in this order: Promise,
+Propose, Accept, Learn. Learn is not an acceptor's step: it asserts that the learnt value is the one that the
+specification has chosen.
 
-The events of a `PaxosLog` also say which slot they are of (specs/paxos/PaxosLog.tla). They have short names for values,
-which may be long.
+The events of a `PaxosLog` also name their slot (specs/paxos/PaxosLog.tla), and use short names for values, which may be
+long.
 """
 
 from __future__ import annotations
@@ -22,17 +22,17 @@ from .messages import NO_VOTE, Vote
 SPEC = "Paxos"
 LOG_SPEC = "PaxosLog"
 NONE = "none"
-"""The value of a vote that was not cast."""
+"""The value in traces of a vote that was not cast."""
 
 
 def make_header(nodes: Sequence[str], values: Iterable[bytes]) -> Header:
-    """The header of a trace of these servers, which are asked for these values."""
+    """Return the trace header for these servers and the values that may be proposed to them."""
     constants: dict[str, Value] = {"Acceptor": frozenset(nodes), "Value": frozenset(map(_text, values)), "None": NONE}
     return Header(SPEC, constants, tuple(nodes), ("promised", "accepted", "votes"))
 
 
 def derive_events(node: str, before: Snapshot, after: Snapshot) -> list[Event]:
-    """The steps that took `node` from one state to the other."""
+    """Return the events that took `node` from one state to the other."""
     events: list[Event] = []
     voted = after.accepted != before.accepted
     proposed = after.proposal is not None and (after.ballot, after.proposal) != (before.ballot, before.proposal)
@@ -54,12 +54,12 @@ def derive_events(node: str, before: Snapshot, after: Snapshot) -> list[Event]:
 
 
 def restart_event(node: str, after: Snapshot) -> Event:
-    """A server has started again after a crash."""
+    """Return the event for a server's restart after a crash."""
     return Event(node, "Restart", {"a": node}, _observed(node, after.promised, after.accepted))
 
 
 class LogTracer:
-    """Tells what the acceptors and proposers of `core` do; see `comitia.impl.replication.Tracer`."""
+    """Turns the steps of a `PaxosLog` into trace events; see `comitia.impl.replication.Tracer`."""
 
     def __init__(self, core: PaxosLog, is_restart: bool = False) -> None:
         self._core = core
@@ -79,12 +79,12 @@ class LogTracer:
 
 
 def make_log_header(nodes: Sequence[str], commands: Iterable[bytes]) -> Header:
-    """The header of a trace of `LogTracer`s; any text is a value there."""
+    """Return the header for a trace of `LogTracer` events, in which any string is a valid value."""
     return Header(LOG_SPEC, {"Acceptor": frozenset(nodes)}, tuple(nodes), ("promised", "accepted", "votes"))
 
 
 def _with_names(state: Snapshot) -> Snapshot:
-    """The state with a name in place of each value, which no other value has."""
+    """Return the state with each value replaced by a unique short name."""
 
     def name(value: bytes | None) -> bytes | None:
         return None if value is None else hashlib.blake2b(value, digest_size=10).hexdigest().encode()

@@ -1,7 +1,7 @@
 """Raft (Ongaro and Ousterhout 2014; Ongaro's thesis) as a pure core.
 
-`core` holds the protocol, `effects` the contract with its driver, `messages` what travels between servers, `inputs` the
-inputs as values, `tracing` what turns the core's steps into events of a trace.
+`core` has the protocol, `effects` the contract with its driver, `messages` the messages, and `inputs` the inputs as
+values. `tracing` turns the core's steps into trace events.
 """
 
 from .config import Config

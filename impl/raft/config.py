@@ -1,4 +1,4 @@
-"""What a server is configured with. Every server of a cluster should be configured alike."""
+"""The settings of a Raft server. Every server of a cluster should be configured alike."""
 
 from __future__ import annotations
 
@@ -72,7 +72,7 @@ class Config:
 
     @classmethod
     def service(cls, heartbeat_ticks: int = 2, election_ticks: int = 10, lease_ticks: int = 0) -> Config:
-        """What a replicated service wants: all of the protocol, and several requests under way."""
+        """Return the settings for a replicated service: all protocol extensions, and pipelining."""
         return cls(
             heartbeat_ticks=heartbeat_ticks,
             max_entries_per_message=1024,

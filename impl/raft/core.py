@@ -14,7 +14,7 @@ rule is quoted beside the code that obeys it. Rules that a test must be able to 
 notices, are methods of their own: `server.py`, with the state, which `replication.py` builds on, which `elections.py`
 builds on, which this file builds on.
 
-Inputs run in three movements:
+An input is processed in three steps:
 
   refuse    An input that the protocol cannot produce is refused before it changes anything; the reason is returned in
             the effects and counted in `refusals`. A peer's message never raises; wrong use by the driver does.
@@ -93,47 +93,49 @@ class RaftCore(Elections):
     # Inputs ----------------------------------------------------------------------------------------------------------
 
     def tick(self) -> Effects:
-        """One unit of logical time has passed."""
+        """Advance logical time by one tick."""
         return self.give(Tick())
 
     def step(self, message: object) -> Effects:
-        """A message has arrived. Whatever it is, this does not raise: see `Effects.refused`."""
+        """Handle a received message. A malformed one raises no exception; see `Effects.refused`."""
         return self.give(Receipt(message))  # pyright: ignore[reportArgumentType]
 
     def propose(self, command: Command) -> Effects:
-        """A client asks for `command` to be replicated; `Effects.position` says where it went, if this server leads.
+        """Propose a client's `command`. If this server leads, `Effects.position` gives its place in the log.
 
-        Raises TypeError if it is no bytes.
+        Raises TypeError if `command` is not bytes.
         """
         return self.give(Proposal(command))
 
     def read(self, context: object) -> Effects:
-        """A client wants to read the state machine as it is now, or later. `context` comes back in `Effects.reads` when
-        it can be answered, or in `Effects.failed_reads` if this server does not lead any more."""
+        """Request a linearizable read.
+
+        `context` is returned in `Effects.reads` when the read can be answered, or in `Effects.failed_reads` if this
+        server stops leading first.
+        """
         return self.give(Read(context))
 
     def change(self, membership: Membership) -> Effects:
-        """Change the membership to `membership`; done when an entry with it is applied.
+        """Start a change to `membership`. It is complete when an entry with that membership is applied.
 
-        Raises ValueError if it has no voters or `outgoing` ones, or if the configuration does not allow changes.
+        Raises ValueError if it has no voters, if it has `outgoing` voters, or if the configuration forbids changes.
         """
         return self.give(Change(membership))
 
     def transfer(self, successor: str) -> Effects:
-        """Hand the leadership over to `successor`; given up after a while. Raises ValueError if that is this server."""
+        """Try to transfer leadership to `successor`, until a timeout. Raises ValueError if that is this server."""
         return self.give(Transfer(successor))
 
     def compact(self, index: int, data: bytes) -> Effects:
-        """`data` is the state machine's state after the entry at `index`: it takes the place of all entries up to
-        there.
+        """Replace the entries up to `index` by `data`, the state machine's state after that entry.
 
-        It changes nothing if a later snapshot has come from a leader. Raises ValueError if that entry is not applied
-        yet, or if there is too much data.
+        Does nothing if a leader has already sent a later snapshot. Raises ValueError if the entry is not applied yet,
+        or if `data` is too large.
         """
         return self.give(Compaction(index, data))
 
     def give(self, cause: Input) -> Effects:
-        """One input, whichever it is."""
+        """Process one input of any kind and return its effects."""
         self._count_saved()
         outcome = self._take(cause)
         if isinstance(outcome, Refusal):
@@ -141,18 +143,20 @@ class RaftCore(Elections):
         return self._effects(position=outcome)
 
     def handle(self, inputs: Iterable[Input]) -> Effects:
-        """All `inputs` one after the other, with the effects of all together: one write to the disk, and a leader sends
-        new entries together. Without inputs it goes on with what is to be applied, while `has_more`."""
+        """Process `inputs` in order and return their combined effects, with one disk write and batched entries.
+
+        While `has_more` is true, call this without inputs to get the remaining entries to apply.
+        """
         self._count_saved()
         return self._effects(outcomes=tuple([self._take(cause) for cause in inputs]))
 
     @property
     def has_more(self) -> bool:
-        """Whether more is committed than the driver was told to apply, once it has carried out the last effects."""
+        """True if there will be more committed entries to apply once the last effects are carried out."""
         return self.last_applied < self.commit_index or self._commits_by_saving
 
     def snapshot(self) -> Snapshot:
-        """A frozen copy of the state, for observers."""
+        """Return a frozen copy of the state, for observers."""
         return Snapshot(
             self.current_term,
             self.voted_for,
@@ -166,7 +170,7 @@ class RaftCore(Elections):
         )
 
     def _count_saved(self) -> None:
-        """The effects of the last inputs are carried out, so that this leader's own copy counts."""
+        """Count the leader's own entries towards commitment, now that the driver has persisted them."""
         if self._commits_by_saving and self.role is Role.LEADER:
             self._advance_commit_index()
         self._commits_by_saving = False
@@ -322,7 +326,7 @@ class RaftCore(Elections):
         if len(data) > self.config.max_snapshot_bytes:
             raise ValueError(f"a snapshot of {len(data)} bytes, where {self.config.max_snapshot_bytes} are allowed")
         if index <= self.log.snapshot_index:
-            # A leader's snapshot has come first.
+            # A later snapshot from a leader has already been installed.
             return
         snapshot = MachineSnapshot(index, self.log.term_at(index), self.log.membership_at(index), data)
         self.log.compact(index, self._entries_to_retain(index))
@@ -332,7 +336,7 @@ class RaftCore(Elections):
     # Common to all ---------------------------------------------------------------------------------------------------
 
     def _fault_of(self, message: object) -> Refusal | None:
-        """Why a message is refused, if it is."""
+        """Return the reason to refuse `message`, or None."""
         if not is_well_formed(message):
             return Refusal.MALFORMED
         assert isinstance(message, Message)
@@ -347,7 +351,7 @@ class RaftCore(Elections):
         return self._contradiction(message)
 
     def _contradiction(self, message: Message) -> Refusal | None:
-        """Why a well-formed message cannot have been sent in a run that kept Raft's guarantees (figure 3), if so."""
+        """Return a refusal if a well-formed message contradicts one of Raft's guarantees (figure 3), or else None."""
         leads_this_term = self.role is Role.LEADER and message.term == self.current_term
         if leads_this_term:
             # Election safety: "at most one leader can be elected in a given term".
@@ -367,7 +371,7 @@ class RaftCore(Elections):
         return None
 
     def _effects(self, position: Position | None = None, outcomes: tuple[Outcome, ...] = ()) -> Effects:
-        """Collect what has changed since the last time."""
+        """Collect the changes since the last call into an `Effects`."""
         if self.role is Role.LEADER:
             self._send_news()
             self._resign_if_removed()
@@ -409,14 +413,15 @@ def _is_transfer(message: VoteRequest | PreVoteRequest) -> bool:
 
 
 def _is_hypothetical(message: Message) -> bool:
-    """Whether the term of `message` is one that may never begin."""
+    """Return True if the term of `message` comes from a pre-vote, and so may never begin."""
     return isinstance(message, PreVoteRequest) or (isinstance(message, PreVoteResponse) and message.vote_granted)
 
 
 def _may_leave_early(message: Message, durable_index: int) -> bool:
-    """Whether a leader may send `message` before what it has just appended is durable (thesis, section 10.2.1).
+    """Return True if a leader may send `message` before its new entries are durable (thesis, section 10.2.1).
 
-    It must not tell anyone that something is committed which it may still forget, as it could if it alone decides.
+    The message must not announce as committed an entry that the leader could still lose, which is possible when the
+    leader is the only voter.
     """
     return isinstance(message, HeartbeatRequest) or (
         isinstance(message, AppendRequest) and message.commit_index <= durable_index

@@ -1,4 +1,4 @@
-"""What inputs to the core ask its driver to do: one frozen `Effects` for each input, or for several handed in together.
+"""The work that the core asks its driver to do: one frozen `Effects` for each input, or for each batch of inputs.
 
 The driver carries out `persist`, `send`, `restore`, `apply`, `reads`, in that order, and each wholly before the next:
 
@@ -30,7 +30,7 @@ from .messages import Entry, Message
 
 
 class Refusal(Enum):
-    """Why an input was refused; a refused input has changed nothing."""
+    """The reason why an input was refused. A refused input changes nothing."""
 
     MALFORMED = "no server following the protocol sends such a message, or no client such a command"
     UNKNOWN_SENDER = "the sender is not a peer"
@@ -47,9 +47,9 @@ class Refusal(Enum):
 
 @dataclass(frozen=True, slots=True)
 class MachineSnapshot:
-    """The state of the state machine once everything up to `index` is applied, in place of those entries.
+    """The state machine's state after the entries up to `index`, which it replaces.
 
-    `term` is that of the entry at `index`, `membership` the one in force there.
+    `term` is the term of the entry at `index`, and `membership` is the membership in force there.
     """
 
     index: int
@@ -60,10 +60,10 @@ class MachineSnapshot:
 
 @dataclass(frozen=True, slots=True)
 class Persist:
-    """What must become durable: term and vote as they are now, and the change to the log.
+    """Changes to the durable state: the current term and vote, and changes to the log.
 
-    The durable log loses the entry at `truncate_from` and all that follow (None: nothing). `snapshot`, if there is one,
-    takes the place of the last and of all entries up to its index. Then the log gains `entries`.
+    First the log is truncated from `truncate_from` on, unless that is None. Then `snapshot`, if present, replaces the
+    previous snapshot and the entries up to its index. Then `entries` are appended.
     """
 
     term: int
@@ -75,7 +75,7 @@ class Persist:
 
 @dataclass(frozen=True, slots=True)
 class CommittedEntry:
-    """An entry to apply, and where in the log it is."""
+    """An entry to apply, with its log index."""
 
     index: int
     entry: Entry
@@ -83,8 +83,11 @@ class CommittedEntry:
 
 @dataclass(frozen=True, slots=True)
 class Position:
-    """Where a leader put a proposed command. The command is committed when an entry is applied at `index` with `term`;
-    if one with another term is applied there, the command is lost unless it was proposed again."""
+    """The log position of a proposed command.
+
+    The command is committed when an entry with this `index` and `term` is applied. If an entry of another term is
+    applied there, the command is lost unless it was proposed again.
+    """
 
     index: int
     term: int
@@ -94,21 +97,20 @@ Outcome: TypeAlias = Position | Refusal | None
 
 
 class _Committed:
-    """The entries to apply as the log has them: whoever reads these instead of `Effects.apply` saves an object for
-    each."""
+    """The entries to apply, as the log stores them. Unlike `Effects.apply`, they need no extra object per entry."""
 
     __slots__ = ("committed",)
     committed: tuple[int, tuple[Entry, ...]]
-    """The index of the first, and all."""
+    """The index of the first entry, and the entries."""
 
 
 @dataclass(frozen=True, slots=True)
 class Effects(_Committed):
-    """The whole outcome of one input, or of several.
+    """The result of one input, or of a batch.
 
-    `position` answers a proposal that was taken, `refused` an input that was not. Of inputs handed in together,
-    `outcomes` has the one or the other for each, or None. `reads` and `failed_reads` hold the contexts of reads: the
-    former can be answered now, the latter have to be asked of another server.
+    `position` answers an accepted proposal, and `refused` a rejected input. For a batch, `outcomes` has a position, a
+    refusal or None for each input. `reads` has the contexts of reads that can be answered now, and `failed_reads` of
+    those that must be retried at another server.
     """
 
     persist: Persist | None = None
@@ -123,7 +125,7 @@ class Effects(_Committed):
     outcomes: tuple[Outcome, ...] = ()
 
     def __getattr__(self, name: str) -> tuple[CommittedEntry, ...]:
-        # What a core has decided becomes `apply` once somebody asks for that.
+        # Build `apply` from `committed` on first access.
         if name != "apply":
             raise AttributeError(name)
         first, entries = self.committed
@@ -132,7 +134,7 @@ class Effects(_Committed):
         return apply
 
     def applying(self, first: int, entries: tuple[Entry, ...]) -> Effects:
-        """These effects, which a core has just made, with `entries` to apply, the first of them at index `first`."""
+        """Set the entries to apply, starting at index `first`, on newly created effects, and return these."""
         object.__setattr__(self, "committed", (first, entries))
         object.__delattr__(self, "apply")
         return self

@@ -1,5 +1,4 @@
-"""Elections (section 5.2 of the paper), and the question before them whether they could be won (thesis, section
-9.6)."""
+"""Elections (section 5.2 of the paper) and pre-votes (thesis, section 9.6)."""
 
 from __future__ import annotations
 
@@ -17,10 +16,10 @@ from .roles import Cause, Role
 
 
 class Elections(Replication):
-    """How a server gets and gives votes."""
+    """Requests, grants and counts votes."""
 
     def _time_out(self) -> None:
-        """No leader has been heard for a whole timeout."""
+        """Handle an election timeout: start a pre-vote or an election if this server may be a candidate."""
         self.leader = None
         if not self._may_campaign():
             self._restart_election_timer()
@@ -47,7 +46,7 @@ class Elections(Replication):
         self._count_pre_votes()
 
     def _on_pre_vote_request(self, request: PreVoteRequest) -> None:
-        # It changes nothing here: neither vote nor term nor timer.
+        # A pre-vote request changes neither the vote, the term nor the timer.
         is_free = request.term > self.current_term or (
             request.term == self.current_term and self._may_vote_for(request.source)
         )
@@ -88,7 +87,7 @@ class Elections(Replication):
         self._count_votes()
 
     def _electorate(self) -> list[str]:
-        """The others whose votes count."""
+        """Return the peers whose votes count."""
         return [peer for peer in self.peers if self.membership.may_vote(peer)]
 
     def _on_vote_request(self, request: VoteRequest) -> None:

@@ -1,4 +1,4 @@
-"""What a leader has on the way to one follower, and how much more it may send."""
+"""Flow control for the requests from a leader to one follower."""
 
 from __future__ import annotations
 
@@ -11,10 +11,10 @@ from .messages import AppendResponse
 
 
 class Flow:
-    """The requests to one follower that wait for an answer.
+    """The unanswered requests to one follower.
 
-    A leader that does not know where the follower's log agrees with its own probes: one request at a time. From the
-    first success on it sends ahead, up to the limits of the configuration, unless that allows one request only.
+    Until the leader knows where the follower's log matches its own, it probes with one request at a time. After the
+    first success it pipelines requests, up to the configured limits.
     """
 
     __slots__ = (
@@ -52,7 +52,7 @@ class Flow:
 
     @property
     def has_room(self) -> bool:
-        """Whether another request may leave before one is answered."""
+        """True if another request may be sent before one is answered."""
         if self.snapshot is not None:
             return not self.awaits_part_answer
         if self.is_probing:
@@ -73,14 +73,14 @@ class Flow:
         return response.joined_at == self.joined_at or (response.joined_at == 0 and self._omits_joined_at)
 
     def sent(self, last_index: int, size: int) -> None:
-        """A request that covers the log up to `last_index` has left. While probing it takes the place of the last."""
+        """Record a request that covers the log up to `last_index`. A probe replaces the previous probe."""
         if self.is_probing:
             self._forget()
         self._requests.append((last_index, size))
         self._bytes += size
 
     def acknowledged(self, index: int) -> None:
-        """The follower has everything up to `index`. A late or repeated answer makes no room."""
+        """Record that the follower has all entries up to `index`. A late or repeated answer frees no room."""
         while self._requests and self._requests[0][0] <= index:
             self._bytes -= self._requests.popleft()[1]
         if self.snapshot is not None and index >= self.snapshot.index:
@@ -89,12 +89,12 @@ class Flow:
             self.is_probing = False
 
     def probe(self) -> None:
-        """The follower's log is not what was thought: begin again with one request."""
+        """Go back to one request at a time, because the follower's log did not match."""
         self._forget()
         self.is_probing = True
 
     def begin_snapshot(self, snapshot: MachineSnapshot, now: int) -> None:
-        """The follower needs entries that are gone, so it gets `snapshot`, from its beginning."""
+        """Start sending `snapshot`, because the follower needs entries that have been compacted away."""
         self.probe()
         self.snapshot = snapshot
         self.snapshot_offset = 0

@@ -1,4 +1,4 @@
-"""The inputs of a core as values, for whoever queues, batches, records or replays them."""
+"""The inputs of a core as values, so that they can be queued, batched, recorded and replayed."""
 
 from __future__ import annotations
 
@@ -17,7 +17,7 @@ class Tick:
 
 @dataclass(frozen=True, slots=True)
 class Receipt:
-    """The input of `RaftCore.step`; the id identifies the message, over its duplicates too."""
+    """The input of `RaftCore.step`. Duplicates of a message have the same `message_id`."""
 
     message: Message
     message_id: str | None = None
@@ -32,7 +32,7 @@ class Proposal:
 
 @dataclass(frozen=True, slots=True)
 class Proposals:
-    """Several proposals, one after the other. The outcome is the position of the first, or why all are refused."""
+    """A batch of proposals. Its outcome is the position of the first, or the reason why all are refused."""
 
     commands: tuple[Command, ...]
 

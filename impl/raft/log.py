@@ -1,7 +1,7 @@
-"""The log of one server: entries numbered from 1, and which of them have yet to be made durable.
+"""The log of one server: entries numbered from 1, and the changes that are not yet durable.
 
-What a snapshot covers need not be kept: the log then begins at `first_index`. A few entries before the snapshot's last
-may remain, in memory only, for followers that are a little behind.
+Entries that a snapshot covers may be dropped; the log then begins at `first_index`. Some of them may stay in memory,
+for followers that are slightly behind.
 """
 
 from __future__ import annotations
@@ -14,10 +14,10 @@ from .messages import Entry
 
 
 class Log:
-    """A sequence of entries whose changes can be taken, once, for persisting.
+    """A sequence of entries that tracks its changes for persisting.
 
-    `restored` is what is durable already; it follows the entry at `base_index`, of `base_term`, at which `membership`
-    was in force. Index 0 is the empty prefix; its term is 0.
+    `restored` are the durable entries. They follow the entry at `base_index`, whose term is `base_term` and at which
+    `membership` was in force. Index 0 is the empty prefix, whose term is 0.
     """
 
     def __init__(
@@ -28,11 +28,11 @@ class Log:
         membership: Membership | None = None,
     ) -> None:
         self._entries = list(restored)
-        # The entry before the first that is here; and the last that a snapshot covers, which need not be persisted.
+        # The index just before the first entry in memory, and the last index that a snapshot covers. Entries up to the
+        # latter need not be persisted.
         self._base_index = self.snapshot_index = base_index
         self._base_term = base_term
-        # The memberships in the log, by index; the first is that of the snapshot, or the one that the server began
-        # with.
+        # The memberships in the log with their indexes. The first is the snapshot's, or the initial membership.
         self._memberships = [(base_index, membership or Membership(frozenset()))]
         self._note_memberships(base_index + 1, self._entries)
         # The last index handed over for persisting so far, and the lowest index changed since.
@@ -45,7 +45,7 @@ class Log:
 
     @property
     def first_index(self) -> int:
-        """The index of the first entry that is here, or would be."""
+        """The index of the first entry in memory, or of the next entry if there is none."""
         return self._base_index + 1
 
     @property
@@ -68,46 +68,45 @@ class Log:
 
     @property
     def membership_index(self) -> int:
-        """The index of the latest membership; 0 for the one that the server began with."""
+        """The index of the latest membership, or 0 for the initial one."""
         return self._memberships[-1][0]
 
     def memberships_after(self, index: int) -> list[Membership]:
-        """The membership in force at `index`, and all that follow it."""
+        """Return the membership in force at `index` and all later ones."""
         later = [membership for at, membership in self._memberships if at > index]
         return [self.membership_at(index), *later]
 
     def membership_at(self, index: int) -> Membership:
-        """The membership in force at `index`, which must not be before the snapshot's last."""
+        """Return the membership in force at `index`, which must not be before `snapshot_index`."""
         return next(membership for at, membership in reversed(self._memberships) if at <= index)
 
     def entry(self, index: int) -> Entry:
-        """The entry at `index`, which must be here."""
+        """Return the entry at `index`, which must be in memory."""
         assert self.first_index <= index <= self.last_index
         return self._entries[index - self.first_index]
 
     def term_at(self, index: int) -> int:
-        """The term of the entry at `index`; also of the one before the first that is here, which is 0 for index 0."""
+        """Return the term of the entry at `index`, which may be `first_index - 1`. Index 0 has term 0."""
         return self._base_term if index == self._base_index else self.entry(index).term
 
     def holds(self, index: int, term: int) -> bool:
-        """Whether the log has an entry (or, at index 0, its beginning) at `index` with `term`.
+        """Return True if the log matches `term` at `index`.
 
-        What is not here any more is committed, so every leader has it.
+        A compacted entry always matches: it is committed, so every leader has it.
         """
         return index < self._base_index or (index <= self.last_index and self.term_at(index) == term)
 
     def slice(self, first: int, last: int) -> tuple[Entry, ...]:
-        """The entries from `first`, which must not be before the first that is here, to `last`, as far as they
-        exist."""
+        """Return the existing entries from `first` to `last`. `first` must not be before `first_index`."""
         assert first >= self.first_index
         return tuple(self._entries[first - self.first_index : max(0, last - self._base_index)])
 
     def first_index_of_term(self, term: int) -> int:
-        """The index of the first entry here whose term is not below `term`."""
+        """Return the index of the first entry in memory whose term is at least `term`."""
         return self.first_index + bisect_left(self._entries, term, key=lambda entry: entry.term)
 
     def first_conflict(self, prev_index: int, entries: Sequence[Entry]) -> int | None:
-        """The lowest index at which `entries`, which follow `prev_index`, differ in term from what is here."""
+        """Return the first index at which `entries`, which follow `prev_index`, conflict with the log, or None."""
         known = max(0, self._base_index - prev_index)
         for index, entry in enumerate(entries[known:], start=prev_index + known + 1):
             if index > self.last_index:
@@ -126,14 +125,14 @@ class Log:
             self._entries.extend(entries)
 
     def truncate_from(self, index: int) -> None:
-        """Delete the entry at `index`, which must be here, and all that follow it."""
+        """Delete the entry at `index`, which must be in memory, and all later ones."""
         assert self.first_index <= index <= self.last_index
         self._change(index)
         del self._entries[index - self.first_index :]
         self._forget_memberships_from(index)
 
     def compact(self, index: int, retained: int) -> None:
-        """A snapshot covers everything up to `index`: keep no more than `retained` entries of that."""
+        """Drop the entries up to `index`, which a snapshot covers, except for the last `retained` of them."""
         term, membership = self.term_at(index), self.membership_at(index)
         self.snapshot_index = index
         later = [(at, known) for at, known in self._memberships if at > index]
@@ -144,9 +143,9 @@ class Log:
         self._base_index = base
 
     def install(self, index: int, term: int, membership: Membership) -> None:
-        """A snapshot that ends with an entry of `term` at `index` takes the place of everything up to there.
+        """Replace the entries up to `index` by a snapshot whose last entry has `term`.
 
-        What follows stays if that entry is here: it may have been acknowledged.
+        If the log has that entry, the later entries stay, because they may have been acknowledged.
         """
         if index <= self.last_index and self.holds(index, term):
             self.compact(index, 0)
@@ -159,7 +158,7 @@ class Log:
         self._memberships = [(index, membership)]
 
     def take_changes(self) -> tuple[int | None, tuple[Entry, ...]]:
-        """What has changed since the last call: the index to truncate from, if any, and the entries to append."""
+        """Return the changes since the last call: the index to truncate from, if any, and the entries to append."""
         first = self._changed_from
         if first is None:
             return None, ()

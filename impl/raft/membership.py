@@ -1,4 +1,4 @@
-"""Who is in the cluster, and which groups of them decide (Ongaro's thesis, chapter 4)."""
+"""Cluster membership and its quorums (Ongaro's thesis, chapter 4)."""
 
 from __future__ import annotations
 
@@ -10,11 +10,10 @@ from ..quorum import index_held_by_majority, majority
 
 @dataclass(frozen=True, slots=True)
 class Membership:
-    """The voters, and the learners, who receive the log and do not vote.
+    """The voters, and the learners, which receive the log but do not vote.
 
-    While a change is under way `outgoing` holds the voters before it: then every decision takes a majority of the
-    voters and a majority of the outgoing ones (section 4.3, "joint consensus"). `data` is the driver's own, such as
-    the addresses of the members.
+    During a change, `outgoing` holds the previous voters, and every decision needs a majority of both sets (section
+    4.3, "joint consensus"). `data` is free for the driver's use, for example for the members' addresses.
     """
 
     voters: frozenset[str]
@@ -33,34 +32,34 @@ class Membership:
 
     @property
     def members(self) -> frozenset[str]:
-        """Everyone who receives the log."""
+        """All servers that receive the log."""
         return self.voters | self.learners | self.outgoing
 
     @property
     def is_joint(self) -> bool:
-        """Whether a change of voters is under way."""
+        """True while a change of voters is under way."""
         return bool(self.outgoing)
 
     def may_vote(self, member: str) -> bool:
-        """Whether the vote of `member` counts."""
+        """Return True if the vote of `member` counts."""
         return member in self.voters or member in self.outgoing
 
     def is_quorum(self, members: Collection[str]) -> bool:
-        """Whether `members` can decide: a majority of the voters, and of the outgoing ones if there are any."""
+        """Return True if `members` include a majority of the voters, and of the outgoing voters if there are any."""
         return all(len(half.intersection(members)) >= majority(len(half)) for half in self._halves())
 
     def index_held(self, indexes: Mapping[str, int]) -> int:
-        """The highest index that a quorum has reached, given the index that each member has reached."""
+        """Return the highest index that a quorum has reached, given each member's index."""
         return min(index_held_by_majority(indexes.get(member, 0) for member in half) for half in self._halves())
 
     def toward(self, target: Membership) -> Membership:
-        """The first step of the change to `target`: the joint membership, or `target` where the voters stay."""
+        """Return the first step towards `target`: the joint membership, or `target` if the voters do not change."""
         if target.voters == self.voters:
             return target
         return Membership(target.voters, target.learners, self.voters, target.data)
 
     def without_outgoing(self) -> Membership:
-        """The last step of a change."""
+        """Return the membership that completes a joint change."""
         return Membership(self.voters, self.learners, data=self.data)
 
     def _halves(self) -> tuple[frozenset[str], ...]:

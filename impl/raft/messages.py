@@ -1,9 +1,8 @@
-"""Log entries and the messages of Raft, with the test of whether a message is well formed.
+"""The log entries and messages of Raft, and their validation.
 
-A message is well formed if some server following the protocol could have sent it in some run: that is more than having
-fields of the right types. Log terms never decrease along a log and never exceed the sender's term; index 0 stands for
-the empty prefix, whose term is 0. The core refuses whatever is not well formed, so that nothing behind that door has to
-expect it.
+A message is well formed if a correct server could have sent it in some run, which takes more than fields of the right
+types. Terms never decrease along a log and never exceed the sender's term. Index 0 is the empty prefix, whose term is
+0. The core refuses all other messages, so its handlers can rely on these rules.
 """
 
 from __future__ import annotations
@@ -18,27 +17,29 @@ from .membership import Membership
 MAX_NUMBER = 2**63 - 1
 
 MAX_TERM_JUMP = 2**40
-"""How far the term of a message may be ahead of a server's: more elections than any cluster holds. A damaged message
-must not move a cluster to terms after which there are none left."""
+"""The furthest that a message's term may be ahead of the receiver's. No cluster holds this many elections.
 
-# What an entry takes in a message beside its command, generously.
+The limit keeps a corrupted message from using up all terms.
+"""
+
+# An upper estimate of the size of an entry in a message, not counting its command.
 _ENTRY_OVERHEAD = 32
 
-# What a client asks to be replicated; the core never looks inside. None is the leader's own no-op.
+# A client's command, which is opaque to the core. None is the leader's no-op.
 Command: TypeAlias = bytes | None
 NOOP: Command = None
 
 
 @dataclass(frozen=True, slots=True)
 class Entry:
-    """One log entry: the term in which a leader created it, and the command, or the membership from here on."""
+    """One log entry: the term in which a leader created it, and a command or a new membership."""
 
     term: int
     value: Command | Membership
 
     @property
     def size(self) -> int:
-        """About how many bytes the entry takes in a message."""
+        """The approximate size of the entry in a message, in bytes."""
         return _ENTRY_OVERHEAD + (len(self.value) if isinstance(self.value, bytes) else 0)
 
 
@@ -46,7 +47,7 @@ class Entry:
 class VoteRequest:
     """RequestVote RPC, arguments (figure 2); `source` is candidateId.
 
-    `is_transfer` says that the leader itself asked for this election, so that it need not be protected from it.
+    `is_transfer` is True if the leader asked for this election, so voters do not ignore it to protect the leader.
     """
 
     source: str
@@ -86,18 +87,18 @@ class AppendRequest:
 
     @property
     def last_new_index(self) -> int:
-        """Where the last of the entries belongs in the log; prevLogIndex if there are none."""
+        """The log index of the last entry in the request, or prevLogIndex if it has none."""
         return self.prev_log_index + len(self.entries)
 
 
 @dataclass(frozen=True, slots=True)
 class AppendResponse:
-    """AppendEntries RPC, results (figure 2), which name the request they answer, since messages are not paired.
+    """AppendEntries RPC, results (figure 2). `index` identifies the request, because messages are not paired.
 
     On success `index` is the last index that the request covered (prevLogIndex plus the number of its entries), never
-    the end of the follower's log; on failure it is the prevLogIndex that did not match. Then the follower may say where
-    to go on ("the follower can include the term of the conflicting entry and the first index it stores for that term",
-    section 5.3): at `conflict_index`, unless the leader has entries of `conflict_term` itself. 0 says nothing.
+    the end of the follower's log. On failure it is the prevLogIndex that did not match, and the follower may add a hint
+    ("the follower can include the term of the conflicting entry and the first index it stores for that term", section
+    5.3). The leader then retries at `conflict_index`, unless it has entries of `conflict_term` itself. 0 means no hint.
     `joined_at` is copied from the request.
     """
 
@@ -124,7 +125,7 @@ class PreVoteRequest:
 
 @dataclass(frozen=True, slots=True)
 class PreVoteResponse:
-    """Whether the sender would vote in `term`; if not, `term` is the sender's own."""
+    """Says if the sender would vote in `term`. In a denial, `term` is the sender's own term."""
 
     source: str
     dest: str
@@ -219,17 +220,17 @@ MESSAGE_TYPES: tuple[type[Message], ...] = (
     SnapshotRequest,
     SnapshotResponse,
 )
-"""In an order that wire formats can rely on: new types are added at the end."""
+"""The message types in their order on the wire. Add new types at the end."""
 
 
 def is_well_formed(message: object) -> bool:
-    """Whether `message` is a message with fields that a server of the protocol could have sent."""
+    """Return True if a correct server could have sent `message`."""
     check = _FIELD_CHECKS.get(type(message))
     return check is not None and check(message)
 
 
 def is_command(value: object) -> bool:
-    """Whether `value` may be proposed by a client; the no-op is the leader's alone."""
+    """Return True if a client may propose `value`. Only a leader creates no-ops."""
     return isinstance(value, bytes)
 
 

@@ -6,15 +6,14 @@ from .messages import SnapshotRequest
 
 
 class SnapshotParts:
-    """Those of one snapshot at a time, in order. Two leaders may write the same state differently, so they do not
-    mix."""
+    """Reassembles one snapshot at a time. Parts from two leaders never mix, because their encodings may differ."""
 
     def __init__(self) -> None:
         self._of: tuple[object, ...] = ()
         self._data = bytearray()
 
     def add(self, request: SnapshotRequest) -> int:
-        """Keep the part if it is the next one; how many bytes there are now."""
+        """Store the part if it is the next one. Return the number of bytes received so far."""
         of = request.source, request.term, request.last_index, request.last_term, request.total
         if of != self._of:
             self._of = of
@@ -24,7 +23,7 @@ class SnapshotParts:
         return len(self._data)
 
     def take(self) -> bytes:
-        """The whole snapshot, once."""
+        """Return the complete snapshot and clear the buffer."""
         data = bytes(self._data)
         self._of = ()
         self._data = bytearray()

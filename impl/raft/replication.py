@@ -23,9 +23,9 @@ from .server import Server, entries_of
 
 
 class Replication(Server):
-    """How a leader brings its log to the others, and how they take it."""
+    """Log replication, on both the leader's and the follower's side."""
 
-    # What a leader sends ---------------------------------------------------------------------------------------------
+    # Requests of a leader ---------------------------------------------------------------------------------------------
 
     def _send_heartbeats(self) -> None:
         """Rules for leaders: "repeat during idle periods to prevent election timeouts"; this also sends again what may
@@ -65,7 +65,7 @@ class Replication(Server):
             self._send_snapshot_part(peer, flow, self._snapshot)
             return
         flow.snapshot = None
-        # A leader that sends ahead, as far as it may, still has to be heard.
+        # A follower whose window is full still needs heartbeats, so send it a request without entries.
         entries, size = entries_of(self.log, first, self.config) if flow.is_probing or flow.has_room else ((), 0)
         prev = first - 1
         self._outbox.append(
@@ -117,8 +117,11 @@ class Replication(Server):
         self._act("SendSnapshot", j=peer, n=snapshot.index)
 
     def _entries_to_retain(self, index: int) -> int:
-        """How many entries before `index` are kept although a snapshot covers them: some in any case, and all that
-        follow a snapshot which a follower is receiving, lest it needs the next one as soon as it has it."""
+        """Return how many entries before `index` to keep although a snapshot covers them.
+
+        Besides the configured number, these are all entries after a snapshot that a follower is receiving. Otherwise it
+        would need the next snapshot as soon as it has this one.
+        """
         receiving = [
             flow.snapshot.index
             for flow in self._flows.values()
@@ -126,7 +129,7 @@ class Replication(Server):
         ]
         return max(self.config.retained_entries, index - min(receiving, default=index))
 
-    # What a leader is answered ---------------------------------------------------------------------------------------
+    # Responses to a leader --------------------------------------------------------------------------------------------
 
     def _on_append_response(self, response: AppendResponse) -> None:
         peer = response.source
@@ -154,12 +157,12 @@ class Replication(Server):
         self._act("HandleAppendResponse", m=response)
 
     def _index_to_try(self, response: AppendResponse) -> int:
-        """Where the follower's log may still agree. Its hint saves a request for each entry that does not."""
+        """Return the index to try after a rejection. The follower's hint saves a request per conflicting entry."""
         if response.conflict_index == 0:
             return response.index
         index = response.conflict_index
         if response.conflict_term:
-            # The last entry of that term here, if there is one, may be there too.
+            # If the leader has entries of the conflicting term, the follower may have the last of them too.
             after_term = self.log.first_index_of_term(response.conflict_term + 1)
             if after_term > self.log.first_index and self.log.term_at(after_term - 1) == response.conflict_term:
                 index = after_term
@@ -186,16 +189,19 @@ class Replication(Server):
     # Commitment ------------------------------------------------------------------------------------------------------
 
     def _own_index(self) -> int:
-        """What this leader counts as its own copy. The effects are carried out as one unit, unless what need not wait
-        goes ahead: then only what is on the disk counts."""
+        """Return the last index at which the leader's own log counts towards a quorum.
+
+        With `overlap_persist` only durable entries count. Otherwise all do, because they are persisted before any other
+        effect.
+        """
         return self.log.durable_index if self.config.overlap_persist else self.log.last_index
 
     def _index_held(self, own_index: int) -> int:
-        """The highest index that a quorum has, if this leader has everything up to `own_index`."""
+        """Return the highest index that a quorum holds, if this leader holds the entries up to `own_index`."""
         return self.membership.index_held({**self.match_index, self.node_id: own_index})
 
     def _append_membership(self, membership: Membership) -> Position:
-        """A change of the membership is in force from its entry on, committed or not."""
+        """Append a membership entry. It takes effect at once, before it is committed."""
         new = membership.members - self.membership.members
         self.log.append([Entry(self.current_term, membership)])
         position = Position(self.log.last_index, self.current_term)
@@ -206,12 +212,12 @@ class Replication(Server):
         return position
 
     def _count_own_copy(self) -> None:
-        """This leader has appended something, which counts at once unless it has to be on the disk first."""
+        """Count the leader's newly appended entries towards commitment, unless they must be durable first."""
         if not self.config.overlap_persist:
             self._advance_commit_index()
 
     def _meet(self, members: Iterable[str]) -> None:
-        """Nothing is known of the logs of new members, even if they were members before: ask at once."""
+        """Reset the progress of new members, even of those that were members before, and probe their logs at once."""
         for peer in self.peers:
             if peer in members:
                 self.next_index[peer] = self.log.last_index + 1
@@ -229,7 +235,7 @@ class Replication(Server):
         self.commit_index = index
         self._act("AdvanceCommitIndex")
         if is_news:
-            # Whoever is not a member any more is told now or never.
+            # This is the last chance to tell removed members that their removal is committed.
             self._due.update(self.peers)
         if self.membership.is_joint and self.log.membership_index <= index:
             # Thesis, section 4.3: once the joint configuration is committed, the leader appends the new one.
@@ -238,7 +244,7 @@ class Replication(Server):
     # Handing over (thesis, section 3.10) -----------------------------------------------------------------------------
 
     def _hand_over(self) -> None:
-        """Ask the successor to start an election once its log is complete; again at each heartbeat, if it gets lost."""
+        """Ask the successor to start an election once its log is complete. Each heartbeat repeats the request."""
         successor = self.transferring_to
         if successor is not None and self.match_index.get(successor) == self.log.last_index:
             self._send_timeout_now(successor)
@@ -261,7 +267,7 @@ class Replication(Server):
         self._send_timeout_now(max(sorted(membership.voters), key=lambda voter: self.match_index[voter]))
         self._resign()
 
-    # What a follower does --------------------------------------------------------------------------------------------
+    # The follower -----------------------------------------------------------------------------------------------------
 
     def _on_append_request(self, request: AppendRequest) -> None:
         if self._is_stale(request):
@@ -281,8 +287,10 @@ class Replication(Server):
         self._act("HandleAppendRequest", m=request)
 
     def _conflict(self, index: int) -> tuple[int, int]:
-        """Where to go on after the entry at `index` did not match: behind the end of a log that is too short; else
-        where the term of the entry here begins, unless the leader has entries of that term. See AppendResponse."""
+        """Return the conflict index and term for a rejection at `index`; see `AppendResponse`.
+
+        If the log is too short, the index follows its end. Otherwise it is the start of the conflicting entry's term.
+        """
         if not self.config.conflict_hints:
             return 0, 0
         if index > self.log.last_index:
@@ -331,4 +339,4 @@ class Replication(Server):
 
 
 _PATIENCE = 4
-"""A part of a snapshot is sent again after so many heartbeats without an answer."""
+"""The minimum number of heartbeats after which an unanswered snapshot part is sent again."""

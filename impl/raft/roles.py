@@ -1,4 +1,4 @@
-"""The roles of a Raft server and the table of its role changes: Ongaro and Ousterhout 2014, figure 4, and one more."""
+"""The roles of a Raft server and their transitions: figure 4 of Ongaro and Ousterhout 2014, plus resignation."""
 
 from __future__ import annotations
 
@@ -6,7 +6,7 @@ from enum import Enum
 
 
 class Role(Enum):
-    """What a running server is; a crashed server has no role."""
+    """The role of a running server. A crashed server has none."""
 
     FOLLOWER = "Follower"
     CANDIDATE = "Candidate"
@@ -14,8 +14,7 @@ class Role(Enum):
 
 
 class Cause(Enum):
-    """The labels on the arrows of figure 4; and why else a leader gives up (Ongaro's thesis, sections 4.2.2 and
-    6.2)."""
+    """The reasons for a role change: the arrows of figure 4, and resignation (thesis, sections 4.2.2 and 6.2)."""
 
     ELECTION_TIMEOUT = "times out, starts election"
     MAJORITY = "receives votes from majority of servers"

@@ -1,6 +1,7 @@
-"""The state of a Raft server, its role changes, and its guards: each is one rule, a method of its own.
+"""The state of a Raft server, its role changes, and its guards.
 
-A test-only variant of the core overrides a guard, to prove that its absence is noticed (tests/impl/raft/seeded.py).
+Each guard is one safety rule in a separate method. Tests override a guard to check that its absence is detected
+(tests/impl/raft/seeded.py).
 """
 
 from __future__ import annotations
@@ -21,11 +22,11 @@ from .state import DurableState
 
 Argument: TypeAlias = int | str | Message | Command | Membership
 Observer: TypeAlias = Callable[[str, Mapping[str, Argument]], None]
-"""Told each action of the specification, by name and with its arguments, at once after the server has taken it."""
+"""A callback that gets the name and arguments of each action of the specification, right after the server takes it."""
 
 
 class Server:
-    """What a server knows, and the rules that need nothing else."""
+    """A server's state, and the rules that depend only on that state."""
 
     def __init__(
         self,
@@ -60,28 +61,29 @@ class Server:
         self.votes_granted: set[str] = set()
         self.next_index: dict[str, int] = {}
         self.match_index: dict[str, int] = {}
-        # Who would vote for this server, while it asks.
+        # The servers that have granted a pre-vote in the current round.
         self.pre_votes: set[str] = set()
-        # What a leader has on the way to each peer; whom it owes a request; whom it has heard from; what it is asked.
+        # Leader state: the requests in flight to each peer, the peers that are due a request, the peers heard since the
+        # last quorum check, and the pending reads.
         self._flows: dict[str, Flow] = {}
         self._due: set[str] = set()
         self._heard_from: set[str] = set()
         self._reads = Reads()
-        # To whom a leader hands over, until when it waits for that, and whether it has asked anyone in its term.
+        # Leadership transfer: the successor, the deadline, and whether a TimeoutNow has been sent in this term.
         self.transferring_to: str | None = None
         self._transfer_deadline = 0
         self._has_handed_over = False
-        # Whether entries that this leader alone decides on are committed once the last effects are carried out.
+        # True if persisting the last effects will commit entries, because only this leader's own copy is missing.
         self._commits_by_saving = False
-        # Logical time: ticks in all, and since the last thing that the timer of the role waits for.
+        # Logical time: the total ticks, and the ticks since the current role's timer was last reset.
         self._draw_timeout_ticks = draw_timeout_ticks
         self._ticks = 0
         self._elapsed_ticks = 0
         self._timeout_ticks = 0
         self._quorum_heard_at = 0
-        # A server may have promised something to a leader before it was started.
+        # With leases, assume that a leader was heard just before this start, because its lease may still be running.
         self._leader_heard_at = 0 if config.lease_ticks else -config.election_ticks
-        # What the effects of the inputs under way consist of, beside what can be seen from the above.
+        # Pending effects that cannot be derived from the state above.
         self._outbox: list[Message] = []
         self._persisted_ballot = (durable.term, durable.voted_for)
         self._snapshot_to_persist: MachineSnapshot | None = None
@@ -145,17 +147,18 @@ class Server:
         return max(self.commit_index, min(request.commit_index, request.last_new_index))
 
     def _index_to_acknowledge(self, request: AppendRequest) -> int:
-        """What follows the last new entry may not be in the leader's log, so it is not acknowledged either."""
+        """Return the last index that the request covers. Later entries may differ from the leader's."""
         return request.last_new_index
 
     def _matched_index(self, response: AppendResponse) -> int:
-        """Answers arrive late and in any order, so that one may say less than is known already: figure 2 has matchIndex
-        "increases monotonically"."""
+        """Return the new matchIndex, which "increases monotonically" (figure 2) even if responses are reordered."""
         return max(self.match_index[response.source], response.index)
 
     def _rejects_next(self, response: AppendResponse) -> bool:
-        """Whether what the follower rejects is what it would be sent next, or is on the way to it; if not, the answer
-        is to some earlier request and says nothing about where the follower is now."""
+        """Return True if a rejection concerns the follower's next request, or a request in flight to it.
+
+        Otherwise it answers an older request, and says nothing about the follower's current log.
+        """
         peer = response.source
         is_next = response.index == self.next_index[peer] - 1 or not self._flows[peer].is_probing
         return is_next and self.match_index[peer] < response.index < self.next_index[peer]
@@ -165,8 +168,10 @@ class Server:
         return self.log.term_at(index) == self.current_term
 
     def _may_change_membership(self) -> bool:
-        """Thesis, section 4.1: a change has to wait until the last is committed. (Changes of a single server without a
-        joint membership would have to wait for an entry of the leader's term too.)"""
+        """Thesis, section 4.1: a change must wait until the previous one is committed.
+
+        Single-server changes without joint consensus would also have to wait for an entry of the leader's term.
+        """
         return self.log.membership_index <= self.commit_index and not self.membership.is_joint
 
     def _first_step(self, target: Membership) -> Membership:
@@ -174,25 +179,30 @@ class Server:
         return self.membership.toward(target)
 
     def _round_answered(self, response: HeartbeatResponse) -> int:
-        """An answer says nothing about reads that were asked after its question."""
+        """Return the round that `response` answers. It cannot confirm reads that arrived after that round began."""
         return response.round
 
     def _index_to_read(self) -> int:
-        """Thesis, section 6.4: what is committed now; a new leader knows that only once an entry of its own term is, so
-        a read needs its first one in any case."""
+        """Return the index that a read must wait for: the commit index (thesis, section 6.4).
+
+        A new leader knows it only after committing an entry of its own term, so until then a read waits for that entry.
+        """
         if self.log.term_at(self.commit_index) == self.current_term:
             return self.commit_index
         return self.log.first_index_of_term(self.current_term)
 
     def _has_lease(self) -> bool:
-        """Thesis, section 6.4.1. A server that was asked to take over may do so at any time, also when this leader has
-        long given up on it: from then on there is no lease in this term."""
+        """Return True if this leader holds a lease (thesis, section 6.4.1).
+
+        A server that was asked to take over may do so at any time, even after the transfer has timed out. So there is
+        no lease for the rest of that term.
+        """
         return not self._has_handed_over and self._reads.has_lease(self._ticks, self.config.lease_ticks)
 
     # Changes of role and term ----------------------------------------------------------------------------------------
 
     def _act(self, action: str, **arguments: Argument) -> None:
-        """Tell the observer what has been done."""
+        """Report an action to the observer, if there is one."""
         if self.observer is not None:
             self.observer(action, arguments)
 
@@ -225,7 +235,7 @@ class Server:
             self._restart_election_timer()
 
     def _reset_account(self, next_index: int) -> None:
-        """Begin a new account of the others, with no votes and nothing known of their logs."""
+        """Reset the votes, the replication progress of all peers, the pending reads and any leadership transfer."""
         self.votes_granted.clear()
         self.next_index = dict.fromkeys(self.peers, next_index)
         self.match_index = dict.fromkeys(self.peers, 0)
@@ -245,7 +255,7 @@ class Server:
             raise ValueError(f"a timeout of {self._timeout_ticks} ticks was drawn, where the least is {least}")
 
     def _follow_membership(self) -> None:
-        """Have as peers whoever is in a membership that may be in force: the last committed one, or a later one."""
+        """Set `peers` to the members of the last committed membership and of all later ones."""
         in_force = self.log.memberships_after(self.commit_index)
         if in_force == self._followed:
             return
@@ -273,7 +283,7 @@ class Server:
 
 
 def entries_of(log: Log, first: int, config: Config) -> tuple[tuple[Entry, ...], int]:
-    """The entries from `first` on that fit into one message, and their size; at least one, if there is any."""
+    """Return the entries from `first` on that fit into one message, at least one if any exists, and their size."""
     entries = log.slice(first, first + config.max_entries_per_message - 1)
     size = 0
     for count, entry in enumerate(entries):

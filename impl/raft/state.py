@@ -1,4 +1,4 @@
-"""What a server restores after a crash, and a frozen picture of all its state."""
+"""The durable state of a Raft server, and a frozen copy of its whole state for observers."""
 
 from __future__ import annotations
 
@@ -14,18 +14,18 @@ __all__ = ["Config", "DurableState", "Snapshot"]
 
 
 class _SharedEntries:
-    """Lets the states of one history share their entries, so that each adds no more than what is new."""
+    """Lets successive states share one list of entries, so that each stores only the new ones."""
 
     __slots__ = ("_shared",)
-    # The entries of the latest state that was made from this one, and how many of them are this one's.
+    # The list shared with later states, and the length of the prefix that belongs to this state.
     _shared: tuple[list[Entry], int]
 
 
 @dataclass(frozen=True, slots=True)
 class DurableState(_SharedEntries):
-    """Figure 2, "Persistent state on all servers": currentTerm, votedFor, log[]. The default is a first start's.
+    """Figure 2, "Persistent state on all servers": currentTerm, votedFor, log[]. The default is a new server's state.
 
-    `entries` follow the last that `snapshot` covers.
+    `entries` follow the last entry that `snapshot` covers.
     """
 
     term: int = 0
@@ -37,7 +37,7 @@ class DurableState(_SharedEntries):
         _check_terms(self.term, self.entries, self.snapshot)
 
     def __getattr__(self, name: str) -> tuple[Entry, ...]:
-        # A state that `after` made has its entries as a tuple once somebody asks for them.
+        # A state made by `after` builds its tuple of entries on first access.
         if name != "entries":
             raise AttributeError(name)
         shared, length = self._shared
@@ -46,9 +46,9 @@ class DurableState(_SharedEntries):
         return entries
 
     def after(self, persist: Persist) -> DurableState:
-        """This state once `persist` is durable: term and vote first, then truncation, the snapshot, the entries.
+        """Return the state after `persist`, applied in order: term and vote, truncation, snapshot, entries.
 
-        A series of these takes time in proportion to what is persisted.
+        A series of calls takes time proportional to the data persisted.
         """
         _check_terms(persist.term, persist.entries, persist.snapshot)
         shared, length = self._own_entries()
@@ -68,7 +68,7 @@ class DurableState(_SharedEntries):
         return following
 
     def _own_entries(self) -> tuple[list[Entry], int]:
-        """The entries, in a list that may go on beyond them."""
+        """Return the shared list and the number of its entries that belong to this state."""
         try:
             return self._shared
         except AttributeError:
@@ -78,7 +78,7 @@ class DurableState(_SharedEntries):
 
 
 def _check_terms(term: int, entries: tuple[Entry, ...], snapshot: MachineSnapshot | None) -> None:
-    """An entry that is durable before its term is: after a crash the server could vote in that term again."""
+    """Raise ValueError for an entry of a term above `term`. After a crash the server could vote in that term again."""
     latest = max((entry.term for entry in entries), default=0)
     if snapshot is not None:
         latest = max(latest, snapshot.term)
@@ -90,8 +90,8 @@ def _check_terms(term: int, entries: tuple[Entry, ...], snapshot: MachineSnapsho
 class Snapshot:
     """All state of figure 2 at one moment.
 
-    `entries` are those that the server still has, the first of them at `first_index`. `votes_granted` is empty unless
-    the server is a candidate; `next_index` is all 1 and `match_index` all 0, peer by peer, unless it leads.
+    `entries` are the entries in memory, starting at `first_index`. `votes_granted` is empty unless the server is a
+    candidate. Unless it leads, `next_index` is 1 and `match_index` is 0 for every peer.
     """
 
     current_term: int

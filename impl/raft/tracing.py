@@ -85,8 +85,8 @@ _WRITES: dict[str, tuple[str, ...]] = {
     "AdvanceCommitIndex": ("commitIndex",),
 }
 
-# What an event that is not its input's last observes. Sending changes only the network, which is not observed; what it
-# depends on is.
+# The variables observed by an event that is not the last one of its input. Sending changes only the network, which is
+# not observed, so it observes the variables that it reads.
 _OBSERVED = {**_WRITES, "SendAppendEntries": ("currentTerm", "role", "commitIndex")}
 
 _VARIABLES = ("currentTerm", "votedFor", "log", "role", "commitIndex", "votesGranted", "nextIndex", "matchIndex")
@@ -106,11 +106,11 @@ _EXTENDED_VARIABLES = (*_VARIABLES, "lastIndex", "snapshot", "preVotes", "stable
 
 
 class Tracer:
-    """Tells what `core` does, from now on. Create it before the first input; with `is_restart` after a crash.
+    """Turns the steps of `core` into trace events. Create it before the first input, with `is_restart` after a crash.
 
-    The driver writes what `take` gives before it carries out any of the effects, and what `saved` gives once `persist`
-    is durable, before it sends what has waited for that. The events of all servers have to be put into one order in
-    which nothing is received before it was sent.
+    The driver writes the events from `take` before it carries out any effect. It writes those from `saved` once
+    `persist` is durable, before it sends the messages that waited for that. The events of all servers must be merged
+    into an order in which no message is received before it is sent.
     """
 
     def __init__(self, core: RaftCore, is_restart: bool = False) -> None:
@@ -124,12 +124,12 @@ class Tracer:
             self._add("Restart", {}, whole_log=True)
 
     def take(self) -> list[Event]:
-        """The events since the last time."""
+        """Return the events since the last call."""
         events, self._events = self._events, []
         return events
 
     def saved(self) -> list[Event]:
-        """What the driver has written is durable."""
+        """Return the event that records a completed disk write."""
         core, node = self._core, self._core.node_id
         stable: dict[str, Value] = {
             f"stable[{node}].term": core.current_term,
@@ -141,7 +141,7 @@ class Tracer:
         args: dict[str, Value] = {}
         for name, value in arguments.items():
             if isinstance(value, SnapshotRequest):
-                # The specification has the entries in place of the state: the message is known by what else it says.
+                # In the specification a snapshot holds entries, not state, so identify the message by its other fields.
                 args |= {"j": value.source, "term": value.term, "n": value.last_index}
             elif isinstance(value, Message):
                 args[name] = _record(value, _EXTENDED_FIELDS)
@@ -168,7 +168,7 @@ class Tracer:
                 observations[f"nextIndex[{node}][{peer}]"] = core.next_index[peer]
                 observations[f"matchIndex[{node}][{peer}]"] = core.match_index[peer]
         if core.log.last_index >= core.log.first_index:
-            # What is before has been observed when it was the last, or came with a message.
+            # Earlier entries were observed when they were last in the log, or arrived in a message.
             first = core.log.first_index if whole_log else core.log.last_index
             for index, entry in enumerate(core.log.slice(first, core.log.last_index), first):
                 observations[f"log[{node}][{index}]"] = _entry(entry)
@@ -178,8 +178,10 @@ class Tracer:
 def make_extended_header(
     nodes: Sequence[str], commands: Iterable[bytes], membership: Membership | None = None, *, has_pre_vote: bool = True
 ) -> Header:
-    """The header for the events of `Tracer`s. `nodes` are all servers that there ever are, `membership` is the first;
-    by default all vote."""
+    """Return the header for a trace of `Tracer` events.
+
+    `nodes` are all servers that ever take part. `membership` is the initial one; by default all servers vote.
+    """
     constants = {
         **make_header(nodes, commands).constants,
         "Initial": _members(membership or Membership(frozenset(nodes))),
@@ -190,7 +192,7 @@ def make_extended_header(
 
 
 def make_header(nodes: Sequence[str], commands: Iterable[bytes]) -> Header:
-    """The header of a trace of the cluster `nodes` to which `commands` may be proposed."""
+    """Return the trace header for the cluster `nodes` and the `commands` that may be proposed to it."""
     constants: dict[str, Value] = {
         "Server": frozenset(nodes),
         "Value": frozenset(map(_value, commands)),
@@ -203,7 +205,7 @@ def make_header(nodes: Sequence[str], commands: Iterable[bytes]) -> Header:
 
 
 def derive_events(node: str, cause: Input, before: Snapshot, effects: Effects, after: Snapshot) -> list[Event]:
-    """The actions that `node` took on the input `cause`, in their order; none if it changed and sent nothing."""
+    """Return the events of `node` for the input `cause`, in order. There are none if it changed and sent nothing."""
     if effects.refused is not None:
         return []
     actions = _actions(node, cause, before, effects, after)
@@ -220,12 +222,12 @@ def derive_events(node: str, cause: Input, before: Snapshot, effects: Effects, a
 
 
 def crash_event(node: str) -> Event:
-    """A node has stopped; nothing but that can be observed of it."""
+    """Return the event for a crash. It observes only that the node is down."""
     return Event(node, "Crash", {"i": node}, {f"role[{node}]": DOWN})
 
 
 def restart_event(node: str, after: Snapshot) -> Event:
-    """A node has started again, from what was durable."""
+    """Return the event for a restart from the durable state."""
     return Event(node, "Restart", {"i": node}, _observe(node, after, _VARIABLES))
 
 
@@ -280,7 +282,7 @@ def _variable(state: Snapshot, name: str) -> Value:
 
 
 def _observe(node: str, state: Snapshot, variables: Sequence[str]) -> dict[str, Value]:
-    """Observations by path; what a leader knows of its peers one by one, since it keeps no account of itself."""
+    """Return observations by path. A leader's indexes are observed per peer, because it keeps none for itself."""
     observations: dict[str, Value] = {}
     for name in variables:
         if name not in ("nextIndex", "matchIndex"):

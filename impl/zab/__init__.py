@@ -1,7 +1,7 @@
 """Zab (Junqueira, Reed, Serafini 2011) as a pure core: servers deliver the same commands in the same order.
 
-`core` holds the protocol, `synchronisation` how followers get the history of their leader, `history` what a server must
-not forget, `messages` what travels between servers, `steps` and `tracing` what becomes events of a trace.
+`core` has the protocol, `synchronisation` the transfer of the leader's history to followers, `history` the durable
+state, and `messages` the messages. `steps` and `tracing` produce trace events.
 """
 
 from ..protocols import ReplicationProtocol

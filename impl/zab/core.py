@@ -1,14 +1,14 @@
 """The pure core of a Zab server. `comitia.impl.replication` has the contract with its driver.
 
-A server that hears from no leader stands for election: it asks the others, and those that miss a leader too support it
-if their histories are no more recent than its own. ZooKeeper's servers exchange votes until a quorum names the same;
-either way the phases that follow decide what is safe. With the support of a quorum it offers an epoch that nobody has
-acknowledged (discovery). Once a quorum has acknowledged it, the server leads: it brings the histories of the others in
-line with its own (synchronisation, in `synchronisation`), and proposes commands (broadcast).
+A server that hears no leader stands for election. Other servers without a leader support it if their histories are no
+more recent than its own. ZooKeeper instead exchanges votes until a quorum names the same server; in both cases safety
+rests on the later phases. With a quorum's support the candidate offers an unused epoch (discovery). Once a quorum has
+acknowledged that, it leads: it brings the followers' histories in line with its own (see `synchronisation`) and
+proposes commands (broadcast).
 
-A link may lose messages and change their order. Transactions are numbered, a follower logs only what comes next, and
-what is not acknowledged in time is sent again. A rule that a test must be able to take away, to prove that something
-notices, is a method of its own.
+Links may lose and reorder messages. So transactions are numbered, a follower logs only the next one, and the leader
+resends those that are not acknowledged in time. Each safety rule is a separate method, so that a test can remove it and
+check that the bug is detected.
 """
 
 from __future__ import annotations
@@ -44,7 +44,7 @@ from .synchronisation import Follower, Intake
 
 
 class Role(Enum):
-    """What a server does."""
+    """A server's role in the current epoch."""
 
     LOOKING = "LOOKING"
     FOLLOWING = "FOLLOWING"
@@ -53,12 +53,12 @@ class Role(Enum):
 
 
 class ZabCore:
-    """One of the servers `node_id` and `peers`, all of them with the same set.
+    """The Zab server `node_id`. All servers of a cluster must be given the same members.
 
-    `draw_timeout_ticks` gives how long a server waits for a leader, or a leader for a quorum. A leader asks for a sign
-    of life every `ping_ticks`. A message carries about `max_message_bytes`, but at least one transaction, and
-    `max_unanswered` of them may be on their way to a follower. One `handle` applies at most `max_applied` commands.
-    `retained` transactions are kept in memory although a snapshot covers them.
+    `draw_timeout_ticks` returns how long a server waits for a leader, or a leader for a quorum. The leader pings its
+    followers every `ping_ticks`. A message carries up to about `max_message_bytes`, but at least one transaction, and
+    up to `max_unanswered` messages may be in flight to a follower. One `handle` applies at most `max_applied` commands.
+    The last `retained` transactions that a snapshot covers stay in memory.
     """
 
     def __init__(
@@ -81,7 +81,7 @@ class ZabCore:
         self.applied = 0
         self.committed = 0
         self.steps: list[Step] = []
-        """What the last `handle` did, for the tracer."""
+        """The steps of the last `handle`, for the tracer."""
         self._draw_timeout_ticks = draw_timeout_ticks
         self._ping_ticks = ping_ticks
         self._max_message_bytes = max_message_bytes
@@ -92,15 +92,16 @@ class ZabCore:
         self._heard_at = -MAX_NUMBER
         self._patience = draw_timeout_ticks()
         self._highest_epoch = self.history.accepted_epoch
-        # Whom this server follows, and what it has of the history that it is being sent.
+        # Follower state: the leader, and the parts of its history received so far.
         self._followed: str | None = None
         self._intake: Intake | None = None
         self._round = 0
         self._owes_ack = False
-        # Of a candidate: who supports it; then who has acknowledged its epoch and is no more recent.
+        # Candidate state: its supporters, and the servers that acknowledged its epoch with a history that is no more
+        # recent.
         self._supporters: dict[str, int] = {}
         self._electors: dict[str, AckEpoch] = {}
-        # Of a leader.
+        # Leader state.
         self._initial_last = 0
         self._followers: dict[str, Follower] = {}
         self._reads = Reads()
@@ -114,18 +115,18 @@ class ZabCore:
 
     @property
     def leader(self) -> str | None:
-        """Whom clients should ask."""
+        """The server that clients should contact, if known."""
         if self.role is Role.LEADING:
             return self.node_id
         return self._followed if self._has_entered(self.history.accepted_epoch) else None
 
     @property
     def has_more(self) -> bool:
-        """Whether there is something to restore or to apply."""
+        """True if there is a snapshot to restore or a command to apply."""
         return self._restore is not None or self.applied < self.committed
 
     def handle(self, inputs: Sequence[Input]) -> Effects:
-        """Take all that has arrived."""
+        """Process a batch of inputs and return their effects."""
         self.steps = []
         applied = self.applied
         commands: list[bytes] = []
@@ -161,11 +162,11 @@ class ZabCore:
         return self._effects()
 
     def durable_state(self) -> DurableState:
-        """All that is durable once the effects of the last inputs are."""
+        """Return the state that is on disk once the last effects are carried out."""
         return self.history.durable_state()
 
     def status(self) -> dict[str, object]:
-        """Where this server is."""
+        """Return this server's role and progress, for operators and metrics."""
         return {
             "role": self.role.value,
             "leader": self.leader,
@@ -202,7 +203,7 @@ class ZabCore:
         )
 
     def _take_snapshot(self) -> bytes | None:
-        """What the state machine has to be restored from, if it lacks what the snapshot covers."""
+        """Advance to the snapshot and return its data, or return None if everything that it covers is applied."""
         snapshot = self.history.snapshot
         if snapshot is None or snapshot.place <= self.applied:
             return None
@@ -224,7 +225,7 @@ class ZabCore:
             self._run_out_of_patience()
 
     def _run_out_of_patience(self) -> None:
-        """Nobody has led for a while, or no quorum has followed."""
+        """Handle a timeout: stand for election, unless this server leads and a quorum has answered recently."""
         if self.role is Role.LEADING:
             recent = [peer for peer, follower in self._followers.items() if follower.is_heard]
             if len(recent) + 1 >= self._quorum:
@@ -235,7 +236,7 @@ class ZabCore:
         self._stand()
 
     def _look(self) -> None:
-        """Lead and follow nobody."""
+        """Stop leading or following, and wait for a leader."""
         if self.role is Role.LEADING:
             self._reads.resign()
             self._undecided += self._contexts.values()
@@ -256,14 +257,14 @@ class ZabCore:
         self._support(self.node_id, self.history.accepted_epoch)
 
     def _on_candidacy(self, candidacy: Candidacy) -> None:
-        """Support a server whose history is no less recent, unless there is a leader."""
+        """Support a candidate whose history is at least as recent, unless this server knows a live leader."""
         is_led = self._followed is not None and self._ticks - self._heard_at <= 2 * self._ping_ticks
         is_busy = is_led or self.role in (Role.LEADING, Role.DISCOVERING)
         if not (is_busy or self._is_behind(candidacy.recency, self.history.recency)):
             self._outbox.append(FollowerInfo(self.node_id, candidacy.source, self.history.accepted_epoch))
 
     def _support(self, supporter: str, accepted_epoch: int) -> None:
-        """With the support of a quorum, offer an epoch that none of them has acknowledged."""
+        """Count a supporter. With a quorum of them, offer an epoch that none of them has acknowledged."""
         self._highest_epoch = max(self._highest_epoch, accepted_epoch)
         self._supporters[supporter] = accepted_epoch
         if len(self._supporters) < self._quorum or self._highest_epoch >= MAX_NUMBER:
@@ -283,7 +284,7 @@ class ZabCore:
         self._outbox += [NewEpoch(self.node_id, peer, epoch) for peer in missing]
 
     def _on_new_epoch(self, offer: NewEpoch) -> None:
-        """Acknowledge an epoch once, to one server; an answer that was lost is repeated."""
+        """Acknowledge each epoch to one server only. Answer that server again if it repeats its offer."""
         if self._may_accept(offer.epoch):
             self._follow(offer.source, offer.epoch)
         if offer.epoch == self.history.accepted_epoch and self._followed == offer.source:
@@ -305,7 +306,7 @@ class ZabCore:
         return AckEpoch(self.node_id, dest, history.accepted_epoch, history.recency, history.ends())
 
     def _count(self, ack: AckEpoch) -> None:
-        """With the acknowledgements of a quorum, none of which has a more recent history, lead the epoch."""
+        """Count an acknowledgement, unless its history is more recent than this server's. With a quorum, lead."""
         if not self._is_behind(self.history.recency, ack.recency):
             self._electors[ack.source] = ack
         if len(self._electors) < self._quorum:
@@ -329,7 +330,7 @@ class ZabCore:
     # Following -------------------------------------------------------------------------------------------------------
 
     def _follow(self, leader: str, epoch: int) -> None:
-        """Follow whoever leads, or would lead, this epoch."""
+        """Follow the leader, or prospective leader, of `epoch`."""
         self._look()
         self.role = Role.FOLLOWING
         self._followed = leader
@@ -342,7 +343,7 @@ class ZabCore:
         return self.history.current_epoch == epoch
 
     def _hear(self, message: Propose | Commit | Ping | Snap | Diff) -> bool:
-        """Whether a message is from the leader that this server follows: now, if not before."""
+        """Follow the sender and return True, or refuse the message and return False if its epoch is outdated."""
         if self._is_old(message.epoch):
             self._refuse(message)
             return False
@@ -359,7 +360,7 @@ class ZabCore:
         self._outbox.append(Refuse(self.node_id, message.source, self.history.accepted_epoch))
 
     def _on_propose(self, proposal: Propose) -> None:
-        """Log the transactions that come next. Others will be sent again."""
+        """Log the proposed transactions if they leave no gap. Otherwise the leader will resend them."""
         if self._needs_synchronisation(proposal):
             return
         last = self.history.last
@@ -379,7 +380,7 @@ class ZabCore:
         self.steps.append(Step("Log", epoch=epoch, last=self.history.last, transactions=tuple(transactions)))
 
     def _needs_synchronisation(self, message: Propose | Commit | Ping) -> bool:
-        """A server that has not entered the epoch says what it has, so that the leader sends what is missing."""
+        """Return True if this server has not entered the epoch, and then report its history to start a transfer."""
         if self._has_entered(message.epoch):
             return False
         self._outbox.append(self._acknowledgement(message.source))
@@ -389,7 +390,7 @@ class ZabCore:
         self.committed = max(self.committed, min(committed, self.history.last))
 
     def _on_part(self, part: Snap | Diff) -> None:
-        """Take part of the history that the leader sends. Once all is here, take it over and enter the epoch."""
+        """Store a part of the leader's history. After the last part, adopt the history and enter the epoch."""
         end = part.until if isinstance(part, Diff) else part.place
         if self._has_entered(part.epoch) and end <= self.history.last:
             # The transfer is complete, but the leader has not received the acknowledgement.
@@ -410,7 +411,7 @@ class ZabCore:
         self._take_over(intake, part.epoch)
 
     def _take_over(self, intake: Intake, epoch: int) -> None:
-        """The history and the epoch become durable as one."""
+        """Adopt the received history and enter `epoch`. Both changes become durable in one write."""
         history = self.history
         has_entered = self._has_entered(epoch)
         history.adopt(intake.keep, intake.snapshot, intake.transactions)
@@ -426,7 +427,7 @@ class ZabCore:
     # Leading ---------------------------------------------------------------------------------------------------------
 
     def _read(self, context: object) -> None:
-        """Whatever was acknowledged before is committed here, or in the history that the epoch began with."""
+        """Queue a read. Every acknowledged write is committed here or is in the epoch's initial history."""
         self._reads.ask(max(self.committed, self._initial_last), context)
 
     def _synchronise(self, ack: AckEpoch) -> None:
@@ -434,7 +435,7 @@ class ZabCore:
         follower.synchronise(self.history, self.history.common_with(ack.ends), self._initial_last, self._ticks)
 
     def _propose(self, commands: list[bytes]) -> None:
-        """The leader logs what it proposes; that is durable before it is sent."""
+        """Append `commands` to the leader's history. They become durable before they are sent."""
         epoch = self.history.current_epoch
         transactions = tuple(Transaction(epoch, command) for command in commands)
         commands.clear()
@@ -447,7 +448,7 @@ class ZabCore:
         self._reads.answered(ack.source, ack.round)
 
     def _ping(self) -> None:
-        """Ask everybody for a sign of life, and send again what is not acknowledged."""
+        """Ping the followers that are not synchronising, and schedule unacknowledged proposals to be resent."""
         for peer, follower in self._followers.items():
             follower.repeat()
             if not follower.is_synchronising:
@@ -459,7 +460,7 @@ class ZabCore:
         return Ping(self.node_id, peer, self.history.current_epoch, self.committed, self._reads.round)
 
     def _serve(self) -> None:
-        """See what is committed, and send what the followers lack."""
+        """Advance the commit point, confirm reads, and send each follower the transactions that it lacks."""
         acked = [follower.acked for follower in self._followers.values()]
         self.committed = max(self.committed, self._held_by_quorum(acked))
         self._reads.settle(self.node_id, self._round_of_quorum)
@@ -521,7 +522,7 @@ class ZabCore:
                     self._on_word(message)
 
     def _on_answer(self, answer: AckEpoch | Received | Ack) -> None:
-        """An answer to the server that leads, or would lead, an epoch."""
+        """Handle an answer to this server as the leader, or prospective leader, of an epoch."""
         if answer.epoch != self.history.accepted_epoch:
             return
         if self.role is Role.DISCOVERING and isinstance(answer, AckEpoch):
@@ -539,7 +540,7 @@ class ZabCore:
                     self._on_ack(answer)
 
     def _on_word(self, message: Propose | Commit | Ping | Snap | Diff) -> None:
-        """A message from the leader."""
+        """Handle a message from the current leader."""
         match message:
             case Propose():
                 self._on_propose(message)

@@ -1,7 +1,7 @@
-"""What one server holds: the epochs that it has acknowledged and entered, and its history of transactions.
+"""The durable state of a Zab server: the epochs that it has acknowledged and entered, and its transactions.
 
-A snapshot stands for the beginning of the history. A few of the transactions that it covers remain in memory, for
-servers that are a little behind.
+A snapshot replaces the beginning of the history. Some transactions that it covers stay in memory, for servers that are
+slightly behind.
 """
 
 from __future__ import annotations
@@ -13,12 +13,12 @@ from dataclasses import dataclass
 from .messages import Recency, Transaction
 
 OVERHEAD_BYTES = 16
-"""What a transaction takes in a message, besides its command."""
+"""The size of a transaction in a message, not counting its command."""
 
 
 @dataclass(frozen=True, slots=True)
 class Snapshot:
-    """The state of the state machine after the transaction at `place`, which is of `epoch`."""
+    """The state machine's state after the transaction at `place`, which was proposed in `epoch`."""
 
     place: int
     epoch: int
@@ -27,8 +27,9 @@ class Snapshot:
 
 @dataclass(frozen=True, slots=True)
 class Persist:
-    """What has to be made durable: first the history is cut behind `keep`, if that is not None; then the snapshot takes
-    the place of all that it covers; then the transactions follow."""
+    """Changes to the durable state, applied in this order: truncate the history after `keep` unless that is None,
+    replace the transactions that `snapshot` covers, and append `transactions`.
+    """
 
     accepted_epoch: int
     current_epoch: int
@@ -39,7 +40,7 @@ class Persist:
 
 @dataclass(frozen=True, slots=True)
 class DurableState:
-    """What a server must not forget. The transactions follow those that the snapshot covers."""
+    """The state that survives a crash. `transactions` follow those that the snapshot covers."""
 
     accepted_epoch: int = 0
     current_epoch: int = 0
@@ -47,7 +48,7 @@ class DurableState:
     transactions: tuple[Transaction, ...] = ()
 
     def after(self, *persists: Persist) -> DurableState:
-        """The state once `persists` are durable too."""
+        """Return the state after `persists` have been written."""
         if not persists:
             return self
         snapshot, transactions = self.snapshot, list(self.transactions)
@@ -63,18 +64,18 @@ class DurableState:
 
 
 class History:
-    """The durable state of one server, and what of it has yet to be made durable."""
+    """The history and epochs of one server, and their changes that are not yet durable."""
 
     def __init__(self, durable: DurableState, retained: int) -> None:
         self.accepted_epoch = durable.accepted_epoch
         self.current_epoch = durable.current_epoch
         self.snapshot = durable.snapshot
-        # The place before the first transaction that is here, and the epoch of the one there.
+        # The place just before the first transaction in memory, and the epoch of the transaction at that place.
         self.base = self.snapshot_place
         self._base_epoch = 0 if self.snapshot is None else self.snapshot.epoch
         self._transactions = list(durable.transactions)
         self._retained = retained
-        # How much of the history is durable as it is, and how much there is on the disk.
+        # The last place up to which the disk matches memory, and the last place on the disk.
         self._kept = self._durable_last = self.last
         self._durable_epochs = self.accepted_epoch, self.current_epoch
         self._has_new_snapshot = False
@@ -94,15 +95,15 @@ class History:
         return 0 if self.snapshot is None else self.snapshot.place
 
     def epoch_at(self, place: int) -> int:
-        """The epoch of the transaction at `place`, which must not be before `base`."""
+        """Return the epoch of the transaction at `place`, which must not be before `base`."""
         return self._base_epoch if place == self.base else self._transactions[place - self.base - 1].epoch
 
     def slice(self, after: int, last: int) -> tuple[Transaction, ...]:
-        """The transactions behind place `after`, which must not be before `base`, up to `last`."""
+        """Return the transactions after place `after`, up to `last`. `after` must not be before `base`."""
         return tuple(self._transactions[after - self.base : last - self.base])
 
     def part(self, after: int, limit: int) -> tuple[Transaction, ...]:
-        """The transactions behind place `after` that fit into `limit` bytes, but at least one."""
+        """Return the transactions after place `after` that fit into `limit` bytes, but at least one."""
         last = after
         while last < self.last:
             limit -= len(self._transactions[last - self.base].command) + OVERHEAD_BYTES
@@ -112,7 +113,7 @@ class History:
         return self.slice(after, last)
 
     def ends(self) -> tuple[tuple[int, int], ...]:
-        """Each epoch that has transactions here, with the place of the last."""
+        """Return each epoch that has transactions in memory, with the place of its last transaction."""
         ends: list[tuple[int, int]] = []
         last = self.last
         while last > self.base:
@@ -124,9 +125,10 @@ class History:
         return tuple(reversed(ends))
 
     def common_with(self, ends: Sequence[tuple[int, int]]) -> int:
-        """Up to which place this history agrees with that of which `ends` are told; less if this begins behind.
+        """Return the last place at which this history agrees with the one that `ends` describes.
 
-        Two histories that have a transaction of one epoch at the same place are equal up to there.
+        The result may be lower if that place has been compacted away. Two histories that have a transaction of the same
+        epoch at the same place are equal up to that place.
         """
         for epoch, last in reversed(ends):
             place = min(last, self._last_of(epoch))
@@ -135,14 +137,14 @@ class History:
         return 0
 
     def _last_of(self, epoch: int) -> int:
-        """The place of the last transaction of `epoch` or an earlier one; `base` if none is here."""
+        """Return the place of the last transaction of `epoch` or an earlier one, or `base` if none is in memory."""
         return self.base + bisect_right(self._transactions, epoch, key=lambda transaction: transaction.epoch)
 
     def append(self, transactions: Sequence[Transaction]) -> None:
         self._transactions += transactions
 
     def adopt(self, keep: int, snapshot: Snapshot | None, transactions: Sequence[Transaction]) -> None:
-        """Take over a history that is this one up to `keep`, or `snapshot`, and then `transactions`."""
+        """Keep the history up to `keep`, or replace it by `snapshot` if there is one. Then append `transactions`."""
         if snapshot is None:
             keep = max(keep, self.base)
             del self._transactions[keep - self.base :]
@@ -163,7 +165,7 @@ class History:
         self.base = base
 
     def take_changes(self) -> Persist | None:
-        """What has to be made durable since the last call."""
+        """Return the changes to persist since the last call, or None."""
         epochs = self.accepted_epoch, self.current_epoch
         is_cut = self._kept < self._durable_last
         if not (is_cut or self._has_new_snapshot or self.last > self._kept or epochs != self._durable_epochs):
@@ -180,7 +182,7 @@ class History:
         return persist
 
     def durable_state(self) -> DurableState:
-        """All of it."""
+        """Return the complete durable state, including changes that are not persisted yet."""
         return DurableState(
             self.accepted_epoch, self.current_epoch, self.snapshot, self.slice(self.snapshot_place, self.last)
         )

@@ -1,7 +1,7 @@
-"""The messages of Zab, and the test of whether one is well formed.
+"""The messages of Zab, and their validation.
 
-Epochs and the places of transactions in a history are numbered from 1; 0 stands for none. A transaction is identified
-by its epoch and its place, which ZooKeeper calls its zxid.
+Epochs, and the places of transactions in a history, are numbered from 1; 0 means none. A transaction is identified by
+its epoch and place, which ZooKeeper calls its zxid.
 """
 
 from __future__ import annotations
@@ -22,7 +22,7 @@ class Transaction:
 
 @dataclass(frozen=True, slots=True, order=True)
 class Recency:
-    """How recent a history is: first counts the epoch that it was taken over from, then its last transaction."""
+    """Orders histories by the epoch in which they were adopted, then by their last transaction."""
 
     current_epoch: int = 0
     last_epoch: int = 0
@@ -31,7 +31,7 @@ class Recency:
 
 @dataclass(frozen=True, slots=True)
 class Candidacy:
-    """The source would lead: who else has no leader, and no more recent history?"""
+    """Asks for support from the servers that have no leader and no more recent history."""
 
     source: str
     dest: str
@@ -40,7 +40,7 @@ class Candidacy:
 
 @dataclass(frozen=True, slots=True)
 class FollowerInfo:
-    """The source would follow; the last epoch that it has acknowledged."""
+    """Supports a candidate, and reports the last epoch that the sender has acknowledged."""
 
     source: str
     dest: str
@@ -49,7 +49,7 @@ class FollowerInfo:
 
 @dataclass(frozen=True, slots=True)
 class NewEpoch:
-    """The source would lead this epoch."""
+    """Offers a new epoch with the sender as its leader."""
 
     source: str
     dest: str
@@ -58,7 +58,7 @@ class NewEpoch:
 
 @dataclass(frozen=True, slots=True)
 class AckEpoch:
-    """The source follows nobody in an earlier epoch; of its history, `ends` has each epoch with its last place."""
+    """Promises to follow no earlier epoch. `ends` lists each epoch in the sender's history with its last place."""
 
     source: str
     dest: str
@@ -69,9 +69,9 @@ class AckEpoch:
 
 @dataclass(frozen=True, slots=True)
 class Snap:
-    """Part of a snapshot that stands for the history up to `place`, where a transaction of `place_epoch` is.
+    """A part of the snapshot that ends with the transaction at `place`, which was proposed in `place_epoch`.
 
-    `data` is what it has from `offset` on, of `size` bytes.
+    `data` starts at byte `offset` of the snapshot, whose total length is `size`.
     """
 
     source: str
@@ -86,10 +86,10 @@ class Snap:
 
 @dataclass(frozen=True, slots=True)
 class Diff:
-    """Transactions behind place `after`. With them up to `until`, the follower has a history to enter the epoch with.
+    """The transactions after place `after`. The follower can enter the epoch once it has those up to `until`.
 
-    Before them stands the snapshot that ends at `keep`, or the follower's own history up to there: the rest of that is
-    truncated.
+    The transfer continues from `keep`. That is the end of the snapshot, or else the place after which the follower must
+    truncate its own history.
     """
 
     source: str
@@ -104,8 +104,7 @@ class Diff:
 
 @dataclass(frozen=True, slots=True)
 class Received:
-    """What the source has of the history that it is being sent: how many bytes of the snapshot, whether that is all of
-    them, and the last place."""
+    """Reports a transfer's progress: the snapshot bytes received, whether they are complete, and the last place."""
 
     source: str
     dest: str
@@ -117,7 +116,7 @@ class Received:
 
 @dataclass(frozen=True, slots=True)
 class Propose:
-    """Transactions behind place `after`. Of the history, `committed` is committed; `round` is the last one of reads."""
+    """Proposes the transactions after place `after`. Also carries the commit point and the latest round of reads."""
 
     source: str
     dest: str
@@ -140,7 +139,7 @@ class Commit:
 
 @dataclass(frozen=True, slots=True)
 class Ping:
-    """The source leads the epoch, and wants an answer."""
+    """A heartbeat from the leader of `epoch`, which the follower must answer."""
 
     source: str
     dest: str
@@ -151,7 +150,7 @@ class Ping:
 
 @dataclass(frozen=True, slots=True)
 class Ack:
-    """The source has entered the epoch, and logged its history up to `last`. `round` is the last it has heard of."""
+    """Confirms that the sender has entered the epoch and logged up to `last`. `round` is the last one it has seen."""
 
     source: str
     dest: str
@@ -162,7 +161,7 @@ class Ack:
 
 @dataclass(frozen=True, slots=True)
 class Refuse:
-    """The source cannot follow in the epoch of the message that this answers: it has acknowledged a later one."""
+    """Rejects a message of an earlier epoch, because the sender has acknowledged `accepted_epoch`."""
 
     source: str
     dest: str
@@ -189,7 +188,7 @@ MESSAGE_TYPES = (
 
 
 def is_well_formed(message: object) -> bool:
-    """Whether a server that follows the protocol could have sent it."""
+    """Return True if a correct server could have sent `message`."""
     if not isinstance(message, MESSAGE_TYPES):
         return False
     match message:
@@ -245,7 +244,7 @@ def _are_ends(ends: object) -> bool:
 
 
 def _are_transactions(transactions: object, epoch: int) -> bool:
-    """Whether these can follow each other in a history of that epoch."""
+    """Return True if `transactions` could be consecutive in a history of `epoch`."""
     if not isinstance(transactions, tuple):
         return False
     last = 1

@@ -1,4 +1,4 @@
-"""What a server has done, for the tracer."""
+"""The record of a server's step, from which the tracer makes an event."""
 
 from __future__ import annotations
 
@@ -9,8 +9,10 @@ from .messages import Transaction
 
 @dataclass(frozen=True, slots=True)
 class Step:
-    """An action of the specification, as far as it has them: the epoch and its leader, the last place that it reaches,
-    and the transactions that it adds behind place `first`."""
+    """An action of the specification with the arguments that apply to it.
+
+    These are the epoch and its leader, the last place reached, and the transactions added after place `first`.
+    """
 
     action: str
     epoch: int = 0

@@ -1,7 +1,8 @@
-"""How a follower gets the history of its leader: ZooKeeper's DIFF, TRUNC and SNAP.
+"""Transfers the leader's history to a follower: ZooKeeper's DIFF, TRUNC and SNAP.
 
-The leader knows up to where the two histories agree. It sends what follows, or a snapshot first if that is gone, one
-part at a time. The follower collects the parts, and takes over the history once it has all that the leader began with.
+The leader knows the last place at which the two histories agree. It sends the rest one part at a time, starting with a
+snapshot if it has compacted that place away. The follower collects the parts, and adopts the history once it has all of
+the epoch's initial history.
 """
 
 from __future__ import annotations
@@ -18,13 +19,13 @@ class Follower:
 
     def __init__(self, retry_ticks: int) -> None:
         self.is_heard = False
-        """Whether it has answered lately."""
+        """True if the follower has answered since the leader last checked for a quorum."""
         self.has_entered = False
         self.acked = 0
         self.sent = 0
         self.committed_sent = 0
         self.unanswered: deque[int] = deque()
-        """Where the proposals end that are on their way."""
+        """The last place of each proposal in flight."""
         self.is_synchronising = False
         self._silent_pings = 0
         # The transfer: its snapshot, if any, and the place from which transactions follow; how much of both the
@@ -59,7 +60,7 @@ class Follower:
         return self.acked if self.acked < self._backlog_end else None
 
     def synchronise(self, history: History, common: int, initial_last: int, now: int) -> None:
-        """Begin to send the history behind `common`, or what stands for it."""
+        """Start a transfer of the history after `common`, with a snapshot first if that place is compacted away."""
         self.is_synchronising = True
         self._snapshot = history.snapshot if common < history.base else None
         self._keep = common if self._snapshot is None else self._snapshot.place
@@ -71,7 +72,7 @@ class Follower:
     def next_part(
         self, source: str, dest: str, epoch: int, history: History, limit: int, now: int
     ) -> Snap | Diff | None:
-        """The part that the follower needs, unless it is on its way."""
+        """Return the next part of the transfer, or None if there is no transfer or a part is in flight."""
         if not self.is_synchronising or not self._timer.is_due(now):
             return None
         if self._after < history.base:
@@ -118,12 +119,12 @@ class Follower:
             self.unanswered.popleft()
 
     def proposed(self, last: int) -> None:
-        """A proposal that ends at `last` has left."""
+        """Record that a proposal ending at `last` has been sent."""
         self.sent = last
         self.unanswered.append(last)
 
     def repeat(self) -> None:
-        """Begin again behind what is acknowledged, if nothing new has been for two pings."""
+        """Count a ping. After two pings without progress, resend from the last acknowledged place."""
         self._silent_pings += 1
         if self._silent_pings >= 2:
             self._silent_pings = 0
@@ -132,7 +133,7 @@ class Follower:
 
 
 class Intake:
-    """The history that a follower is being sent, as far as it has come."""
+    """The parts of the leader's history that a follower has received so far."""
 
     def __init__(self, part: Snap | Diff) -> None:
         self._has_snapshot = isinstance(part, Snap) or part.has_snapshot
@@ -146,7 +147,7 @@ class Intake:
 
     @property
     def offset(self) -> int:
-        """How many bytes of the snapshot are here."""
+        """The number of snapshot bytes received."""
         return len(self._data)
 
     @property
@@ -155,17 +156,17 @@ class Intake:
         return self.keep + len(self.transactions)
 
     def received(self, source: str, dest: str) -> Received:
-        """What to tell the leader."""
+        """Return the progress report for the leader."""
         return Received(source, dest, self._epoch, self.offset, self.snapshot is not None, self.last)
 
     def is_of(self, part: Snap | Diff) -> bool:
-        """Whether a part belongs to this."""
+        """Return True if `part` belongs to this transfer."""
         if isinstance(part, Snap):
             return (self._epoch, self._has_snapshot, self.keep) == (part.epoch, True, part.place)
         return (self._epoch, self._has_snapshot, self.keep) == (part.epoch, part.has_snapshot, part.keep)
 
     def take(self, part: Snap | Diff) -> None:
-        """Add a part, if it comes next."""
+        """Add `part` if it is the next one."""
         if isinstance(part, Snap):
             if part.offset == self.offset and self.snapshot is None:
                 self._data += part.data

@@ -1,4 +1,4 @@
-"""Events of a trace from the steps of a core. They bear the names of the actions of specs/zab/Zab.tla."""
+"""Turns the steps of a core into trace events, named after the actions of specs/zab/Zab.tla."""
 
 from __future__ import annotations
 
@@ -14,13 +14,13 @@ SPEC = "Zab"
 
 
 def make_header(nodes: Sequence[str], commands: Iterable[bytes]) -> Header:
-    """The header of a trace of these servers, which are asked for these commands."""
+    """Return the trace header for these servers and the commands that may be proposed to them."""
     constants: dict[str, Value] = {"Server": frozenset(nodes), "Value": frozenset(map(_text, commands))}
     return Header(SPEC, constants, tuple(nodes), ("acceptedEpoch", "currentEpoch", "history"))
 
 
 class Tracer:
-    """Tells what `core` does between a start and a crash."""
+    """Turns the steps of `core`, from a start to a crash, into trace events."""
 
     def __init__(self, core: Core, is_restart: bool = False) -> None:
         assert isinstance(core, ZabCore)
@@ -36,7 +36,7 @@ class Tracer:
             self._restart.append(Event(node, "Restart", {"s": node}, observed))
 
     def take(self) -> list[Event]:
-        """The steps of the last `handle`, after the restart if there was one."""
+        """Return the events of the last `handle`, preceded by the restart event on the first call after a crash."""
         events, self._restart = self._restart, []
         for step in self._core.steps:
             events += _events(self._core.node_id, step)
@@ -72,7 +72,7 @@ def _events(node: str, step: Step) -> Iterable[Event]:
 
 
 def _history(node: str, after: int, transactions: Sequence[Transaction]) -> dict[str, Value]:
-    """That the history of `node` ends with these transactions, the first of them behind place `after`."""
+    """Return observations that the history of `node` ends with these transactions, which follow place `after`."""
     return {
         f"Len(history[{node}])": after + len(transactions),
         f"SubSeq(history[{node}], {after + 1}, {after + len(transactions)})": _records(transactions),
