@@ -1,4 +1,4 @@
-"""Variants of the EPaxos* core that each lack one rule, for tests that have to notice."""
+"""Variants of the EPaxos* core that each lack one safety rule. The conformance tests must detect them."""
 
 from __future__ import annotations
 
@@ -28,7 +28,7 @@ class VotesInAnyBallot(EPaxosCore):
 
 
 class VotesByJoining(EPaxosCore):
-    """The error of the first protocol's recovery."""
+    """Treats joining a ballot as voting in it, which is the bug in the original EPaxos recovery."""
 
     def _joined(self, entry, ballot):
         return replace(entry, ballot=ballot, voted=ballot if entry.phase == ACCEPTED else entry.voted)
@@ -40,7 +40,7 @@ class GivesUpAnything(EPaxosCore):
 
 
 class RecoversFromOwner(EPaxosCore):
-    """Takes a command for one that may be committed although its owner has answered that it is not."""
+    """Tries to recover a command even though its owner has answered that it is not committed."""
 
     def _cannot_be_committed(self, id, attempt) -> bool:
         return attempt.agreeing < len(attempt.joined) - self.fast_faults
@@ -52,7 +52,7 @@ class ValidatesNothing(EPaxosCore):
 
 
 class ExecutesAtOnce(EPaxosCore):
-    """Keeps only the commands of one server in order."""
+    """Ignores dependencies on the commands of other servers."""
 
     def _committed_deps(self, id):
         deps = super()._committed_deps(id)

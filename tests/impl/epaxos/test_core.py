@@ -1,4 +1,4 @@
-"""The EPaxos* core by itself: rounds, dependencies, recovery, and what it answers to anything."""
+"""Unit tests of the EPaxos* core: rounds, dependencies, recovery, and malformed input."""
 
 from __future__ import annotations
 
@@ -40,7 +40,7 @@ class Cluster:
         return effects
 
     def deliver(self, without: str = "none") -> int:
-        """Let everything arrive except at or from one server; how many delays that took."""
+        """Deliver all messages except those to or from `without`. Return the number of message delays."""
         delays = 0
         while self.sent:
             delays += 1

@@ -1,4 +1,4 @@
-"""The Multi-Paxos core by itself: what it answers, refuses and keeps."""
+"""Unit tests of the Multi-Paxos core: elections, replication, reads, durability, and malformed input."""
 
 from __future__ import annotations
 
@@ -30,7 +30,7 @@ def core(node: str = "b", durable: DurableState | None = None, **settings: int) 
 
 
 def deliver(cores: dict[str, MultiPaxosCore], sent: Iterable[object]) -> tuple[dict[str, list[Effects]], list[int]]:
-    """Let every message arrive, and what is answered; all effects, and how many messages each round had."""
+    """Deliver `sent` and all resulting messages. Return each server's effects and the message count per round."""
     effects: dict[str, list[Effects]] = {node: [] for node in cores}
     rounds: list[int] = []
     sent = list(sent)
@@ -43,7 +43,7 @@ def deliver(cores: dict[str, MultiPaxosCore], sent: Iterable[object]) -> tuple[d
 
 
 def cluster(**settings: int) -> dict[str, MultiPaxosCore]:
-    """Three servers, of which a leads."""
+    """Return three servers, led by a."""
     cores = {node: core(node, **settings) for node in NODES}
     deliver(cores, cores["a"].handle([Tick()] * 5).send)
     assert {one.leader for one in cores.values()} == {"a"}
@@ -140,7 +140,7 @@ MANY = {Promise: st.dictionaries(SLOTS, VOTES), Entries: st.lists(VOTES).map(tup
 
 
 def messages_of(kind: type) -> st.SearchStrategy[object]:
-    """Messages that a server may or may not have sent."""
+    """Return a strategy for messages of type `kind`, both well formed and malformed."""
     special = {"source": st.sampled_from("abc"), "dest": st.just("b"), "commands": st.lists(COMMANDS).map(tuple)}
     known = {**FIELDS, **special, "votes": MANY.get(kind, SLOTS)}
     return st.builds(kind, *(known.get(field.name, SLOTS) for field in fields(kind)))

@@ -1,4 +1,4 @@
-"""The Paxos core by itself: what it answers, refuses and keeps."""
+"""Unit tests of the single-decree Paxos core: its answers, refusals and durable state."""
 
 from __future__ import annotations
 

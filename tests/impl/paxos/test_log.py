@@ -1,4 +1,4 @@
-"""A log of decisions by Paxos: what servers do with commands, with those that lag, and at a restart."""
+"""Unit tests of the Paxos log: commands, servers that lag behind, and restarts."""
 
 from __future__ import annotations
 
@@ -12,7 +12,7 @@ NODES = ("a", "b", "c")
 
 
 class Cluster:
-    """Servers whose messages arrive at once, unless one of the two is away; `done` is what each has answered."""
+    """Servers whose messages arrive at once, unless sender or receiver is away. `done` has the answered requests."""
 
     def __init__(self) -> None:
         self.cores = {node: self.make(node) for node in NODES}

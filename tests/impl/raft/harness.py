@@ -1,4 +1,4 @@
-"""A Raft core in a given situation, for tests: what it is made of, and how to bring it into office."""
+"""Test helpers that build a Raft core in a given state and get it elected."""
 
 from __future__ import annotations
 
@@ -19,7 +19,7 @@ TIMEOUT_TICKS = 10
 
 
 def log_of(*terms: int) -> tuple[Entry, ...]:
-    """A log with entries of these terms; each has a command of its own."""
+    """Return a log with entries of these terms, each with a distinct command."""
     return tuple(Entry(term, f"{index}.{term}".encode()) for index, term in enumerate(terms, 1))
 
 
@@ -31,7 +31,7 @@ def make_core(
     config: Config | None = None,
     make: type[RaftCore] = RaftCore,
 ) -> RaftCore:
-    """The server n1, a follower whose log has entries of `terms`, in `term` (by default that of its last entry)."""
+    """Return the follower n1 with a log of `terms`. Its term defaults to that of its last entry."""
     if term is None:
         term = terms[-1] if terms else 0
     durable = DurableState(term, voted_for, log_of(*terms))
@@ -39,7 +39,7 @@ def make_core(
 
 
 def time_out(core: RaftCore) -> Effects:
-    """Let time pass until `core` starts an election."""
+    """Tick until `core` starts an election."""
     assert core.role is not Role.LEADER
     term = core.current_term
     for _ in range(TIMEOUT_TICKS):
@@ -50,7 +50,7 @@ def time_out(core: RaftCore) -> Effects:
 
 
 def elect(core: RaftCore) -> Effects:
-    """Have `core` win the election of the next term; the effects are those of the deciding vote."""
+    """Make `core` win the election of the next term, and return the effects of the deciding vote."""
     time_out(core)
     effects = Effects()
     for peer in core.peers:
@@ -67,7 +67,7 @@ def vote_request(term: int, last_index: int = 0, last_term: int = 0, source: str
 def append_request(
     term: int, prev_index: int = 0, prev_term: int = 0, *entry_terms: int, commit: int = 0, source: str = "n2"
 ) -> AppendRequest:
-    """A request whose entries are those of `log_of` at their places."""
+    """Return an AppendEntries request with the entries that `log_of` puts at the same indexes."""
     entries = tuple(
         Entry(entry_term, f"{index}.{entry_term}".encode())
         for index, entry_term in enumerate(entry_terms, prev_index + 1)

@@ -1,6 +1,6 @@
-"""A cluster that does what a script says, message by message, and tells all that happens.
+"""A Raft cluster that follows a script message by message, and writes a transcript.
 
-Every node's effects are carried out at once; messages wait until the script delivers, drops or duplicates them.
+Each node's effects are carried out at once. Messages wait until the script delivers, drops or duplicates them.
 """
 
 from __future__ import annotations
@@ -25,7 +25,7 @@ TIMEOUT_TICKS = 10
 
 
 class ScriptedCluster:
-    """Runs commands, each a line of words; `lines` gathers what they have to tell."""
+    """Runs the commands of a script, one per line, and collects their output in `lines`."""
 
     def __init__(self) -> None:
         self.lines: list[str] = []
@@ -33,7 +33,7 @@ class ScriptedCluster:
         self._durable: dict[str, DurableState] = {}
         self._cores: dict[str, RaftCore] = {}
         self._pending: list[Message] = []
-        # Each command and what it does with its words, which are described where they are read.
+        # The handler of each command. The handlers' docstrings give the arguments.
         self._commands: dict[str, Callable[..., None]] = {
             "start": self._start,
             "tick": self._tick,
@@ -53,7 +53,7 @@ class ScriptedCluster:
         self._commands[name](*words)
 
     def _start(self, max_entries: str, *nodes: str) -> None:
-        """start MAX-ENTRIES NODE…: that many entries in a message at most."""
+        """start MAX-ENTRIES NODE…: create the nodes, with at most MAX-ENTRIES entries per message."""
         self._config = Config(max_entries_per_message=int(max_entries))
         self._durable = dict.fromkeys(nodes, DurableState())
         for node in nodes:
@@ -70,7 +70,7 @@ class ScriptedCluster:
         self._carry_out(node, self._cores[node].tick())
 
     def _time_out(self, node: str) -> None:
-        """timeout NODE: let it wait in vain until it starts an election."""
+        """timeout NODE: tick the node until it starts an election."""
         core = self._cores[node]
         term = core.current_term
         while core.current_term == term:
@@ -80,7 +80,7 @@ class ScriptedCluster:
         self._carry_out(node, self._cores[node].propose(command.encode()))
 
     def _deliver(self, *links: str) -> None:
-        """deliver: everything, until nothing is under way; deliver LINK…: what is under way on these links now."""
+        """deliver: deliver messages until none is left. deliver LINK…: deliver those now in flight on these links."""
         if links:
             for message in self._take(links):
                 self._receive(message)
@@ -146,7 +146,7 @@ def describe_link(message: Message) -> str:
 
 
 def describe_entries(entries: Sequence[Entry]) -> str:
-    """Term and command of each, such as `1:no-op 1:x`."""
+    """Format the term and command of each entry, as in `1:no-op 1:x`."""
     return " ".join(f"{entry.term}:{describe_command(entry.value)}" for entry in entries)
 
 
@@ -155,7 +155,7 @@ def describe_command(command: Command) -> str:
 
 
 def describe(message: Message) -> str:
-    """A message without its ends."""
+    """Format a message without its sender and receiver."""
     return f"{type(message).__name__} term {message.term}, {_describe_content(message)}"
 
 

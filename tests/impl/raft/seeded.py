@@ -1,7 +1,7 @@
-"""Variants of the Raft core that each lack one guard, to prove that a missing guard is noticed.
+"""Variants of the Raft core that each lack one guard, to check that a missing guard is detected.
 
-Each is named as the guard is in the specification (specs/raft/Raft.tla, Guards), and comes with a scenario of the
-simulator in which the lack shows within few seeds.
+Each is named after its guard in the specification (`Guards` in specs/raft/Raft.tla), and has a simulator scenario that
+exposes the bug within a few seeds.
 """
 
 from __future__ import annotations

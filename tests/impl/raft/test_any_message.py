@@ -1,4 +1,4 @@
-"""A core with everything switched on, under any messages whatever: none makes it raise, and its promises hold."""
+"""Tests that arbitrary messages neither crash a core with all extensions enabled nor break its invariants."""
 
 from __future__ import annotations
 
@@ -66,14 +66,14 @@ INPUTS = st.one_of(
     st.builds(Transfer, st.sampled_from(["n2", "n3", "n9"])),
     st.builds(lambda voters: Change(Membership(frozenset(voters))), st.sets(SERVERS, min_size=1)),
 )
-# Inputs handed in together; or the name of what else happens.
+# A step is a batch of inputs, or the name of another event.
 STEPS = st.one_of(
     st.lists(INPUTS, max_size=5), st.sampled_from(["time out", "win", "win", "compact", "restart", "acknowledge"])
 )
 
 
 def inputs_of(step: Any, core: RaftCore) -> list[Input]:
-    """What a step means to `core` now."""
+    """Return the inputs that `step` stands for in the current state of `core`."""
     term, last = core.current_term, core.log.last_index
     match step:
         case "time out":

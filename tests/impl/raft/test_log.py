@@ -1,4 +1,4 @@
-"""The log, and above all what it hands over for persisting, against a plain list."""
+"""Tests the Raft log, especially the changes that it reports for persisting, against a plain list."""
 
 from __future__ import annotations
 
@@ -57,7 +57,7 @@ PERSISTS = st.lists(st.tuples(st.integers(0, 5), st.integers(0, 3), st.integers(
 @settings(deadline=None)
 @given(PERSISTS)
 def test_states_made_from_one_another_do_not_disturb_each_other(changes: list[tuple[int, int, int]]) -> None:
-    """Each state is made from any earlier one, and all of them keep their entries, which they share."""
+    """States share their entries. Deriving a new state from any earlier one must leave all others unchanged."""
     states: list[tuple[DurableState, tuple[Entry, ...]]] = [(DurableState(), ())]
     for number, (truncate_from, added, back) in enumerate(changes, 1):
         state, expected = states[-1 - back % len(states)]

@@ -21,7 +21,7 @@ from .harness import TIMEOUT_TICKS, append_request, append_response, elect, log_
 
 
 def answer(effects: Effects) -> AppendResponse:
-    """The one message sent, an answer to an AppendEntries."""
+    """Return the only message sent, which must be an AppendEntries response."""
     [message] = effects.send
     assert isinstance(message, AppendResponse)
     return message
@@ -34,7 +34,7 @@ def requests_to(effects: Effects, peer: str) -> list[AppendRequest]:
 def test_5_3_the_leader_appends_the_command_and_sends_it_to_each_of_the_others_in_parallel() -> None:
     core = make_core()
     elect(core)
-    # Each has taken the no-op, and then been told that it is committed.
+    # Each follower has received the no-op and has been told that it is committed.
     for peer in ("n2", "n3", "n2", "n3"):
         core.step(append_response(1, True, 1, peer))
     effects = core.propose(b"x")

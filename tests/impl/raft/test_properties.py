@@ -1,4 +1,4 @@
-"""Properties of one core under any input whatever: it does not raise, and what must not go back does not."""
+"""Property tests of one core under arbitrary input: it raises no exception, and monotonic values never decrease."""
 
 from __future__ import annotations
 
@@ -52,7 +52,7 @@ def make(durable: DurableState) -> RaftCore:
 
 
 def run(steps: list[Step], check: Callable[[RaftCore, Effects], None]) -> list[Effects]:
-    """The effects of all inputs, each checked against the core after it; a restart comes back from what is durable."""
+    """Return the effects of all inputs, checking each against the core. A restart uses only the durable state."""
     durable = DurableState()
     core = make(durable)
     results: list[Effects] = []

@@ -1,4 +1,4 @@
-"""What the core refuses: each reason, that it is counted, and that nothing has changed."""
+"""Tests each reason for refusing an input, and that a refusal is counted and changes nothing."""
 
 from __future__ import annotations
 
@@ -127,7 +127,7 @@ def test_messages_are_values() -> None:
 
 
 def test_a_term_that_no_cluster_reaches_is_refused() -> None:
-    """One damaged message would leave no terms for further elections."""
+    """Otherwise one corrupted message could use up all terms."""
     core = make_core(1, 1)
     assert_refused(core, VoteResponse("n2", "n1", core.current_term + MAX_TERM_JUMP + 1, False), Refusal.MALFORMED)
     assert core.step(VoteResponse("n2", "n1", core.current_term + MAX_TERM_JUMP, False)).refused is None

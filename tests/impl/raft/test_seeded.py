@@ -1,6 +1,6 @@
-"""The seeded bugs do something: each shows in a run, or in a request that a leader of this implementation never sends.
+"""Tests that each seeded bug has an effect, in a simulated run or on a request that our own leader never sends.
 
-Whether the specification refuses what they do is for the conformance tests to say.
+The conformance tests check that the specification rejects these effects.
 """
 
 from __future__ import annotations

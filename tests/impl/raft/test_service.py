@@ -1,4 +1,4 @@
-"""What a service needs of the core beyond the paper's figure 2, feature by feature, on scripted messages."""
+"""Tests each Raft extension beyond figure 2 of the paper, with scripted messages."""
 
 from __future__ import annotations
 
@@ -42,7 +42,7 @@ def make(*terms: int, config: Config = SERVICE, peers: tuple[str, ...] = ("n2", 
 
 
 def lead(core: RaftCore) -> RaftCore:
-    """Have `core` win an election, with its no-op acknowledged by n2."""
+    """Make `core` win an election, and have n2 acknowledge its no-op."""
     effects = core.handle([Tick()] * TICKS)
     for request in effects.send:
         if isinstance(request, PreVoteRequest):

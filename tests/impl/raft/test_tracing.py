@@ -1,4 +1,4 @@
-"""One input of the core becomes the actions of the specification, with what each is known to have done."""
+"""Tests the trace events, and their observations, that are derived from one input of the core."""
 
 from __future__ import annotations
 
@@ -11,7 +11,7 @@ from .harness import TIMEOUT_TICKS, append_request, append_response, elect, make
 
 
 def trace(core: RaftCore, cause: Input) -> list[Event]:
-    """The events of one input."""
+    """Return the events of one input."""
     before = core.snapshot()
     effects = give(core, cause)
     return derive_events("n1", cause, before, effects, core.snapshot())
@@ -61,7 +61,7 @@ def test_the_deciding_vote_is_counted_then_the_leader_begins_then_it_sends() -> 
         "i": "n1",
         "m": {"mtype": "VoteResponse", "mterm": 1, "mvoteGranted": True, "msource": "n2", "mdest": "n1"},
     }
-    # The role and the votes are changed again by the next action, so nothing is said of them yet.
+    # The next action changes the role and the votes again, so this event does not observe them.
     assert counted.observations == {"currentTerm[n1]": 1, "votedFor[n1]": "n1"}
     assert begun.observations == {
         "role[n1]": "Leader",

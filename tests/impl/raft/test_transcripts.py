@@ -1,7 +1,7 @@
-"""Scenarios as scripts with golden transcripts: tests/testdata/raft/*.txt; `--regenerate` writes them anew.
+"""Runs the scripts in tests/testdata/raft/*.txt and compares their golden transcripts; `--regenerate` rewrites them.
 
-A script is a text of blocks, set apart by empty lines. A block is lines of commands (or `#` and a comment), then
-`----`, then what the commands tell. The commands are those of ScriptedCluster.
+A script consists of blocks separated by empty lines. A block has commands of `ScriptedCluster` or `#` comments, then
+`----`, then the commands' output.
 """
 
 from __future__ import annotations
@@ -17,7 +17,7 @@ SEPARATOR = "----"
 
 
 def replay(script: str) -> str:
-    """The script with the transcript of each block as it is now."""
+    """Return the script with the current output of each block."""
     cluster = ScriptedCluster()
     blocks = []
     for block in script.strip().split("\n\n"):

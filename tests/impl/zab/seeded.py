@@ -1,4 +1,4 @@
-"""Variants of the Zab core that each lack one rule, for tests that have to notice."""
+"""Variants of the Zab core that each lack one safety rule. The conformance tests must detect them."""
 
 from __future__ import annotations
 

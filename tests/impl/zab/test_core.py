@@ -1,4 +1,4 @@
-"""The Zab core by itself: what it answers, refuses, sends and keeps."""
+"""Unit tests of the Zab core: elections, synchronisation, broadcast, durability, and malformed input."""
 
 from __future__ import annotations
 
@@ -29,18 +29,18 @@ NODES = ("a", "b", "c")
 
 
 def core(node: str = "b", durable: DurableState | None = None, patience: int = 9, **limits) -> ZabCore:
-    """A server that first waits for `patience` ticks, and then always for 9."""
+    """Return a server whose first timeout is `patience` ticks, and all later ones 9."""
     timeouts = iter([patience])
     return ZabCore(node, [peer for peer in NODES if peer != node], lambda: next(timeouts, 9), durable, **limits)
 
 
 def held(accepted: int, current: int, epochs: str, snapshot: Snapshot | None = None) -> DurableState:
-    """A state with a transaction for each digit of `epochs`, which is its epoch."""
+    """Return a state with one transaction per digit of `epochs`; the digit is its epoch."""
     return DurableState(accepted, current, snapshot, tuple(Transaction(int(e), e.encode()) for e in epochs))
 
 
 class Cluster:
-    """Servers with perfect links. `a` loses its patience first."""
+    """Servers with perfect links. Server a times out first."""
 
     def __init__(self, *states: DurableState | None, **limits) -> None:
         durable = dict(zip(NODES, (*states, None, None, None), strict=False))
@@ -50,7 +50,7 @@ class Cluster:
         self.answered: list[object] = []
 
     def settle(self, **inputs) -> int:
-        """Give the inputs, and deliver messages until there are none. The result is how many rounds that took."""
+        """Give the inputs, then deliver messages until none is left. Return the number of rounds."""
         rounds = 0
         while inputs:
             sent = []
@@ -186,7 +186,7 @@ def test_a_leader_without_a_quorum_gives_up() -> None:
 
 @st.composite
 def forks(draw: st.DrawFn) -> tuple[list[int], list[int], int]:
-    """The epochs of two histories that are equal up to some place, and share no epoch behind it."""
+    """Generate the epochs of two histories that have a common prefix and share no epoch after it."""
     common = sorted(draw(st.lists(st.integers(1, 3), max_size=8)))
     last = common[-1] if common else 0
     behind = draw(st.lists(st.tuples(st.integers(last + 1, last + 6), st.booleans()), unique_by=lambda one: one[0]))
