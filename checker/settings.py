@@ -18,15 +18,17 @@ from ..model.source import Source, Span
 from ..model.syntax.parser import parse_expression
 from .catalog import CONSTANT, Settings
 
-NAME = re.compile(r"[A-Za-z0-9_!]*[A-Za-z][A-Za-z0-9_!]*")
+NAME = re.compile(r"(?!(?:TRUE|FALSE)$)[A-Za-z0-9_!]*[A-Za-z][A-Za-z0-9_!]*")
 
 
 def configured(source: Source, settings: Settings, module: ResolvedModule) -> Source:
-    """Return the configuration text with the settings' constants and named properties applied.
+    """Return the configuration text with the constants of `settings`, and its invariants and properties that are names.
 
-    Raise ConfigError if the module has no such constant.
+    Those that are expressions are left to `add_checks`. Raise ConfigError if the module lacks one of the constants.
     """
     config = read_config(source)
+    _require_definitions("--invariant", settings.invariants, module)
+    _require_definitions("--property", settings.properties, module)
     texts = _assignments(settings.constants, module)
     given = [(name, span) for name, span in _given(config) if name in texts]
     edits = [(span, texts[name]) for name, span in given]
@@ -39,12 +41,22 @@ def configured(source: Source, settings: Settings, module: ResolvedModule) -> So
     return Source(re.sub(r"\.tla$", ".cfg", source.name), text, source.path)
 
 
+def _require_definitions(option: str, texts: Sequence[str], module: ResolvedModule) -> None:
+    """Report an undefined name at its option. The configuration file, to which it is added, does not contain it."""
+    for name in filter(NAME.fullmatch, texts):
+        if name not in module.definitions:
+            hint = did_you_mean(name, module.definitions)
+            raise ConfigError(
+                f"module {module.name} has no definition `{name}`", Source(option, name).place(0), hint=hint
+            )
+
+
 def _assignments(constants: Sequence[str], module: ResolvedModule) -> dict[str, str]:
     """Map each constant to the text of its assignment. If it has several, the last one wins."""
     texts: dict[str, str] = {}
     for text in constants:
         match = CONSTANT.match(text)
-        assert match is not None  # the caller has validated it
+        assert match is not None  # the caller has checked that the text has the form NAME=VALUE
         name = match[1]
         if name not in module.constants and name not in module.definitions and name not in module.operators:
             hint = did_you_mean(name, module.constants)
@@ -56,7 +68,7 @@ def _assignments(constants: Sequence[str], module: ResolvedModule) -> dict[str, 
 
 
 def expressions(texts: Sequence[str]) -> list[str]:
-    """Return the texts that are expressions instead of names. A configuration file cannot hold those."""
+    """Return those of `texts` that are expressions and not plain names. A configuration file accepts only names."""
     return [text for text in texts if not NAME.fullmatch(text)]
 
 
@@ -71,18 +83,27 @@ def _given(config: ModelConfig) -> Iterator[tuple[str, Span]]:
 
 
 def default_configuration(name: str, module: ResolvedModule) -> Source:
-    """Return the configuration for a module without one: `Spec` if it is defined, or else `Init` and `Next`."""
+    """Return the configuration for a module that has no .cfg file: `Spec` if it is defined, or else `Init`
+    and `Next`.
+    """
     return Source(name, "SPECIFICATION Spec\n" if "Spec" in module.definitions else "INIT Init\nNEXT Next\n")
 
 
 def add_checks(problem: Problem, settings: Settings, config: ModelConfig) -> None:
-    """Add the invariants and properties that are expressions to a problem. Raise SpecError if one is invalid."""
+    """Add to `problem` the `--invariant` and `--property` values that are expressions and not plain names.
+
+    Raise SpecError if one is invalid.
+    """
     for text in expressions(settings.invariants):
         definition, name = _defined(problem, "--invariant", text, Level.STATE, config)
         problem.invariants.append(NamedExpr(text, ir.Call(name.span, definition), name.span))
     for text in expressions(settings.properties):
         definition, name = _defined(problem, "--property", text, Level.TEMPORAL, config)
         add_property(problem, ir.Call(name.span, definition), name)
+        if problem.levels.definition_level(definition) == Level.STATE:
+            problem.warnings.append(
+                f"the property {text} is checked in initial states only; use --invariant to check it in all states"
+            )
 
 
 def _defined(

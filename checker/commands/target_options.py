@@ -1,4 +1,4 @@
-"""The options of commands that take a TARGET: its configuration, its module path, and changes to it."""
+"""The options of commands that take a model as TARGET: `--config`, `--library`, `--constant` and the like."""
 
 from __future__ import annotations
 
@@ -41,19 +41,19 @@ def config_option(command: click.decorators.FC) -> click.decorators.FC:
         "--config",
         type=click.Path(path_type=Path, dir_okay=False),
         metavar="FILE",
-        help="The configuration of the model.  [default: TARGET with the ending .cfg]",
+        help="The configuration of the model.  [default: TARGET with the suffix .cfg]",
     )(command)
 
 
 def target_options(command: click.decorators.FC) -> click.decorators.FC:
-    """Add TARGET, `--config` and `--library` to a command, which passes their values to `find_target`."""
+    """Add TARGET, `--config` and `--library` to a command. The command should pass their values to `find_target`."""
     return click.argument("target")(config_option(library_option(command)))
 
 
 def _assignments(_context: click.Context, _option: click.Parameter, given: Sequence[str]) -> tuple[str, ...]:
     for text in given:
         if CONSTANT.match(text) is None:
-            raise click.BadParameter(f"`{text}` gives no constant a value; write NAME=VALUE")
+            raise click.BadParameter(f"`{text}` does not assign a constant; write NAME=VALUE")
     return tuple(given)
 
 

@@ -23,9 +23,10 @@ Texts = dict[int, str]
 
 
 def encode(value: Value, known: int | None = None) -> str:
-    """Encode a value. Raise NotEncodable.
+    """Encode a value as text. Raise NotEncodable if the runtime cannot represent it.
 
-    Strings are encoded by their rank. If the reader knows only the first `known` names, later strings are spelled out.
+    A string is encoded as its index in the table of all strings. If the reader knows only the first `known` entries of
+    that table, later strings are spelled out.
     """
     return _encode(value, known, {})
 
@@ -42,7 +43,7 @@ def _encode(value: Value, known: int | None, texts: Texts) -> str:
         return f"s{rank_of(value)};" if known is None or has_rank(value, known) else _spelled(value)
     if kind is core.ModelValue:
         if known is not None and not has_rank(value.name, known):
-            raise NotEncodable(f"the model value {value.name}, which it does not know")
+            raise NotEncodable(f"the model value {value.name}, which was created after translation")
         return f"m{rank_of(value.name)};"
     if kind is frozenset and all(isinstance(element, sets.LazySet) for element in value):
         # Sorting lazy sets would enumerate them, and the reader sorts the elements anyway.
@@ -53,7 +54,7 @@ def _encode(value: Value, known: int | None, texts: Texts) -> str:
         return _function(value, known, texts)
     if isinstance(value, sets.LazySet):
         return _lazy_set(value, known, texts)
-    raise NotEncodable("a function known by its rule")
+    raise NotEncodable("a lazily evaluated function")
 
 
 def _all(values: Iterable[Value], known: int | None, texts: Texts) -> str:
@@ -115,11 +116,11 @@ def _library_set(value: sets.LazySet, text: Callable[..., str]) -> str:
         case ShortSequences():
             return f"H{text(value.base, value.most)}"
         case _:
-            raise NotEncodable("a set known by its rule")
+            raise NotEncodable("a lazily evaluated set")
 
 
 class Reader:
-    """Decodes values from a text. `names` lists the strings and model values by rank."""
+    """Decodes values from a text. `names` maps the numbers in the text to strings and model values."""
 
     def __init__(self, text: str, names: list[str]) -> None:
         self.text = text

@@ -23,7 +23,7 @@ from .validation import MAX_STEPS
 
 MOST_SEVERE_FIRST = (1, 2)
 INCONCLUSIVE = 3
-"""The exit code with the lowest priority: any other non-zero code overrides it."""
+"""The exit code for a trace whose search hit a limit. Any other non-zero exit code takes priority over it."""
 
 
 @click.command()
@@ -99,7 +99,7 @@ def validate(
     if a limit stopped the search. If several apply, 1 wins, then 2, then other errors, then 3.
     """
     for file in (json_file, junit_file, coverage_file):
-        require_output(file)
+        require_output(file, [*traces, *filter(None, [mapping])])
     is_covering = coverage_file is not None or min_coverage is not None
     judge = Judge(target, mapping, library, max_steps, strict, is_covering, mutations)
     if follow and (is_covering or mutations):

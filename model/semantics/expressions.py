@@ -37,7 +37,7 @@ def _string(r: Resolver, node: tree.String, scope: Scope) -> ir.Expr:
 def _at(r: Resolver, node: tree.At, scope: Scope) -> ir.Expr:
     local = scope.lookup("@")
     if local is None:
-        raise SemanticError("`@` has a meaning only on the right of `=` in an EXCEPT", node.span)
+        raise SemanticError("`@` is allowed only on the right of `=` in an EXCEPT", node.span)
     assert isinstance(local, ir.Local)
     return ir.LocalRef(node.span, local)
 
@@ -204,9 +204,9 @@ def _label(r: Resolver, node: tree.Label, scope: Scope) -> ir.Expr:
 
 
 def _check_label(r: Resolver, node: tree.Label, scope: Scope) -> None:
-    """Check a label's position and uniqueness, and that its parameters are the bound variables in scope.
+    """Check a TLA+ label `name(params) :: e`. It must be allowed at its position, and its name must be unique.
 
-    Only variables bound since the enclosing label or definition count.
+    Its parameters must be the variables that were bound since the enclosing label or definition.
     """
     bound: set[str] = set()
     home: Scope | None = scope

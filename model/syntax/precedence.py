@@ -42,7 +42,10 @@ def unwrap(child: Any) -> Any:
 
 
 class _Folder:
-    """The shunting-yard algorithm. Each stacked operand records the n-ary operator, if any, that may extend it."""
+    r"""Builds an expression tree with the shunting-yard algorithm.
+
+    Each operand on the stack records the n-ary operator that built it, if any, so that `a /\ b /\ c` becomes one node.
+    """
 
     def __init__(self) -> None:
         self.operands: list[tuple[tree.Expr, Span, str | None]] = []
@@ -83,7 +86,7 @@ class _Folder:
         operators.append((token, fixity, False))
 
     def reduce(self) -> None:
-        """Apply the innermost operator."""
+        """Pop the operator on top of the stack and apply it to its operands."""
         token, _, is_prefix = self.operators.pop()
         right, right_span, _ = self.operands.pop()
         symbol = token.value
@@ -114,7 +117,7 @@ def conflict(first: Token, second: Token, hint: str) -> ParseError:
     return ParseError(
         message,
         second.span,
-        expected="parentheses that say which comes first",
+        expected="parentheses that show how to group them",
         got=f"`{second.text}` after `{first.text}`",
         hint=hint,
         notes=[(f"`{first.text}` is here", first.span)],
@@ -122,7 +125,7 @@ def conflict(first: Token, second: Token, hint: str) -> ParseError:
 
 
 def fold(items: list[Item]) -> Operand | tree.Expr:
-    """Fold operators and operands into one expression. The grammar guarantees that they alternate correctly."""
+    """Build one expression tree from a flat list of operators and operands, which the grammar has already checked."""
     if len(items) == 1:
         only = items[0]
         assert not isinstance(only, Token)

@@ -72,7 +72,7 @@ def test_verdicts(tmp_path: Path, config: str, verdict: Verdict, violated: str |
 
 
 def test_a_temporal_property_that_a_finite_behaviour_violates() -> None:
-    """Newer versions of TLC name the property, but exit with the code of an invariant violation."""
+    """Newer versions of TLC name such a temporal property in their output, but exit with the code for an invariant."""
     output = "@!@!@STARTMSG 2116:1 @!@!@\nTemporal property Once was violated.\n@!@!@ENDMSG 2116 @!@!@\n"
     result = tlc.parse_output(output, 12, 0.1)
     assert (result.verdict, result.violated) == (Verdict.PROPERTY, "Once")
@@ -110,7 +110,7 @@ def test_constant_expressions_fail_one_by_one() -> None:
 
 
 def test_expressions_that_do_not_parse() -> None:
-    with pytest.raises(InputError, match="does not read"):
+    with pytest.raises(InputError, match="cannot parse"):
         tlc.evaluate_constants(["1 +"], timeout_seconds=60)
 
 
@@ -133,5 +133,5 @@ def test_without_java_the_message_says_how_to_install_it(monkeypatch: pytest.Mon
 
 def test_the_jar_in_the_environment_takes_precedence(monkeypatch: pytest.MonkeyPatch, tmp_path: Path) -> None:
     monkeypatch.setenv("TLA2TOOLS_JAR", str(tmp_path / "absent.jar"))
-    with pytest.raises(InputError, match="TLA2TOOLS_JAR names no jar file"):
+    with pytest.raises(InputError, match="TLA2TOOLS_JAR is not a jar file"):
         tlc.installation()

@@ -1,27 +1,24 @@
 """The base class of the C++ emitter: the interface that the translation of each IR node is written against.
 
-`value` returns the operand for a TLA+ value, `test` returns a C++ condition, and `guard` writes a check that leaves the
-enclosing block if a formula is FALSE. Loops and shared values do not fit into an expression, so they are written as
-statements before it. Code that runs only under a condition is therefore captured first (`Binder.captured`). If it
-needed statements, they are replayed inside an `if`.
-
-The modules for the nodes register their functions with `emits_value` and `emits_test`. `cpp_emitter.CppEmitter` sits
-above them and implements the abstract methods.
+`codegen.emitter.BaseEmitter` holds the part that the Python generator shares, and explains values, tests and guards.
+The modules that translate IR nodes register their functions with `emits_value` and `emits_test`.
+`cpp_emitter.CppEmitter` imports those modules and implements the abstract methods.
 """
 
 from __future__ import annotations
 
 from abc import abstractmethod
 from collections.abc import Callable, Iterator, Sequence
-from contextlib import AbstractContextManager, ExitStack, contextmanager
+from contextlib import AbstractContextManager, contextmanager
 
 from ....model.semantics import ir
 from ....model.source import Span
 from ....model.values.core import Value
 from ...analysis.facts import TOO_DEEP
-from ...codegen.bindings import Binder, Binding, Context, Evaluated, State
+from ...codegen.bindings import Binding, Context, State
 from ...codegen.coverage import Point
-from ...codegen.tree import Expr, Name, Role, Statement, StateWord, call, join, prim
+from ...codegen.emitter import BaseEmitter
+from ...codegen.tree import Expr, Name, Role, Statement, StateWord, call, prim
 from ..optimise.layouts import Layout
 from ..optimise.prefilter_plans import Prefilter
 from .bits import word_count
@@ -30,18 +27,21 @@ from .unit_base import NotCompilable, UnitBase
 from .writer import Writer
 
 HITS = global_name("hits", "u64[]")
-"""The coverage counters: two for each point, for TRUE and for FALSE."""
+"""The C++ array of coverage counters. Each covered expression has two counters, one for TRUE and one for FALSE."""
 UNASSIGNED = failure("unassigned")
-"""Raises the error that a variable has no value yet."""
+"""A C++ expression that raises the error for reading a variable that has no value yet."""
 
 
-class Emitter(Binder[Cpp]):
+class Emitter(BaseEmitter[Cpp]):
     """Writes the expressions of one C++ function into `writer`."""
 
     VALUE_TYPE = "V"
     INDEX_TYPE = "u64"
     FUNCTION_TYPE = "auto"
     OPERATOR_TYPE = "Op*"
+    TRUTH_TYPE = "bool"
+    TRUE, FALSE = TRUE, FALSE
+    AND, OR, NOT = " && ", " || ", "!({})"
     writer: Writer
 
     def __init__(self, unit: UnitBase, *, current_state: State = None, next_state: State = None) -> None:
@@ -60,11 +60,14 @@ class Emitter(Binder[Cpp]):
         self.memoises = False
         """True if expressions are looked up in memo tables before they are evaluated (see `memo`)."""
         self.enclosing_key: frozenset[Expr] | None = None
-        """The key of the innermost enclosing lookup. Code inside it gains nothing from a key that contains this one."""
+        """The memo key of the innermost memoised expression being translated.
+
+        A subexpression whose key includes all of this key would gain nothing from its own memo table.
+        """
         self.applications: set[Expr] = set()
-        """The function applications that are evaluated only once on each path."""
+        """The function applications `f[x]` whose values are stored on first use and then reused."""
         self.shared_names: set[Expr] = set()
-        """The names that `shared` has declared."""
+        """The C++ variables that the method `shared` has declared to hold reusable values."""
         self.span: Span | None = None
         """The place in the specification that is being translated."""
 
@@ -79,16 +82,12 @@ class Emitter(Binder[Cpp]):
         """Return the current or next value of a variable."""
 
     @abstractmethod
-    def call(self, node: ir.Call, context: Context) -> Cpp:
-        """Return the value of a call of any operator."""
-
-    @abstractmethod
     def thunk(self, arg: ir.Expr, context: Context, layout: Layout | None = None) -> Name:
         """Return a thunk that evaluates `arg` on demand. With a layout, the thunk holds the packed value."""
 
     @abstractmethod
     def share_long_values(self, node: ir.Expr, context: Context) -> None:
-        """Before a conditional block, declare thunks for its long LET definitions, so that each is written once."""
+        """Declare thunks for the long LET definitions that a conditional block uses, so their code is not repeated."""
 
     @abstractmethod
     def loops(
@@ -99,10 +98,10 @@ class Emitter(Binder[Cpp]):
         after: Statement | None = None,
         prefilter: Prefilter | None = None,
     ) -> AbstractContextManager[Context]:
-        """Open nested loops over bounds, and yield the context of the body.
+        """Open nested loops over a quantifier's bounds, and yield the context of the body.
 
-        `needed` are the expressions that the body evaluates. `after` is written behind each inner loop. A `prefilter`
-        needs a single bound.
+        `needed` are the expressions that the body evaluates. The statement `after` is written after each inner loop. A
+        `prefilter` is allowed only if there is a single bound.
         """
 
     @abstractmethod
@@ -123,21 +122,24 @@ class Emitter(Binder[Cpp]):
     def constant(self, node: ir.Expr) -> Cpp | None:
         return self.unit.constant(node)
 
+    def embed(self, value: Value) -> Cpp:
+        return self.unit.embed(value)
+
     def constant_value(self, node: ir.Expr) -> Value | None:
         return self.unit.folding.value(node)
 
     def keep(self, cpp: Cpp, hint: str = "w") -> Cpp:
-        """Return an operand that can be repeated. Unless it is simple already, store the value under a new name."""
+        """Return an operand that costs nothing to use twice. Store the value in a new variable if necessary."""
         if cpp.simple:
             return cpp
         return Cpp(self.writer.let(self.name(hint, cpp.type), cpp.expr), cpp.kind, True)
 
     def in_order(self, cpp: Cpp) -> Cpp:
-        """Evaluate an operand at this point if order matters, because C++ evaluates operands in any order."""
+        """Store an operand in a variable now if evaluation order matters, since C++ evaluates operands in any order."""
         return self.keep(cpp) if self.unit.is_ordered else cpp
 
     @contextmanager
-    def at(self, node: ir.Node, _context: Context) -> Iterator[None]:
+    def at(self, node: ir.Node, context: Context) -> Iterator[None]:
         """Set `span` to the place of `node` while it is translated."""
         span, self.span = self.span, node.span
         try:
@@ -156,13 +158,6 @@ class Emitter(Binder[Cpp]):
         """Return the C++ condition for a value that must be a Boolean."""
         return cpp.expr if cpp.kind == "bool" else call("truth", cpp.boxed)
 
-    def is_safe(self, arg: ir.Expr, context: Context) -> bool:
-        if isinstance(arg, ir.VariableRef):
-            return isinstance(self.current_state, Name)
-        if isinstance(arg, ir.LocalRef):
-            return isinstance(context.env.get(arg.local), Evaluated)
-        return isinstance(arg, ir.Literal) or self.unit.constant(arg) is not None
-
     def unpack(self, locals_: Sequence[ir.Local], element: Cpp, env: dict[object, Binding]) -> None:
         """Check that `element` is a tuple of the right length, and bind its components in `env`."""
         items = prim("{}->items()", call("object_of", call("require_tuple", element.boxed, len(locals_))))
@@ -171,30 +166,6 @@ class Emitter(Binder[Cpp]):
             env[local] = atom(self.operand(prim("{}[{}]", name, position)))
 
     # --- conditions ---------------------------------------------------------------------------------------------------
-
-    def chain(self, emitters: Sequence[Callable[[], Expr]], *, is_and: bool) -> Expr:
-        """Return the short-circuit conjunction or disjunction of tests. One that needs statements goes in an `if`."""
-        operator, writer = " && " if is_and else " || ", self.writer
-        parts = [emit() for emit in emitters[:1]]
-        result: Name | None = None
-        with ExitStack() as blocks:
-            for emit in emitters[1:]:
-                test, statements, scope = self.captured(emit)
-                if not statements:
-                    parts.append(test)
-                    continue
-                if result is None:
-                    result = writer.let(self.name("q", "bool", is_mutable=True), FALSE if is_and else TRUE)
-                so_far = join(operator, parts)
-                blocks.enter_context(writer.if_(so_far if is_and else prim("!({})", so_far)))
-                writer.scopes[-1].update(scope)
-                writer.replay(statements)
-                parts = [test]
-            joined = parts[0] if len(parts) == 1 else prim("({})", join(operator, parts))
-            if result is None:
-                return joined
-            writer.set(result, joined)
-        return result
 
     def select(self, condition: Expr, emit_then: Callable[[], Cpp], emit_else: Callable[[], Cpp]) -> Cpp:
         """Return the value of `IF condition THEN … ELSE …`."""
@@ -215,24 +186,9 @@ class Emitter(Binder[Cpp]):
             writer.set(result, otherwise.expr)
         return Cpp(result, kind, True)
 
-    def guard(self, node: ir.Expr, context: Context, fail: Statement, action: str | None = None) -> None:
-        """Write a check that executes `fail`, which must leave the block, if a formula is FALSE.
-
-        `action` names the action of Next of which the formula is a conjunct, if there is one.
-        """
-        if isinstance(node, ir.Junction) and node.is_and:
-            for item in node.items:
-                self.guard(item, context, fail, action)
-        elif isinstance(node, ir.Let):
-            self.guard(node.body, self.bind_let(node, context), fail, action)
-        elif isinstance(node, ir.Call) and (inlined := self.inlined(node, context)) is not None:
-            self.guard(*inlined, fail, action)
-        else:
-            with self.at(node, context):
-                test, coverage = self.test(node, context), self.unit.coverage
-                self._check(test, fail, None if coverage is None else coverage.conjunct(node, action))
-
-    def _check(self, test: Expr, fail: Statement, point: Point | None) -> None:
+    def guard_conjunct(self, node: ir.Expr, context: Context, fail: Statement, action: str | None) -> None:
+        test, coverage = self.test(node, context), self.unit.coverage
+        point = None if coverage is None else coverage.conjunct(node, action)
         if test == TRUE:
             if point is not None and point.is_counted:
                 self.record(point, holds=True)
@@ -245,30 +201,26 @@ class Emitter(Binder[Cpp]):
             self.record(point, holds=True)
 
     def record(self, point: Point | None, *, holds: bool) -> None:
-        """Write code that records the outcome of a coverage point, if there is one."""
+        """Write code that updates the TRUE or FALSE coverage counter of `point`. Do nothing if `point` is None."""
         if point is not None:
             counter = 2 * self.unit.place_of(point) + (not holds)
             self.writer.do(prim("{}[{}] += 1" if point.is_counted else "{}[{}] = 1", HITS, counter))
 
     def branch(self, node: ir.Expr, context: Context) -> Expr:
-        """Return the condition for a branch of an expression. Full coverage counts its outcomes."""
+        """Return the C++ test for a condition inside an expression. With full coverage, also count its outcomes."""
         test = self.test(node, context)
         point = None if self.unit.coverage is None else self.unit.coverage.branch(node)
         return test if point is None else call("counted", self.unit.place_of(point), test)
 
     # --- states -------------------------------------------------------------------------------------------------------
 
-    def state(self, *, primed: bool) -> State:
-        """Return the state that a variable refers to. In Init, this is always the state being built."""
-        return self.next_state if primed or self.is_init else self.current_state
-
     def has_value(self, index: int, *, primed: bool) -> bool:
-        """Test whether a variable is assigned at this point."""
+        """Test whether a variable has been assigned by the code generated so far."""
         state = self.state(primed=primed)
         return isinstance(state, Name) or (state is not None and index in state)
 
     def has_both_values(self, index: int) -> bool:
-        """Test whether the current and the next value of a variable can both be read here without an error."""
+        """Test whether the code being generated can read both a variable and its primed form without an error."""
         if self.has_partial_states or self.is_init or self.current_state != CURRENT_STATE:
             return False
         return self.has_value(index, primed=True)
@@ -288,7 +240,7 @@ class Emitter(Binder[Cpp]):
         return self.unit.layout(index) if self.has_value(index, primed=primed) else None
 
     def words_of_state(self, index: int, component: Expr) -> list[Expr]:
-        """Split the component of a variable into the words that a state stores."""
+        """Split the stored form of a variable's value into the individual words that it occupies in a state."""
         count = word_count(self.unit.layout(index))
         if count == 1 or component == UNSET:
             return [component] * count
@@ -311,7 +263,7 @@ class Emitter(Binder[Cpp]):
         return self.writer.let(self.name("t", "const V*"), call("state_of", *words))
 
     def whole_next_state(self) -> Expr:
-        """Return the next state as an array, for an ENABLED that starts from it."""
+        """Return the next state as an array, to serve as the current state of an ENABLED under a prime or in Init."""
         return self.state_array(primed=True)
 
 
@@ -330,7 +282,10 @@ def emits_value(*types: type) -> Callable[[Callable[..., Cpp]], Callable[..., Cp
 
 
 def emits_test(*types: type) -> Callable[[Callable[..., Expr]], Callable[..., Expr]]:
-    """Register a function that translates nodes of these types to conditions. By default it also gives their values."""
+    """Register a function that translates nodes of these types to C++ conditions.
+
+    Unless another function is registered with `emits_value`, it is also used where such a node is needed as a value.
+    """
 
     def register(function: Callable[..., Expr]) -> Callable[..., Expr]:
         TESTS.update(dict.fromkeys(types, function))
