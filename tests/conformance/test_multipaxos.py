@@ -3,18 +3,19 @@
 from __future__ import annotations
 
 from collections.abc import Callable
+from functools import partial
 
 import pytest
 from comitia.checker.conformance.validation import Result, Verdict
 from comitia.impl.multipaxos import PROTOCOL, MultiPaxosCore
 from comitia.impl.multipaxos.tracing import NO_OP
 from comitia.impl.protocols import CoreFactory
-from comitia.impl.replication import Input, Proposal, Receipt, Tick
+from comitia.impl.replication import Compaction, Input, Proposal, Receipt, Tick
 from comitia.impl.trace import TraceRecorder
 
 from ..impl.multipaxos.seeded import SEEDED
 from .harness import replay
-from .replication_campaign import find_failure, run_campaign, validator_of
+from .replication_campaign import find_failure, validator_of
 
 ELECTION = [Tick()] * 6
 SILENCE = [Tick()] * 5
@@ -121,4 +122,11 @@ def test_a_snapshot_of_many_slots_is_installed_in_one_way():
 
     If the specification distinguished those quorums, that step would have 2^41 successors.
     """
-    assert run_campaign(PROTOCOL, [512]).faults == []
+    script = Script(partial(MultiPaxosCore, retained_slots=0))
+    script.deliver(script.give("a", ELECTION), "abc")
+    to_b, to_c = script.give("a", [Proposal(b"x")] * 41)
+    script.give("c", [Receipt(to_c), *SILENCE])
+    script.deliver([to_b], "ab")
+    script.deliver(script.give("b", [Compaction(b"state"), *ELECTION]), "bc")
+    assert [event.node for event in script.recorder.events if event.action == "Install"] == ["c"]
+    assert script.judge().verdict is Verdict.CONFORMS
