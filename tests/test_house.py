@@ -60,7 +60,7 @@ PROTOCOLS = tuple(
 )
 IMPL_LAYERS = (
     ("impl/trace", "impl/quorum", "impl/linearizability", "impl/ballots", "impl/reads", "impl/encoding"),
-    ("impl/replication", "impl/signing"),
+    ("impl/replication", "impl/signing", "impl/transfers"),
     ("impl/protocols", "impl/ed25519", "impl/evidence"),
     ("impl/certificates",),
     ("impl/agreement",),

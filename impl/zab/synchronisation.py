@@ -1,104 +1,139 @@
-"""How a follower gets the history of its leader: ZooKeeper's DIFF, TRUNC and SNAP.
+"""Transfers the leader's history to a follower: ZooKeeper's DIFF, TRUNC and SNAP.
 
-The leader knows up to where the two histories agree. It sends what follows, or a snapshot first if that is gone, one
-part at a time. The follower collects the parts, and takes over the history once it has all that the leader began with.
+The leader knows the last place at which the two histories agree. It sends the rest one part at a time, starting with a
+snapshot if it has compacted that place away. The follower collects the parts, and adopts the history once it has all of
+the epoch's initial history.
 """
 
 from __future__ import annotations
 
 from collections import deque
 
+from ..transfers import RetryTimer
 from .history import History, Snapshot
 from .messages import Diff, Received, Snap, Transaction
 
 
 class Follower:
-    """What a leader knows of one of the others."""
+    """A leader's record of one follower. An unanswered part is sent again after at least `retry_ticks`."""
 
-    def __init__(self) -> None:
+    def __init__(self, retry_ticks: int) -> None:
         self.is_heard = False
-        """Whether it has answered lately."""
+        """True if the follower has answered since the leader last checked for a quorum."""
         self.has_entered = False
         self.acked = 0
         self.sent = 0
         self.committed_sent = 0
         self.unanswered: deque[int] = deque()
-        """Where the proposals end that are on their way."""
+        """The last place of each proposal in flight."""
         self.is_synchronising = False
         self._silent_pings = 0
-        # Of the synchronisation: the snapshot, if there is one, or else up to where the follower's history is right;
-        # what it has; where it ends; and whether a part is on its way.
+        # The transfer: its snapshot, if any, and the place from which transactions follow; how much of both the
+        # follower has; and the place at which the transfer ends.
         self._snapshot: Snapshot | None = None
         self._keep = 0
         self._offset = 0
         self._has_snapshot = False
         self._after = 0
         self._until = 0
-        self._is_waiting = False
+        self._retry_ticks = retry_ticks
+        self._timer = RetryTimer()
+        # When the follower last made progress, and the end of the leader's history when its last transfer ended.
+        self._advanced_at = 0
+        self._backlog_end = 0
 
-    def synchronise(self, history: History, common: int, initial_last: int) -> None:
-        """Begin to send the history behind `common`, or what stands for it."""
+    @property
+    def is_in_broadcast(self) -> bool:
+        """True if the follower has entered the epoch and no transfer to it is under way."""
+        return self.has_entered and not self.is_synchronising
+
+    def needed_after(self, now: int) -> int | None:
+        """Return the place after which compaction must keep transactions for this follower, or None.
+
+        A follower that is catching up would otherwise need the next snapshot as soon as it has this one. A follower
+        that has stopped making progress holds nothing back.
+        """
+        if now - self._advanced_at > 2 * self._timer.longest_wait:
+            return None
+        if self.is_synchronising:
+            return self._after
+        return self.acked if self.acked < self._backlog_end else None
+
+    def synchronise(self, history: History, common: int, initial_last: int, now: int) -> None:
+        """Start a transfer of the history after `common`, with a snapshot first if that place is compacted away."""
         self.is_synchronising = True
         self._snapshot = history.snapshot if common < history.base else None
         self._keep = common if self._snapshot is None else self._snapshot.place
         self._offset, self._has_snapshot, self._after = 0, False, self._keep
         self._until = max(initial_last, self._keep)
-        self._is_waiting = False
+        self._timer = RetryTimer()
+        self._advanced_at = now
 
-    def next_part(self, source: str, dest: str, epoch: int, history: History, limit: int) -> Snap | Diff | None:
-        """The part that the follower needs, unless it is on its way."""
-        if not self.is_synchronising or self._is_waiting:
+    def next_part(
+        self, source: str, dest: str, epoch: int, history: History, limit: int, now: int
+    ) -> Snap | Diff | None:
+        """Return the next part of the transfer, or None if there is no transfer or a part is in flight."""
+        if not self.is_synchronising or not self._timer.is_due(now):
             return None
         if self._after < history.base:
-            self.synchronise(history, 0, self._until)
-        self._is_waiting = True
+            self.synchronise(history, 0, self._until, now)
         snapshot = self._snapshot
         if snapshot is not None and not self._has_snapshot:
             data = snapshot.data[self._offset : self._offset + limit]
             size = len(snapshot.data)
+            self._timer.sent(now, len(data), self._retry_ticks)
             return Snap(source, dest, epoch, snapshot.place, snapshot.epoch, size, self._offset, data)
         transactions = history.part(self._after, limit)[: self._until - self._after]
+        self._timer.sent(now, sum(len(one.command) for one in transactions), self._retry_ticks)
         return Diff(source, dest, epoch, snapshot is not None, self._keep, self._after, self._until, transactions)
 
-    def received(self, answer: Received) -> None:
-        """The follower has that much."""
-        if self.is_synchronising and self._keep <= answer.last <= self._until:
-            size = 0 if self._snapshot is None else len(self._snapshot.data)
-            self._offset, self._has_snapshot = min(answer.offset, size), answer.has_snapshot
-            self._after = answer.last
-            self._is_waiting = False
-            self._silent_pings = 0
+    def received(self, answer: Received, now: int) -> None:
+        """Continue the transfer from the position that the follower reports.
 
-    def acknowledged(self, last: int) -> None:
-        """The follower has entered the epoch and logged everything up to `last`."""
-        if not self.has_entered or self.is_synchronising:
+        A repeated answer sends nothing. If it did, each retransmitted part would double all later parts.
+        """
+        size = 0 if self._snapshot is None else len(self._snapshot.data)
+        position = min(answer.offset, size), answer.has_snapshot, answer.last
+        is_new = position != (self._offset, self._has_snapshot, self._after)
+        if is_new and self.is_synchronising and self._keep <= answer.last <= self._until:
+            self._offset, self._has_snapshot, self._after = position
+            self._timer.answered(now)
+            self._advanced_at = now
+
+    def acknowledged(self, last: int, leader_last: int, now: int) -> None:
+        """Record that the follower has entered the epoch and logged everything up to `last`.
+
+        This ends a transfer only if it reaches the transfer's end: the answer to an earlier message may arrive late.
+        """
+        if not self.has_entered or (self.is_synchronising and last >= self._until):
             self.has_entered, self.is_synchronising = True, False
+            self._backlog_end = leader_last
             self.sent = last
             self.unanswered.clear()
         if last > self.acked:
             self.acked = last
+            self._advanced_at = now
             self._silent_pings = 0
         self.sent = max(self.sent, last)
         while self.unanswered and self.unanswered[0] <= last:
             self.unanswered.popleft()
 
     def proposed(self, last: int) -> None:
-        """A proposal that ends at `last` has left."""
+        """Record that a proposal ending at `last` has been sent."""
         self.sent = last
         self.unanswered.append(last)
 
     def repeat(self) -> None:
-        """Begin again behind what is acknowledged, if nothing new has been for two pings."""
+        """Count a ping. After two pings without progress, resend from the last acknowledged place."""
         self._silent_pings += 1
         if self._silent_pings >= 2:
             self._silent_pings = 0
             self.sent = self.acked
             self.unanswered.clear()
-            self._is_waiting = False
 
 
 class Intake:
-    """The history that a follower is being sent, as far as it has come."""
+    """The parts of the leader's history that a follower has received so far."""
 
     def __init__(self, part: Snap | Diff) -> None:
         self._has_snapshot = isinstance(part, Snap) or part.has_snapshot
@@ -112,7 +147,7 @@ class Intake:
 
     @property
     def offset(self) -> int:
-        """How many bytes of the snapshot are here."""
+        """The number of snapshot bytes received."""
         return len(self._data)
 
     @property
@@ -121,17 +156,17 @@ class Intake:
         return self.keep + len(self.transactions)
 
     def received(self, source: str, dest: str) -> Received:
-        """What to tell the leader."""
+        """Return the progress report for the leader."""
         return Received(source, dest, self._epoch, self.offset, self.snapshot is not None, self.last)
 
     def is_of(self, part: Snap | Diff) -> bool:
-        """Whether a part belongs to this."""
+        """Return True if `part` belongs to this transfer."""
         if isinstance(part, Snap):
             return (self._epoch, self._has_snapshot, self.keep) == (part.epoch, True, part.place)
         return (self._epoch, self._has_snapshot, self.keep) == (part.epoch, part.has_snapshot, part.keep)
 
     def take(self, part: Snap | Diff) -> None:
-        """Add a part, if it comes next."""
+        """Add `part` if it is the next one."""
         if isinstance(part, Snap):
             if part.offset == self.offset and self.snapshot is None:
                 self._data += part.data

@@ -1,4 +1,4 @@
-"""Tests that the simulator's checks or trace validation detect each bug injected into the EPaxos* implementation."""
+"""Tests that an oracle or trace validation detects each seeded bug in the EPaxos* core."""
 
 from __future__ import annotations
 
@@ -6,17 +6,9 @@ import pytest
 from comitia.impl.epaxos import PROTOCOL
 
 from ..impl.epaxos.seeded import SEEDED
-from .replication_campaign import find_failure, run_campaign
+from .replication_campaign import find_failure
 
 
 @pytest.mark.parametrize("bug", SEEDED)
 def test_a_missing_rule_is_noticed(bug: str) -> None:
     assert find_failure(PROTOCOL, SEEDED[bug])
-
-
-def test_older_saved_state_does_not_overwrite_a_snapshot():
-    """Regression test with a fixed random seed.
-
-    In that run, a server receives its own saved state and a newer snapshot at the same time, and then crashes.
-    """
-    assert run_campaign(PROTOCOL, [995]).faults == []

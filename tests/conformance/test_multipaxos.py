@@ -3,20 +3,23 @@
 from __future__ import annotations
 
 from collections.abc import Callable
+from functools import partial
 
 import pytest
 from comitia.checker.conformance.validation import Result, Verdict
 from comitia.impl.multipaxos import PROTOCOL, MultiPaxosCore
 from comitia.impl.multipaxos.tracing import NO_OP
 from comitia.impl.protocols import CoreFactory
-from comitia.impl.replication import Input, Proposal, Receipt, Tick
+from comitia.impl.replication import Compaction, Input, Proposal, Receipt, Tick
 from comitia.impl.trace import TraceRecorder
 
 from ..impl.multipaxos.seeded import SEEDED
 from .harness import replay
-from .replication_campaign import find_failure, run_campaign, validator_of
+from .replication_campaign import find_failure, validator_of
 
-ELECTION = [Tick()] * 5
+ELECTION = [Tick()] * 6
+SILENCE = [Tick()] * 5
+"""Long enough for a follower to miss its leader, but not to start a ballot."""
 
 
 class Script:
@@ -24,7 +27,7 @@ class Script:
 
     def __init__(self, make_core: CoreFactory) -> None:
         self._cores = {
-            node: make_core(node, [peer for peer in "abc" if peer != node], lambda: 5, None) for node in "abc"
+            node: make_core(node, [peer for peer in "abc" if peer != node], lambda: 6, None) for node in "abc"
         }
         self._tracers = {node: PROTOCOL.make_tracer(core, False) for node, core in self._cores.items()}
         self.recorder = TraceRecorder(PROTOCOL.make_header("abc", [b"x", b"y"]))
@@ -53,6 +56,7 @@ def leave_gap(script: Script) -> None:
     script.deliver(script.give("a", ELECTION), "abc")
     script.give("a", [Proposal(b"x")])
     script.deliver(script.give("a", [Proposal(b"y")]), "c")
+    script.give("b", SILENCE)
     script.deliver(script.give("c", ELECTION), "bc")
 
 
@@ -71,8 +75,10 @@ def vote_twice(script: Script) -> None:
     """
     script.deliver(script.give("a", ELECTION), "abc")
     script.give("a", [Proposal(b"x")])
+    script.give("c", SILENCE)
     script.deliver(script.give("b", ELECTION), "bc")
     script.deliver(script.give("b", [Proposal(b"y")]), "c")
+    script.give("c", SILENCE)
     script.deliver(script.give("a", 3 * ELECTION), "ac")
 
 
@@ -117,4 +123,11 @@ def test_a_snapshot_of_many_slots_is_installed_in_one_way():
     Several quorums voted for the value in each slot. If the specification had a separate successor for each choice of
     quorums, that step would have 2^41 successors.
     """
-    assert run_campaign(PROTOCOL, [512]).faults == []
+    script = Script(partial(MultiPaxosCore, retained_slots=0))
+    script.deliver(script.give("a", ELECTION), "abc")
+    to_b, to_c = script.give("a", [Proposal(b"x")] * 41)
+    script.give("c", [Receipt(to_c), *SILENCE])
+    script.deliver([to_b], "ab")
+    script.deliver(script.give("b", [Compaction(b"state"), *ELECTION]), "bc")
+    assert [event.node for event in script.recorder.events if event.action == "Install"] == ["c"]
+    assert script.judge().verdict is Verdict.CONFORMS
