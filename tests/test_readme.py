@@ -8,6 +8,7 @@ import subprocess
 import sys
 from pathlib import Path
 
+import pytest
 from click.testing import CliRunner
 from comitia.checker.cli import main
 from comitia.impl.runtime.processes import free_addresses
@@ -49,6 +50,7 @@ def test_the_program() -> None:
     assert output.splitlines() == [f"{name} applies {value!r} at {index}" for name, value, index in applied]
 
 
+@pytest.mark.slow
 def test_the_service(tmp_path: Path) -> None:
     _, program = blocks("python")
     for number, address in enumerate(free_addresses(3), 1):

@@ -13,7 +13,7 @@ from threading import Timer
 
 from comitia.checker.catalog import Target
 from comitia.checker.commands.export import exported
-from comitia.checker.tlc import FIGURES, parse_output, staged
+from comitia.checker.tlc import COUNTS, parse_output, staged
 
 from .corpus import Model
 
@@ -73,7 +73,7 @@ def watched(command: list[str], folder: Path, generated: int, timeout: float) ->
         try:
             for line in process.stdout or ():
                 lines.append(line)
-                if line.startswith("Progress(") and (figures := FIGURES.search(line)):
+                if line.startswith("Progress(") and (figures := COUNTS.search(line)):
                     reports.append((time.monotonic() - start, int(figures[1].replace(",", ""))))
                     if is_hopeless(reports, generated, timeout):
                         return Run("timeout", None, None, time.monotonic() - start)

@@ -46,6 +46,7 @@ def said(case: Archive, folder: Path, monkeypatch: pytest.MonkeyPatch) -> str:
     return f"exit code {result.exit_code}\n{text.rstrip()}\n"
 
 
+@pytest.mark.slow(quick=27)
 @every_case
 def test_the_message(path: Path, tmp_path: Path, monkeypatch: pytest.MonkeyPatch, regenerate: bool) -> None:
     case = read_archive(path)

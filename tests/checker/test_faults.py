@@ -49,6 +49,7 @@ def run(*arguments: str) -> Result:
     return CliRunner().invoke(main, list(arguments), catch_exceptions=False)
 
 
+@pytest.mark.slow
 @pytest.mark.skipif(sys.platform != "linux", reason="the memory of a process is told in another way")
 def test_running_out_of_memory_still_reports_statistics(folder: Path) -> None:
     write_model(folder, "INIT Init NEXT Next", MANY)

@@ -24,6 +24,7 @@ def figures(folder: Path, engine, body: str) -> tuple[int, int, int]:
     return result.stats.generated, result.stats.distinct, result.stats.depth
 
 
+@pytest.mark.slow(quick=4)
 @pytest.mark.parametrize(
     ("body", "expected"),
     [
@@ -67,6 +68,7 @@ Next == \E d \in 1..2 : LET E == y' > 0 IN
     assert figures(tmp_path, engine, body) == (18, 11, 3)
 
 
+@pytest.mark.slow(quick=4)
 @pytest.mark.parametrize(
     ("guard", "generated"),
     [

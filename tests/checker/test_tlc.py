@@ -42,6 +42,7 @@ def run(folder: Path, config: str) -> tlc.TlcResult:
     return tlc.run_tlc(folder / "Counter.tla", folder / "Counter.cfg", timeout_seconds=60)
 
 
+@pytest.mark.slow
 def test_a_run_gives_counts_and_leaves_no_files(tmp_path: Path) -> None:
     result = run(tmp_path, "CHECK_DEADLOCK FALSE ALIAS Small POSTCONDITION Small")
     assert (result.verdict, result.exit_code, result.message) == (Verdict.PASS, 0, "")
@@ -49,6 +50,7 @@ def test_a_run_gives_counts_and_leaves_no_files(tmp_path: Path) -> None:
     assert sorted(os.listdir(tmp_path)) == ["Counter.cfg", "Counter.tla"]
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("config", "verdict", "violated", "states"),
     [
@@ -81,6 +83,7 @@ def test_a_temporal_property_that_a_finite_behaviour_violates() -> None:
     assert (result.verdict, result.violated) == (Verdict.PROPERTY, "Once")
 
 
+@pytest.mark.slow
 def test_the_states_of_a_counterexample(tmp_path: Path) -> None:
     result = run(tmp_path, "INVARIANT Small")
     assert result.states == (
@@ -90,6 +93,7 @@ def test_the_states_of_a_counterexample(tmp_path: Path) -> None:
     )
 
 
+@pytest.mark.slow
 def test_constant_expressions_fail_one_by_one() -> None:
     printed = tlc.evaluate_constants(
         [

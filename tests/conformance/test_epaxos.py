@@ -9,6 +9,7 @@ from ..impl.epaxos.seeded import SEEDED
 from .replication_campaign import find_failure
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("bug", SEEDED)
 def test_a_missing_rule_is_noticed(bug: str) -> None:
     assert find_failure(PROTOCOL, SEEDED[bug])

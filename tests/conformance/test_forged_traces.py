@@ -81,6 +81,7 @@ def observations(events: list[Event]) -> Iterator[tuple[int, str]]:
     return ((index, path) for index, event in enumerate(events) for path in event["obs"])
 
 
+@pytest.mark.slow
 def test_a_changed_observation_is_refused_where_it_is_made(run: Run) -> None:
     for index, path in run.sample(list(observations(run.events))):
         event = run.events[index]
@@ -90,6 +91,7 @@ def test_a_changed_observation_is_refused_where_it_is_made(run: Run) -> None:
         assert [mismatch.path for mismatch in result.refusals[0].mismatches] == [path]
 
 
+@pytest.mark.slow
 def test_a_forged_message_is_refused_and_compared_with_the_true_one(run: Run) -> None:
     variants = [
         (index, field)
@@ -113,6 +115,7 @@ def test_a_forged_message_is_refused_and_compared_with_the_true_one(run: Run) ->
         assert refusal.nearest is not None and len(refusal.nearest.differences) == 1
 
 
+@pytest.mark.slow
 def test_a_dropped_event_is_detected(run: Run) -> None:
     indices = [index for index, event in enumerate(run.events) if event["action"] not in ONLY_SENDS]
     for index in run.sample(indices):
@@ -133,6 +136,7 @@ def test_two_events_of_a_server_in_the_wrong_order_are_refused(run: Run) -> None
         assert result.verdict is Verdict.DOES_NOT_CONFORM, (first, second)
 
 
+@pytest.mark.slow
 def test_a_message_received_before_it_was_sent_is_refused(run: Run) -> None:
     """Move the receipt of a vote request before the Timeout that sends it."""
     sent = {

@@ -14,12 +14,14 @@ RUNS, BASIC_RUNS = 78, 22
 ACTIONS = {"EnterView", "Propose", "SendVote", "SendTimeout", "Learn", "Commit", "Restart"}
 
 
+@pytest.mark.slow
 def test_under_every_attack_correct_replicas_agree_progress_and_conform() -> None:
     counts = assert_all_conform("hotstuff", range(RUNS))
     assert counts["decisions"] > 3 * RUNS
     assert actions_in(counts) == ACTIONS
 
 
+@pytest.mark.slow
 def test_basic_hotstuff_conforms_under_every_attack_too() -> None:
     assert actions_in(assert_all_conform("basic-hotstuff", range(BASIC_RUNS))) == ACTIONS | {"Confirm"}
 
@@ -28,6 +30,7 @@ def test_a_leader_that_is_behind_does_not_extend_a_block_of_a_later_view() -> No
     assert assert_all_conform("basic-hotstuff", range(3931, 3932))["Propose"] > 0
 
 
+@pytest.mark.slow(quick=1)
 @pytest.mark.parametrize("guard", SEEDED_BUGS)
 def test_the_seeds_of_the_published_table_show_the_bug(guard: str) -> None:
     assert_published_seeds_expose("hotstuff", guard)

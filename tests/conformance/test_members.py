@@ -117,6 +117,7 @@ def conforms(validator: Validator, make_protocol, folder, nodes=THREE, ask=begin
     assert served > EVENTS / 50
 
 
+@pytest.mark.slow(quick=1)
 @pytest.mark.parametrize("name", REGISTERED)
 def test_registered_protocols_conform_despite_crashes(tmp_path, name):
     protocol = find_protocol(name)
@@ -124,6 +125,7 @@ def test_registered_protocols_conform_despite_crashes(tmp_path, name):
     conforms(validator, lambda trace: Replicated(protocol, trace), tmp_path)
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(("protocol", "specification"), [("tendermint", TENDERMINT), ("hotstuff", HOTSTUFF)])
 def test_byzantine_protocols_conform_despite_crashes(tmp_path, protocol, specification):
     public_keys = make_keys(tmp_path / "keys", [*FOUR, "c"])
@@ -142,5 +144,6 @@ def test_byzantine_protocols_conform_despite_crashes(tmp_path, protocol, specifi
     conforms(load_validator(specification), make_protocol, tmp_path, FOUR, ask)
 
 
+@pytest.mark.slow
 def test_raft_conforms_despite_crashes(tmp_path):
     conforms(load_validator(EXTENDED_RAFT), lambda trace: Raft(trace=trace), tmp_path)

@@ -42,10 +42,12 @@ def run(validator: Validator, seeds: range) -> None:
         assert (result.verdict, result.warnings) == (Verdict.CONFORMS, ()), (seed, text_report(result))
 
 
+@pytest.mark.slow
 def test_runs_agree_and_conform(validator: Validator) -> None:
     run(validator, range(RUNS))
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("bug", SEEDED)
 def test_a_missing_rule_is_noticed(bug: str, validator: Validator) -> None:
     def conforms(seed: int) -> bool:
@@ -55,6 +57,7 @@ def test_a_missing_rule_is_noticed(bug: str, validator: Validator) -> None:
     assert not all(conforms(seed) for seed in range(MAX_SEEDS))
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("bug", [bug for bug in SEEDED if bug != "half is enough"])
 def test_a_missing_rule_is_noticed_in_a_service(bug: str) -> None:
     assert find_failure(PROTOCOL, partial(PaxosLog, make_slot=SEEDED[bug]))

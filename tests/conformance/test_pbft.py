@@ -24,6 +24,7 @@ ACTIONS = {
 }
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("chunk", range(CHUNKS))
 @pytest.mark.sampled(2)
 def test_under_every_attack_correct_replicas_agree_progress_and_conform(chunk: int) -> None:
@@ -33,6 +34,7 @@ def test_under_every_attack_correct_replicas_agree_progress_and_conform(chunk: i
     assert counts["refused messages"] > len(seeds)
 
 
+@pytest.mark.slow
 def test_every_step_is_in_the_traces_and_every_event_is_explained() -> None:
     validator = pbft_validator()
     actions: set[str] = set()
@@ -51,12 +53,14 @@ def test_the_published_table_has_every_seeded_bug() -> None:
     assert len(found) >= 15
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("guard", SEEDED_BUGS)
 @pytest.mark.sampled(2)
 def test_the_seeds_of_the_published_table_show_the_bug(guard: str) -> None:
     assert_published_seeds_expose("pbft", guard)
 
 
+@pytest.mark.slow
 def test_a_changed_observation_is_refused_where_it_is_made() -> None:
     assert_changes_are_refused(pbft_validator(), simulate(2, "mixed").trace_lines, 15)
 

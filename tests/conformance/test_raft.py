@@ -34,6 +34,7 @@ ACTIONS = {
 SERVICES = [name for name, scenario in SCENARIOS.items() if isinstance(scenario, ServiceScenario)]
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("scenario", [name for name in SCENARIOS if name not in SERVICES])
 @pytest.mark.sampled(2)
 def test_runs_conform(scenario: str) -> None:
@@ -47,6 +48,7 @@ def test_runs_conform(scenario: str) -> None:
         assert sum(result.actions.values()) == len(run.trace_lines) - 1
 
 
+@pytest.mark.slow
 def test_runs_of_services_conform_and_take_every_action() -> None:
     validator = extended_raft_validator()
     actions: Counter[str] = Counter()
@@ -61,6 +63,7 @@ def test_runs_of_services_conform_and_take_every_action() -> None:
     assert set(actions) == set(re.findall(r"([A-Z]\w+)\(", next_action.text)) - {"Len", "Lose"}
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("part", range(4))
 @pytest.mark.sampled(4)
 def test_every_run_passes_the_oracles_and_conforms(part: int) -> None:
@@ -68,6 +71,7 @@ def test_every_run_passes_the_oracles_and_conforms(part: int) -> None:
     assert campaign.runs == RUNS // 4 and campaign.faults == []
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("bug", FOUND_IN_RUNS, ids=[bug.guard for bug in FOUND_IN_RUNS])
 @pytest.mark.sampled(2)
 def test_a_missing_guard_is_found(bug: SeededBug) -> None:
@@ -85,6 +89,7 @@ def test_a_missing_guard_is_found(bug: SeededBug) -> None:
     raise AssertionError(f"{MAX_SEEDS} runs without {bug.guard} conform")
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("bug", FOUND_IN_SERVICES, ids=[bug.guard for bug in FOUND_IN_SERVICES])
 def test_a_missing_guard_of_a_service_is_found(bug: SeededBug) -> None:
     assert bug.scenario is not None
@@ -103,6 +108,7 @@ NOT_THE_SAME = {
 """Guards whose removal affects the implementation and the specification differently, each with the reason."""
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("bug", FOUND_IN_RUNS, ids=[bug.guard for bug in FOUND_IN_RUNS])
 @pytest.mark.sampled(3)
 def test_a_core_without_a_guard_follows_the_specification_without_it(bug: SeededBug) -> None:

@@ -26,6 +26,7 @@ def merge_and_validate(processes, spec, faulty=()):
     assert result.exit_code == 0, result.output
 
 
+@pytest.mark.slow(quick=1)
 @pytest.mark.parametrize("protocol", ["raft", *REGISTERED])
 def test_a_cluster_whose_members_are_killed_conforms(tmp_path, request, protocol):
     cluster = make_cluster(tmp_path, protocol, dict(zip(NAMES[:3], free_addresses(3), strict=True)))
@@ -35,6 +36,7 @@ def test_a_cluster_whose_members_are_killed_conforms(tmp_path, request, protocol
     merge_and_validate(processes, protocol)
 
 
+@pytest.mark.slow
 def test_members_are_killed_while_another_attacks(tmp_path, request):
     """By default run one round of Tendermint; `--crashes 80` runs twenty rounds of each protocol.
 
@@ -59,6 +61,7 @@ def test_members_are_killed_while_another_attacks(tmp_path, request):
             merge_and_validate(processes, protocol, faulty=["n4"])
 
 
+@pytest.mark.slow
 def test_pbft_conforms_although_the_primary_is_killed(tmp_path, request):
     """PBFT.tla does not model restarts, so a killed replica counts as faulty. The test therefore kills one per
     cluster.

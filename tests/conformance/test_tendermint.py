@@ -14,12 +14,14 @@ RUNS = 100
 ACTIONS = {"StartRound", "SendProposal", "SendPrevote", "SendPrecommit", "LearnPolka", "Decide", "Restart"}
 
 
+@pytest.mark.slow
 def test_under_every_attack_correct_replicas_agree_progress_and_conform() -> None:
     counts = assert_all_conform("tendermint", range(RUNS))
     assert counts["decisions"] > 3 * RUNS
     assert actions_in(counts) == ACTIONS
 
 
+@pytest.mark.slow(quick=1)
 @pytest.mark.parametrize("guard", SEEDED_BUGS)
 def test_the_seeds_of_the_published_table_show_the_bug(guard: str) -> None:
     assert_published_seeds_expose("tendermint", guard)

@@ -48,6 +48,7 @@ def marks_of(model: CatalogModel) -> list[pytest.MarkDecorator]:
     return [pytest.mark.long] * is_long + [pytest.mark.sampled(6)] * (model.bug is not None)
 
 
+@pytest.mark.slow(quick=1)
 @pytest.mark.parametrize("model", models())
 def test_a_model_matches_tlc(
     model: CatalogModel, catalog_states: int, tlc_states: int, monkeypatch: pytest.MonkeyPatch, tmp_path: Path

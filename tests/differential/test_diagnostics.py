@@ -24,6 +24,7 @@ def old_tlc() -> None:
         pytest.skip("the cases hold the codes of TLC 2.15")
 
 
+@pytest.mark.slow(quick=1)
 @pytest.mark.sampled(40)
 @pytest.mark.parametrize("path", CASES, ids=lambda path: f"{path.parent.name}/{path.stem}")
 def test_the_exit_code(path: Path) -> None:

@@ -85,12 +85,14 @@ def compare(module: str, workers: int) -> None:
     assert facts(ours) == facts(theirs)
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("name", MODELS)
 @pytest.mark.sampled(6)
 def test_a_model_of_the_catalog(name: str) -> None:
     compare(name, workers=1)
 
 
+@pytest.mark.slow(quick=1)
 @pytest.mark.parametrize("module", sorted(SPECS.glob("*.tla")), ids=lambda path: path.stem)
 def test_a_spec(module: Path) -> None:
     if not module.with_suffix(".cfg").exists():
@@ -98,12 +100,14 @@ def test_a_spec(module: Path) -> None:
     compare(str(module), workers=2)
 
 
+@pytest.mark.slow(quick=1)
 @pytest.mark.parametrize("seed", SEEDS)
 def test_a_random_spec(seed: int, tmp_path: Path) -> None:
     spec = generate(seed, ("counts", "invariant", "action")[seed % 3], is_plain=True)
     compare(str(spec.write(tmp_path)), workers=1 + seed % 2)
 
 
+@pytest.mark.slow(quick=1)
 @pytest.mark.parametrize(
     "name", ["BagNetwork", "CaseAndIf", "EnabledInInstance", "Laziness", "Symmetric", "raft/single"]
 )
@@ -124,6 +128,7 @@ def counted(result: CheckResult) -> list[tuple[str, str, int, int]]:
     return [(count.span.place, count.span.text, count.true, count.false) for count in evaluated]
 
 
+@pytest.mark.slow(quick=1)
 @pytest.mark.parametrize(
     ("action", "is_wrong"),
     [
@@ -197,6 +202,7 @@ Next == (Below(x) /\ x' \in {{}, x}) \/ Below(x')
     compare(str(module), workers=2)
 
 
+@pytest.mark.slow(quick=1)
 @pytest.mark.parametrize("seed", SEEDS)
 def test_a_random_temporal_property(seed: int, tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
     """Each counterexample must be a fair behaviour that violates the property, according to an independent
@@ -251,6 +257,7 @@ def _unit_without_folding(compilation: Compilation) -> Unit:
     return Unit(program, optimisations=optimisations, creates_strings=compilation.creates_strings)
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("all_of_tlc", [False, True])
 @pytest.mark.parametrize("seed", EXPRESSION_SEEDS)
 def test_random_expressions(seed: int, all_of_tlc: bool, tmp_path: Path) -> None:
@@ -259,6 +266,7 @@ def test_random_expressions(seed: int, all_of_tlc: bool, tmp_path: Path) -> None
     _require_equal(_checked(batch, expected, tmp_path), batch, expected)
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("expression", [loop, filter_use])
 @pytest.mark.parametrize("seed", EXPRESSION_SEEDS)
 def test_random_loops_and_filters(seed: int, expression: Callable[[Random], str], tmp_path: Path) -> None:
@@ -269,12 +277,14 @@ def test_random_loops_and_filters(seed: int, expression: Callable[[Random], str]
     _require_equal(_checked(batch, expected, tmp_path), batch, expected)
 
 
+@pytest.mark.slow
 def test_expressions_that_once_differed_from_tlc(tmp_path: Path) -> None:
     batch = list(FOUND)
     expected = _values(batch, tmp_path)
     _require_equal(_checked(batch, expected, tmp_path), batch, expected)
 
 
+@pytest.mark.slow
 def test_membership_of_values_of_all_shapes(tmp_path: Path) -> None:
     r"""Test `a \in {b}` for all pairs of sample values. It is an error if TLC cannot compare a with b.
 

@@ -53,6 +53,7 @@ def record(bench: Bench) -> None:
             file.write(json.dumps([seed, spec.digest, known]) + "\n")
 
 
+@pytest.mark.slow
 def test_a_sample_has_the_results_of_tlc(bench: Bench, regenerate: bool, request: pytest.FixtureRequest) -> None:
     if regenerate:
         record(bench)
@@ -67,6 +68,7 @@ def test_a_sample_has_the_results_of_tlc(bench: Bench, regenerate: bool, request
     assert found == []
 
 
+@pytest.mark.slow
 def test_the_sample_has_the_same_results_with_each_optimisation_off(bench: Bench) -> None:
     found: list[str] = []
     for line in ANSWERS.read_text(encoding="utf-8").splitlines():
@@ -134,6 +136,7 @@ def test_shrinking_keeps_the_failure_and_drops_the_rest() -> None:
     assert len(small.files["Main.tla"]) < len(spec.files["Main.tla"]) / 2
 
 
+@pytest.mark.slow
 def test_a_campaign_resumes(tmp_path: Path, capsys: pytest.CaptureFixture[str]) -> None:
     for count in ("1", "2"):
         campaign.main(["--out", str(tmp_path), "--count", count, "--runs", "interpreted"])

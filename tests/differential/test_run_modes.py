@@ -69,6 +69,7 @@ def models() -> list[Path]:
     return [path for path in sorted(SPECS.glob("*.tla")) if path.with_suffix(".cfg").exists()]
 
 
+@pytest.mark.slow(quick=1)
 @pytest.mark.parametrize("module", models(), ids=lambda path: path.stem)
 @pytest.mark.sampled(3)
 def test_action_counts_match_tlc(tmp_path: Path, module: Path) -> None:

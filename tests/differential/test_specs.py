@@ -23,6 +23,7 @@ def installed() -> None:
         pytest.skip(error.message)
 
 
+@pytest.mark.slow(quick=1)
 @pytest.mark.parametrize("module", sorted(SPECS.glob("*.tla")), ids=lambda path: path.stem)
 @pytest.mark.sampled(2)
 def test_a_spec_matches_tlc(module: Path) -> None:

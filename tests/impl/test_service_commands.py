@@ -45,6 +45,7 @@ def stop(process):
     return output
 
 
+@pytest.mark.slow
 def test_a_cluster_on_this_machine(tmp_path):
     folder = tmp_path / "cluster"
     process = start("cluster", "raft", "--folder", folder)
@@ -80,6 +81,7 @@ def test_a_cluster_on_this_machine(tmp_path):
     assert code == 3 and "Error: no leader has answered (" in text and "Connection refused" in text
 
 
+@pytest.mark.slow
 def test_a_cluster_without_a_leader(tmp_path):
     folder, trace = tmp_path / "cluster", tmp_path / "run.ndjson"
     process = start("cluster", "paxos", "--folder", folder, "--trace", trace)

@@ -34,11 +34,13 @@ def outcome(model):
     return result.verdict, result.engine
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("more", ["", "ASSUME TRUE"])
 def test_true_assumptions_are_compiled(tmp_path, more):
     assert outcome(posed(tmp_path, more)) == (Verdict.PASS, "compiled")
 
 
+@pytest.mark.slow(quick=1)
 @pytest.mark.parametrize(
     ("more", "verdict"),
     [
@@ -54,21 +56,25 @@ def test_the_interpreter_decides_everything_else(tmp_path, more, verdict):
     assert outcome(posed(tmp_path, more)) == (verdict, "interpreted")
 
 
+@pytest.mark.slow
 def test_the_interpreter_takes_over_at_the_memory_limit(tmp_path, monkeypatch):
     monkeypatch.setattr(assumptions, "ARENA_BYTES", 1 << 20)
     assert outcome(posed(tmp_path)) == (Verdict.PASS, "interpreted")
 
 
+@pytest.mark.slow
 def test_no_compiler_is_needed(tmp_path, monkeypatch):
     monkeypatch.setattr(build, "_version", lambda _: None)
     assert outcome(posed(tmp_path)) == (Verdict.PASS, "interpreted")
 
 
+@pytest.mark.slow
 def test_assumptions_are_interpreted_outside_the_main_thread(tmp_path):
     with ThreadPoolExecutor(1) as pool:
         assert pool.submit(outcome, posed(tmp_path)).result() == (Verdict.PASS, "interpreted")
 
 
+@pytest.mark.slow
 def test_the_switch_leaves_assumptions_to_the_interpreter(tmp_path, monkeypatch):
     monkeypatch.setenv("COMITIA_DISABLE", "compiled_assumptions")
     assert outcome(posed(tmp_path)) == (Verdict.PASS, "interpreted")

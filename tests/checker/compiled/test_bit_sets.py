@@ -113,6 +113,7 @@ FAILING = [
 ]
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("size", SIZES)
 def test_bit_sets_give_the_same_states(size: tuple[str, int], tmp_path: Path) -> None:
     posed, limits = posed_with(tmp_path, size, *CLAIMS), Limits(max_states=600)
@@ -134,6 +135,7 @@ def test_guards_in_loops_over_bit_sets_give_the_same_warnings(size: tuple[str, i
     assert CompiledEngine().check(posed, limits).warnings == expected.warnings
 
 
+@pytest.mark.slow(quick=1)
 @pytest.mark.parametrize(("claim", "size"), [*zip(FAILING, itertools.cycle(SIZES))])
 def test_a_failing_claim_about_bit_sets(claim: str, size: tuple[str, int], tmp_path: Path) -> None:
     posed, limits = posed_with(tmp_path, size, claim), Limits(max_depth=5)
@@ -181,6 +183,7 @@ Steady == [](msgs # {} => ENABLED Drop)
 WALKS_CONFIG = "CONSTANTS a = a b = b c = c P = {a, b, c}\nSPECIFICATION Spec\nCHECK_DEADLOCK FALSE\n"
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     "added",
     [
@@ -207,6 +210,7 @@ def shown(state: Sequence[Value]) -> list[str]:
     return [values.show(value) for value in state]
 
 
+@pytest.mark.slow
 def test_behaviours_counts_and_graphs_match_the_interpreter(tmp_path: Path) -> None:
     posed = problem(tmp_path, WALKS_CONFIG + "CONSTRAINT Short\nINVARIANT TypeOK", WALKS)
     assert facts(CompiledEngine(), posed, 7, 60) == facts(InterpretedEngine(), posed, 7, 60)
@@ -221,6 +225,7 @@ def test_behaviours_counts_and_graphs_match_the_interpreter(tmp_path: Path) -> N
             assert list(found.graph.steps()) == list(expected.graph.steps())
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("added", ["INVARIANT Apart\nPROPERTY Kept", "PROPERTY Beyond"])
 def test_state_functions_are_packed(added: str, tmp_path: Path) -> None:
     posed = problem(tmp_path, WALKS_CONFIG + added, WALKS)

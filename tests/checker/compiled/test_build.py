@@ -60,6 +60,7 @@ def test_a_specification_is_compiled_only_once(
     assert len([arguments for arguments in commands if "-I" in arguments and "-c" in arguments]) == 1
 
 
+@pytest.mark.slow
 @pytest.mark.skipif(
     platform.machine() not in ("x86_64", "aarch64"), reason="prefetch instructions have other names here"
 )
@@ -131,6 +132,7 @@ def test_a_compiler_that_is_killed_leaves_nothing_behind(tmp_path: Path, monkeyp
     assert list(cache.iterdir()) == []
 
 
+@pytest.mark.slow(quick=1)
 @pytest.mark.parametrize("how", [signal.SIGINT, signal.SIGKILL])
 def test_a_check_that_is_stopped_while_it_compiles_leaves_no_executable(
     tmp_path: Path, how: signal.Signals, monkeypatch: pytest.MonkeyPatch
@@ -266,6 +268,7 @@ def test_passes_are_disabled_unless_the_user_sets_flags(
     assert build.Compiler(compiler.command, "g++", True).quick_build_flags == ()
 
 
+@pytest.mark.slow
 def test_the_runtime_is_free_of_warnings(compiler: build.Compiler, tmp_path: Path) -> None:
     command = [
         *compiler.command,
@@ -280,6 +283,7 @@ def test_the_runtime_is_free_of_warnings(compiler: build.Compiler, tmp_path: Pat
     assert completed.returncode == 0, completed.stderr
 
 
+@pytest.mark.slow
 def test_an_installed_package_brings_its_runtime(compiler: build.Compiler, tmp_path: Path) -> None:
     root, source, site, cache = Path(__file__).parents[3], tmp_path / "source", tmp_path / "site", tmp_path / "cache"
     shutil.copytree(root, source, ignore=shutil.ignore_patterns(".*", "tests", "build", "__pycache__", "*.egg-info"))

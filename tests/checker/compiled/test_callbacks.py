@@ -153,6 +153,7 @@ def test_the_level_is_exact_on_any_number_of_workers(tmp_path: Path, both: Both)
     assert result.violated in {"Inv", "Act"}
 
 
+@pytest.mark.slow
 def test_a_view_with_the_level_distinguishes_equal_states(tmp_path: Path, both: Both) -> None:
     config = "SPECIFICATION Spec\nVIEW Looped\nINVARIANT Tag\nPROPERTY Back"
     result, _ = both.check(problem(tmp_path, config, LEVELS), workers=(1, 2))
@@ -228,6 +229,7 @@ def test_an_error_is_reported_even_if_it_cannot_be_reproduced(
     assert result.error is not None and result.error.span is not None
 
 
+@pytest.mark.slow(quick=2)
 @pytest.mark.parametrize("fingerprint", FINGERPRINTS)
 @pytest.mark.parametrize("extra", ["", "SYMMETRY Symmetry", "SYMMETRY Symmetry\nPROPERTY Back"])
 def test_a_view_is_evaluated_once_for_a_state(tmp_path: Path, both: Both, extra: str, fingerprint: str) -> None:
@@ -244,6 +246,7 @@ def test_a_view_is_evaluated_once_for_a_state(tmp_path: Path, both: Both, extra:
     assert written[2] or "PROPERTY" in extra
 
 
+@pytest.mark.slow
 def test_random_choices_depend_only_on_the_seed(tmp_path: Path, both: Both) -> None:
     config = "INIT RandomInit\nNEXT RandomNext\nCHECK_DEADLOCK FALSE\nCONSTRAINT Small\nINVARIANT Order Behaviours"
     module = REGISTERS.replace('TLCGet("stats").behavior', "x, y")
@@ -288,6 +291,7 @@ def test_a_search_ends_if_its_callback_gets_no_reply(tmp_path: Path) -> None:
     assert b"verdict" not in ended.stdout
 
 
+@pytest.mark.slow(quick=1)
 @pytest.mark.parametrize("more", ["", "INVARIANT Order", "INVARIANT First", "PROPERTY Back"])
 @pytest.mark.parametrize("following", ["Next", "Plain"])
 def test_an_assumption_may_end_the_run(tmp_path: Path, both: Both, more: str, following: str) -> None:

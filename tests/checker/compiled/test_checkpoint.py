@@ -62,6 +62,7 @@ def in_pieces(posed: Problem, folder: Path, size: int, options: Options) -> tupl
     raise AssertionError
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("extra", ["", "SYMMETRY Symmetry", "VIEW View", "SYMMETRY Symmetry\nVIEW View"])
 def test_a_resumed_search_equals_an_uninterrupted_one(tmp_path: Path, extra: str) -> None:
     posed = walk(tmp_path, extra)
@@ -73,6 +74,7 @@ def test_a_resumed_search_equals_an_uninterrupted_one(tmp_path: Path, extra: str
         assert resumed > 2
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("extra", ["", "SYMMETRY Symmetry"])
 def test_fingerprint_collisions_do_not_merge_states(
     tmp_path: Path, extra: str, monkeypatch: pytest.MonkeyPatch
@@ -93,6 +95,7 @@ def test_resuming_without_a_graph_and_with_a_spilled_queue(tmp_path: Path, extra
         assert essence(result) == essence(check(posed))
 
 
+@pytest.mark.slow
 def test_earlier_violations_survive_a_resume(tmp_path: Path) -> None:
     posed = problem(
         tmp_path, WALK_CONFIG + "INVARIANTS Few Low Known", WALK.replace("Few ==", "Known == seen # {}\nFew ==")
@@ -113,6 +116,7 @@ def test_coverage_counts_survive_a_resume(tmp_path: Path, options: Options) -> N
     assert essence(result) == essence(expected)
 
 
+@pytest.mark.slow
 def test_temporal_properties(tmp_path: Path) -> None:
     config = WALK_CONFIG.replace("INIT Init NEXT Next", "SPECIFICATION Spec PROPERTIES Full High")
     posed = problem(tmp_path, config, WALK)
@@ -171,6 +175,7 @@ Post == PrintT(<<TLCGet(1), TLCGet(2)>>)
 DRAWN_CONFIG = "SPECIFICATION Spec CHECK_DEADLOCK FALSE INVARIANTS Order Listed PROPERTY Steps POSTCONDITION Post\n"
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("extra", "options", "size"),
     [
@@ -281,6 +286,7 @@ def stopped_within_a_level(posed: Problem, folder: Path) -> CheckResult:
     return CompiledEngine().check(posed, Limits(), requester, options)
 
 
+@pytest.mark.slow
 def test_a_request_stops_within_a_level(tmp_path: Path) -> None:
     posed = problem(tmp_path, long_config(1_000_000), LONG)
     folder = tmp_path / "deep" / "checkpoint"
@@ -291,6 +297,7 @@ def test_a_request_stops_within_a_level(tmp_path: Path) -> None:
     assert (resumed.stats.generated, resumed.stats.distinct, resumed.stats.depth) == (1501, 1501, 3)
 
 
+@pytest.mark.slow
 def test_registers_are_rolled_back_to_the_last_complete_level(
     tmp_path: Path, capsys: pytest.CaptureFixture[str]
 ) -> None:
@@ -305,6 +312,7 @@ def test_registers_are_rolled_back_to_the_last_complete_level(
     assert capsys.readouterr().err.split() == ["1501"]
 
 
+@pytest.mark.slow
 def test_an_interrupt_of_the_command_stops_within_a_level(tmp_path: Path) -> None:
     """One breadth-first level of the model takes far too long to finish, so the search must stop in the middle
     of it.

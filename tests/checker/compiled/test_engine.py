@@ -39,6 +39,7 @@ Slow == [][\\A p \\in P : at'[p] <= at[p] + 1 \\/ at[p] < 5]_at
 GRID_CONFIG = "CONSTANT P = {p1, p2}\nINIT Init\nNEXT Next\nCONSTRAINT Bound\n"
 
 
+@pytest.mark.slow(quick=2)
 @pytest.mark.parametrize("more", ["", "INVARIANT Apart", "PROPERTY Slow", "INVARIANT Apart\nPROPERTY Slow"])
 @pytest.mark.parametrize("limits", [Limits(), Limits(max_states=30), Limits(max_depth=5)], ids=str)
 def test_the_number_of_workers_changes_nothing(tmp_path: Path, more: str, limits: Limits) -> None:
@@ -59,6 +60,7 @@ Late == at # [p \\in 1..6 |-> IF p = 3 THEN 0 ELSE 3]
 """
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("more", ["", "INVARIANT Late"])
 @pytest.mark.parametrize("flags", [None, "-O0 -DGIVE_WAY=usleep(99)"])
 def test_a_state_found_by_many_workers_counts_once(
@@ -91,6 +93,7 @@ Odd == v # -2
 """
 
 
+@pytest.mark.slow(quick=1)
 @pytest.mark.parametrize(
     "more", ["INVARIANT Fine", "INVARIANT Told", "INVARIANTS Odd Fine", "VIEW View INVARIANT Fine", "PROPERTY First"]
 )
@@ -149,6 +152,7 @@ def test_a_superseded_violation_does_not_skip_later_states(tmp_path: Path, limit
         assert _facts(CompiledEngine(workers).check(posed, limits, None, options)) == expected
 
 
+@pytest.mark.slow(quick=1)
 @pytest.mark.parametrize("init", ["Init", "Start"])
 def test_a_superseded_violation_does_not_skip_states_before_a_real_one(tmp_path: Path, init: str) -> None:
     """Regression test: a violation was reported while states earlier in breadth-first order were unexpanded."""
@@ -179,6 +183,7 @@ def test_a_level_may_be_small_between_large_ones(tmp_path: Path, workers: int, m
     assert _facts(CompiledEngine(workers).check(posed, Limits(), None, options)) == expected
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("limit", [2, 30, 3000])
 def test_the_observed_collision_estimate_does_not_depend_on_workers(tmp_path: Path, limit: int) -> None:
     """The estimated probability of a fingerprint collision is based on the two fingerprints that are closest.
@@ -192,6 +197,7 @@ def test_the_observed_collision_estimate_does_not_depend_on_workers(tmp_path: Pa
     assert others == [first, first]
 
 
+@pytest.mark.slow(quick=1)
 @pytest.mark.parametrize("more", ["INVARIANT Apart Early", "INVARIANT Apart Sum Early PROPERTY Slow Never"])
 @pytest.mark.parametrize("limits", [Limits(), Limits(max_states=30), Limits(max_depth=5)], ids=str)
 def test_a_search_continues_after_violations(tmp_path: Path, more: str, limits: Limits) -> None:
@@ -262,6 +268,7 @@ def _violations(result: CheckResult) -> list[tuple[object, ...]]:
     ]
 
 
+@pytest.mark.slow(quick=2)
 @pytest.mark.parametrize("view", ["log", "<<at, Len(log)>>", "[p \\in P |-> at[p] + Len(log)]", "{at[p] : p \\in P}"])
 @pytest.mark.parametrize("symmetry", ["", "SYMMETRY Perms\n"])
 def test_the_view_applies_to_the_canonical_state(tmp_path: Path, view: str, symmetry: str) -> None:
@@ -343,6 +350,7 @@ Low == <>[](\\E p \\in P : n[p] < 6)
 COUNTED_CONFIG = "CONSTANT P = {p1, p2, p3}\nINIT Init\nNEXT Next\nCHECK_DEADLOCK FALSE\n"
 
 
+@pytest.mark.slow(quick=2)
 @pytest.mark.parametrize("more", ["", "SYMMETRY Perms", "VIEW Shown"])
 @pytest.mark.parametrize("workers", [1, 2, 8])
 def test_wide_and_exact_fingerprints_avoid_collisions(
@@ -398,6 +406,7 @@ def test_fingerprints_are_spread_out_under_symmetry(tmp_path: Path) -> None:
     assert known.observed < 20 * stats.distinct**2 / 2**64, "the least distance of so many random numbers"
 
 
+@pytest.mark.slow(quick=1)
 @pytest.mark.parametrize("more", ["", "SYMMETRY Perms", "VIEW Shown"])
 def test_the_behaviour_graph_is_exact_where_fingerprints_are_not(
     tmp_path: Path, more: str, monkeypatch: pytest.MonkeyPatch
@@ -434,6 +443,7 @@ def test_a_full_disk_is_an_error(tmp_path: Path, monkeypatch: pytest.MonkeyPatch
     assert "No space left on device" in str(result.error)
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("workers", [1, 3])
 @pytest.mark.parametrize("initial", ["x = 1", "x \\in 1..Limit"])
 def test_too_little_memory_is_an_error(

@@ -146,6 +146,7 @@ def told(result):
     )
 
 
+@pytest.mark.slow
 @pytest.mark.usefixtures("compiler")
 @pytest.mark.sampled(13)
 @pytest.mark.parametrize("seed", range(60))

@@ -93,6 +93,7 @@ def checked(posed: Problem, engine: Engine) -> CheckResult:
     return engine.check(posed, options=Options(vacuity=False, keep_going=True))
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("seed", range(3))
 def test_random_properties(seed: int, tmp_path: Path, asked: list[str], monkeypatch: pytest.MonkeyPatch) -> None:
     random = Random(seed)
@@ -123,6 +124,7 @@ def test_random_properties(seed: int, tmp_path: Path, asked: list[str], monkeypa
     assert not {*GRAPH} & {*asked}
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("seed", range(2))
 def test_fairness_equals_its_definition_on_a_graph_of_many_components(seed: int, tmp_path: Path) -> None:
     """WF and SF give the same results as their definitions written out with []<>, <>[] and ENABLED.
@@ -209,6 +211,7 @@ CASES = [
 ]
 
 
+@pytest.mark.slow(quick=3)
 @pytest.mark.parametrize(("statements", "verdict"), CASES)
 @pytest.mark.parametrize("most", [0, behaviours.MAX_STEPS])
 def test_a_property(

@@ -84,6 +84,7 @@ int main() {
 """
 
 
+@pytest.mark.slow
 def test_segments_of_one_log_with_another_between_them(tmp_path: Path) -> None:
     """Regression test: the queue joined two runs of states from one worker, although another worker's lay between.
 
@@ -112,6 +113,7 @@ int main() {
 """
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(("other", "printed"), [(40, "ok"), (20, "the queue is not in order")])
 def test_overlapping_segments_are_an_internal_error(tmp_path: Path, other: int, printed: str) -> None:
     assert output_of(f"#define OTHER {other}\n{QUEUE}{OUT_OF_ORDER}", tmp_path) == printed.split()

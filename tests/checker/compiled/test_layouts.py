@@ -78,6 +78,7 @@ def essence(result: CheckResult) -> object:
     )
 
 
+@pytest.mark.slow
 @pytest.mark.usefixtures("compiler")
 def test_every_kind_of_value_is_the_same_packed_and_unpacked(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
     posed = problem(tmp_path, CONFIG, FORMS % "")
@@ -125,6 +126,7 @@ WITHOUT_VALUE = [
 ]
 
 
+@pytest.mark.slow
 @pytest.mark.usefixtures("compiler")
 def test_predicates_on_packed_values_match_the_interpreter(tmp_path: Path) -> None:
     claims = "\n".join(f"Claim{number} == {predicate}" for number, predicate in enumerate(PREDICATES))
@@ -137,6 +139,7 @@ def test_predicates_on_packed_values_match_the_interpreter(tmp_path: Path) -> No
     assert [one.violated for one in found.violations] == [one.violated for one in expected.violations]
 
 
+@pytest.mark.slow(quick=1)
 @pytest.mark.usefixtures("compiler")
 @pytest.mark.parametrize("predicate", WITHOUT_VALUE)
 def test_a_failing_predicate_on_packed_values(predicate: str, tmp_path: Path) -> None:
@@ -187,6 +190,7 @@ def test_an_unassigned_variable_is_not_read_as_a_packed_value(first: int, tmp_pa
     assert essence(CompiledEngine().check(posed, options=OPTIONS)) == essence(expected)
 
 
+@pytest.mark.slow(quick=1)
 @pytest.mark.usefixtures("compiler")
 @pytest.mark.parametrize("claim", ["x < 2 ^ 61", r"x \in 0..2 ^ 70", r"x \in 2 ^ 65..2 ^ 66"])
 def test_integers_wider_than_a_word_are_not_packed(claim: str, tmp_path: Path) -> None:

@@ -85,6 +85,7 @@ Next == Leave \\/ Return \\/ \\E p \\in P : Send(p) \\/ Take(p)
 """
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("limit", "outside", "flags"), [("3", "{}", "-O0"), ("2", "{}", "-O0 -DTRIAL_MISSES=2"), ("3", "sent", "-O0")]
 )
@@ -134,6 +135,7 @@ Alike == \\A u \\in V : <<{u}, u>> \\notin edges
 """
 
 
+@pytest.mark.slow(quick=1)
 @pytest.mark.parametrize("invariant", ["Reached", "Some", "Apart", "Alike"])
 @pytest.mark.parametrize("flags", ["-O0", "-O0 -DTRIAL_MISSES=2"])
 def test_lookups_and_recursive_calls_are_memoised(
@@ -158,6 +160,7 @@ def test_lookups_and_recursive_calls_are_memoised(
     assert found.stats.generated == expected.stats.generated
 
 
+@pytest.mark.slow(quick=1)
 @pytest.mark.parametrize("more", ["INVARIANT Once", "INVARIANT Short", "INVARIANT Once\nCONSTRAINT Short"])
 @pytest.mark.parametrize("flags", ["-O0", "-O0 -DTRIAL_MISSES=2"])
 def test_memoisation_changes_nothing(tmp_path: Path, more: str, flags: str, monkeypatch: pytest.MonkeyPatch) -> None:

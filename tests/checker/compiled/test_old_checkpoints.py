@@ -48,6 +48,7 @@ def test_a_search_resumes_from_format_2(tmp_path: Path, engine: str) -> None:
     assert "was written by an older version of comitia, which missed states or violations" in warning
 
 
+@pytest.mark.slow
 def test_the_compiled_search_restarts_if_fingerprints_differ(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setenv(build.FLAGS_VARIABLE, "-O0 -DFINGERPRINT_MASK=0xffffffffffff")
     (warning,) = resumed("compiled", tmp_path, *stored("compiled"))

@@ -46,6 +46,7 @@ Empties == []<>(Size = 0)
 """
 
 
+@pytest.mark.slow(quick=1)
 @pytest.mark.parametrize(
     ("config", "verdict"),
     [
@@ -70,6 +71,7 @@ def test_an_invariant_sees_a_change_of_any_word(tmp_path, changing):
     assert agreed(posed(tmp_path, f"{body}Zero == {own} = 0", "INVARIANT Zero")).verdict is Verdict.INVARIANT
 
 
+@pytest.mark.slow(quick=2)
 @pytest.mark.parametrize(
     ("action", "verdict"),
     [
@@ -144,6 +146,7 @@ Mapped == [][Total(log, n).v >= 14 => UNCHANGED <<Len(log) > 0, n + Len(log)>>]_
 """
 
 
+@pytest.mark.slow(quick=1)
 @pytest.mark.parametrize(
     ("config", "verdict"),
     [
@@ -193,6 +196,7 @@ Failing == Len(log) < 3 \/ 1 \div (27 - log[1].value - log[2].value - log[3].val
 """
 
 
+@pytest.mark.slow(quick=1)
 @pytest.mark.parametrize(
     ("config", "verdict"),
     [
@@ -219,6 +223,7 @@ Refined == [][%s]_<<values, %s>>
 """
 
 
+@pytest.mark.slow(quick=1)
 @pytest.mark.parametrize(
     ("action", "more", "verdict"),
     [
@@ -242,6 +247,7 @@ def test_a_variable_outside_the_mapping_tells_steps_apart(tmp_path):
     assert agreed(model).verdict is Verdict.ACTION
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(("bound", "verdict"), [(300, Verdict.PASS), (299, Verdict.PROPERTY)])
 def test_a_property_with_hundreds_of_instances(tmp_path, bound, verdict):
     body = rf"""
@@ -264,6 +270,7 @@ Positive == \A m \in msgs : m.type = "a" /\ m.n # 2 => m.n > 0
 """
 
 
+@pytest.mark.slow(quick=1)
 @pytest.mark.parametrize(
     ("more", "verdict"),
     [

@@ -44,6 +44,7 @@ CHECK_DEADLOCK FALSE
 LIVENESS, SYMMETRY = "PROPERTY Rests\n", "SYMMETRY Symmetry\n"
 
 
+@pytest.mark.slow(quick=1)
 @pytest.mark.usefixtures("compiler")
 @pytest.mark.parametrize(
     ("switch", "more"),

@@ -69,6 +69,7 @@ OLD_FILES = [
 ]
 
 
+@pytest.mark.slow(quick=1)
 @pytest.mark.parametrize(("name", "engine", "config", "options"), OLD_FILES, ids=[row[0] for row in OLD_FILES])
 def test_format_3_resumes(tmp_path: Path, name: str, engine: str, config: str, options: Options) -> None:
     shutil.copy(FILES / f"format-3-{name}.checkpoint", tmp_path / FILE)

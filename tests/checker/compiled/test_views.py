@@ -43,6 +43,7 @@ def test_the_name_of_a_hidden_variable_decides_whether_it_splits_views(tmp_path,
     assert (result.verdict, result.stats.distinct) == (Verdict.PASS, distinct)
 
 
+@pytest.mark.slow(quick=2)
 @pytest.mark.parametrize(
     ("value", "verdict"),
     [

@@ -33,6 +33,7 @@ def check(folder: Path, engine: Engine, body: str, config: str) -> CheckResult:
     return engine.check(posed, Limits(), None, Options(vacuity=False))
 
 
+@pytest.mark.slow(quick=4)
 @pytest.mark.parametrize(
     ("definitions", "formula"),
     [

@@ -28,6 +28,7 @@ def in_pieces(posed: Problem, folder: Path, size: int, options: Options) -> tupl
     return result, resumed
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("size", [9, 50])
 @pytest.mark.parametrize(
     "extra", ["", "SYMMETRY Symmetry", "VIEW View", "SYMMETRY Symmetry VIEW View", "INVARIANT Few"]
@@ -50,6 +51,7 @@ def test_earlier_violations_survive_a_resume(tmp_path: Path) -> None:
     assert essence(result) == essence(whole)
 
 
+@pytest.mark.slow
 def test_registers_are_kept(tmp_path: Path, capsys: pytest.CaptureFixture[str]) -> None:
     posed = walk(tmp_path, "INVARIANT Tally POSTCONDITION Post")
     check(posed)
@@ -59,6 +61,7 @@ def test_registers_are_kept(tmp_path: Path, capsys: pytest.CaptureFixture[str]) 
     assert capsys.readouterr().err == expected
 
 
+@pytest.mark.slow(quick=1)
 @pytest.mark.parametrize(
     "value",
     [

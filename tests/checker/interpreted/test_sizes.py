@@ -73,6 +73,7 @@ def test_huge_sets_work_without_expansion(tmp_path: Path) -> None:
     assert (result.error, result.verdict) == (None, Verdict.PASS)
 
 
+@pytest.mark.slow
 @pytest.mark.usefixtures("compiler")
 def test_compiled_sets_have_the_same_bound(tmp_path: Path) -> None:
     body = r"""EXTENDS Integers, FiniteSets

@@ -28,16 +28,19 @@ FORMULAS, LENGTH, WALKS = 3, 5, 150
 """The number of formulas per random system, the length up to which all lassos are tried, and the random walks taken."""
 
 
+@pytest.mark.slow(quick=2)
 @pytest.mark.parametrize("seed", range(40))
 def test_formulas_that_tlc_handles(seed: int, tmp_path: Path) -> None:
     check(seed, tmp_path, free=False)
 
 
+@pytest.mark.slow(quick=2)
 @pytest.mark.parametrize("seed", range(40))
 def test_formulas_with_actions_anywhere(seed: int, tmp_path: Path) -> None:
     check(seed, tmp_path, free=True)
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("seed", range(20))
 @pytest.mark.sampled(3)
 def test_early_checks_during_the_search(seed: int, tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import pytest
 from comitia.impl.paxos import PROTOCOL, PaxosLog
 from comitia.impl.paxos.log import MAX_ANSWER_VALUES
 from comitia.impl.replication import Compaction, Decided, Proposal, Read, Receipt, Tick
@@ -128,6 +129,7 @@ servers = st.sampled_from(["a", "b", "c", "d", 1])
 values = st.sampled_from([b"", b"x", b"y" * 40, "x", None, (b"x", 1), (b"x", b"y")])
 
 
+@pytest.mark.slow
 @settings(deadline=None, derandomize=True)
 @given(st.data())
 def test_no_message_raises(data):

@@ -16,6 +16,7 @@ IN_RUNS = [bug for bug in SEEDED_BUGS.values() if bug.scenario is not None]
 MAX_SEEDS = 50
 
 
+@pytest.mark.slow(quick=1)
 @pytest.mark.parametrize("bug", IN_RUNS, ids=[bug.guard for bug in IN_RUNS])
 def test_a_missing_guard_shows_within_few_seeds(bug: SeededBug) -> None:
     assert bug.scenario is not None

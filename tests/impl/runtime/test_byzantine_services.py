@@ -66,6 +66,7 @@ async def cluster(protocol, folder, stopped=()):
             await replica.close()
 
 
+@pytest.mark.slow
 def test_commands_and_restarts(tmp_path, protocol):
     async def main():
         async with cluster(protocol, tmp_path) as (file, replicas):
@@ -109,6 +110,7 @@ def test_no_client_stops_the_replicas(tmp_path, protocol):
     run(main)
 
 
+@pytest.mark.slow(quick=1)
 def test_without_a_quorum_the_outcome_is_unknown(tmp_path, protocol):
     async def main():
         async with cluster(protocol, tmp_path, stopped=("n1", "n2")) as (file, _):

@@ -13,6 +13,7 @@ from comitia.impl.runtime.processes import CLUSTER_FILE, Processes, free_address
 from .crashes import SHARED_KEYS, run_crashes
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(("protocol", "members"), [("raft", 3), ("pbft", 4)])
 def test_members_are_killed_under_load(tmp_path, request, protocol, members):
     rounds = request.config.getoption("--crashes")

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import pytest
 from comitia.impl.runtime.sessions import MAX_UNANSWERED, NEW_SESSION, Applied, Sessions, Verdict, envelope
 from hypothesis import given, settings
 from hypothesis import strategies as st
@@ -9,6 +10,7 @@ from hypothesis import strategies as st
 from .harness import Counter
 
 
+@pytest.mark.slow
 @settings(deadline=None)
 @given(st.data())
 def test_copies_of_a_command_have_no_effect(data):

@@ -22,6 +22,7 @@ SCENARIOS: dict[str, type[AgreementScenario]] = {
 }
 
 
+@pytest.mark.slow(quick=3)
 @pytest.mark.parametrize("name", tendermint.SCENARIOS)
 @pytest.mark.parametrize("protocol", PROTOCOLS, ids=NAMES)
 def test_correct_replicas_agree_and_go_on(protocol: ModuleType, name: str) -> None:

@@ -96,6 +96,7 @@ def test_hotstuff(servers: int) -> None:
     assert basic.kinds == {"Proposal": n - 1, "Vote": 3 * (n - 1), "Certificate": 4 * (n - 1)}
 
 
+@pytest.mark.slow
 def test_the_table_the_bars_and_the_picture(tmp_path: Path) -> None:
     measured = measure_all(2)
     console = Console(width=100, record=True, file=(tmp_path / "log").open("w"))

@@ -5,6 +5,7 @@ from __future__ import annotations
 import pickle
 from typing import Any
 
+import pytest
 from comitia.model.types.enumeration import UNKNOWN, exact_value, universe
 from comitia.model.types.lattice import belongs, join, join_all, leq, meet, without
 from comitia.model.types.text import show
@@ -93,6 +94,7 @@ def test_inclusion_is_transitive(a: Type, b: Type, c: Type) -> None:
         assert leq(a, c)
 
 
+@pytest.mark.slow
 @many
 @given(VALUE_LISTS, TYPES, TYPES)
 def test_meet_contains_the_common_values(values: list[Any], a: Type, b: Type) -> None:

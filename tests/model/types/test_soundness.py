@@ -65,12 +65,14 @@ def not_of_their_type(texts: list[str], extends: str, folder: Path) -> list[str]
     return wrong
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("seed", range(4))
 def test_random_expressions(seed: int, tmp_path: Path) -> None:
     extends = "Integers, Sequences, FiniteSets, Bags, TLC"
     assert not_of_their_type(expressions(1000 + seed, EXPRESSIONS), extends, tmp_path) == []
 
 
+@pytest.mark.slow(quick=1)
 @pytest.mark.parametrize("module", APPLICATIONS)
 def test_applications_of_community_operators(module: str, tmp_path: Path) -> None:
     random = Random(module)
@@ -81,6 +83,7 @@ def test_applications_of_community_operators(module: str, tmp_path: Path) -> Non
 # --- models ----------------------------------------------------------------------------------------------------------
 
 
+@pytest.mark.slow(quick=7)
 @pytest.mark.parametrize("seed", range(60))
 def test_a_random_spec(seed: int, tmp_path: Path) -> None:
     file = generate(seed, "trace").write(tmp_path)
@@ -94,6 +97,7 @@ def test_an_indirect_assignment(name: str, tmp_path: Path) -> None:
     assert wrong == []
 
 
+@pytest.mark.slow(quick=10)
 @pytest.mark.parametrize("config", sorted(SPECS.glob("*.cfg")), ids=lambda path: path.stem)
 def test_a_semantics_test_spec(config: Path) -> None:
     types, _, wrong = contradictions(load_problem(find_target(str(config.with_suffix(".tla")))), STATES)
@@ -126,6 +130,7 @@ def test_next_values_read_through_other_names(action: str, tmp_path: Path) -> No
     assert wrong == []
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("model", catalog(), ids=lambda model: model.name)
 @pytest.mark.sampled(12)
 def test_a_model_of_the_catalog(model: CatalogModel) -> None:

@@ -5,6 +5,7 @@ from __future__ import annotations
 import operator
 import pickle
 
+import pytest
 from comitia.model.values import record, sequence, show
 from comitia.model.values.core import LONG_SEQUENCE, Value, differ
 from comitia.model.values.kinds import Kinds
@@ -24,6 +25,7 @@ TESTS = (
 RELATIONS = {"=": operator.eq, ">": operator.gt, "\\geq": operator.ge, "\\leq": operator.le}
 
 
+@pytest.mark.slow
 @given(st.lists(entries, min_size=LONG_SEQUENCE, max_size=40), changes)
 @settings(deadline=None, derandomize=True)
 def test_any_history_of_versions(first: list[Value], steps: list[tuple[int, int, list[Value]]]) -> None:

@@ -27,6 +27,7 @@ for name in SCENARIOS:
 """
 
 
+@pytest.mark.slow
 def test_runs_are_byte_identical_in_processes_that_hash_differently() -> None:
     digests = set()
     for hash_seed in ("1", "4242"):
@@ -64,6 +65,7 @@ EXPECTED_REFUSALS = {
 }
 
 
+@pytest.mark.slow(quick=1)
 @pytest.mark.parametrize("attack", EXPECTED_REFUSALS, ids=lambda attack: attack.value)
 def test_an_attack_does_what_it_says_and_is_refused(attack: Attack) -> None:
     expected = set(EXPECTED_REFUSALS[attack])
@@ -106,6 +108,7 @@ def test_with_real_keys_the_run_is_the_same(scheme: Scheme) -> None:
     assert real.served > 0
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("replicas", [4, 7])
 def test_with_more_faulty_replicas_than_tolerated_agreement_breaks(replicas: int) -> None:
     for attack in (Attack.EQUIVOCATION, Attack.TWINS):

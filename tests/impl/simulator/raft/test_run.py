@@ -30,6 +30,7 @@ for name in SCENARIOS:
 """
 
 
+@pytest.mark.slow
 def test_runs_are_byte_identical_in_processes_that_hash_differently() -> None:
     digests = set()
     for hash_seed in ("0", "1", "4242"):
@@ -47,6 +48,7 @@ def test_another_seed_gives_another_run() -> None:
     assert len({tuple(simulate(seed).trace_lines) for seed in range(5)}) == 5
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("scenario", SCENARIOS)
 @pytest.mark.sampled(2)
 def test_every_seed_keeps_every_guarantee(scenario: str) -> None:

@@ -11,6 +11,7 @@ from .fixed_leader import PROTOCOL
 from .seeded import SEEDED
 
 
+@pytest.mark.slow
 def test_all_is_well_with_a_correct_protocol() -> None:
     assert_campaign_passes(PROTOCOL, runs=15)
 
