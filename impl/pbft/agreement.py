@@ -197,17 +197,29 @@ class NormalCase(Guards):
 
     def _execute_next(self) -> None:
         """Section 4.2: "Each replica i executes the operation requested by m after committed-local(m, v, n, i) is true
-        and i's state reflects the sequential execution of all requests with lower sequence numbers"."""
+        and i's state reflects the sequential execution of all requests with lower sequence numbers".
+
+        After a restart, the batches up to the last checkpoint that this replica voted for are executed again without
+        waiting for commits. Its vote promised that state to the others, who may have discarded their logs.
+        """
         slot = self.log.get(self.executed + 1)
-        if self._executing is not None or slot is None or not slot.is_committed:
+        if self._executing is not None or slot is None:
             return
-        if slot.body is None:
-            self._fetch_batch(slot)
+        if slot.is_committed:
+            digest = slot.digest
+        elif slot.sequence <= self._last_checkpoint and slot.certificate is not None:
+            # Once a batch is committed, every later certificate for its sequence number names it.
+            digest = slot.certificate.digest
+        else:
             return
-        assert slot.digest is not None
+        assert digest is not None
+        body = slot.body_of(digest)
+        if body is None:
+            self._fetch_batch(slot.sequence, digest)
+            return
         is_checkpoint = slot.sequence % self.config.checkpoint_interval == 0
         self._executing = self._apply = Execution(
-            self.view, slot.sequence, slot.digest, self._not_yet_executed(slot.body), is_checkpoint
+            self.view, slot.sequence, digest, self._not_yet_executed(body), is_checkpoint
         )
 
     # Checkpoints and state transfer (section 4.3) --------------------------------------------------------------------
@@ -215,6 +227,7 @@ class NormalCase(Guards):
     def _take_checkpoint(self, state: ReplicaState) -> None:
         vote = self.authentication.sign(self._checkpoints.taken(state))
         self._checkpoints.count(vote)
+        self._last_checkpoint = max(self._last_checkpoint, state.sequence)
         self._send(vote, *self.others)
         wanted = self._checkpoints.wanted
         if wanted is not None and wanted.sequence == state.sequence:
@@ -302,9 +315,8 @@ class NormalCase(Guards):
 
     # Batches that are missing ----------------------------------------------------------------------------------------
 
-    def _fetch_batch(self, slot: Slot) -> None:
-        assert slot.digest is not None
-        self._seal_and_send(FetchBatch(slot.sequence, slot.digest), *self.others)
+    def _fetch_batch(self, sequence: int, digest: Digest) -> None:
+        self._seal_and_send(FetchBatch(sequence, digest), *self.others)
 
     def _on_fetch_batch(self, sender: str, content: FetchBatch) -> Refusal | None:
         slot = self.log.get(content.sequence)

@@ -77,8 +77,9 @@ class PbftCore(NormalCase):
     ) -> None:
         super().__init__(replica_id, config, authentication, durable or DurableState())
         # What the effects of the next input are computed from.
-        self._persisted = (self.view, self.is_active, self._checkpoints.stable, self._checkpoints.state, self._new_view)
+        self._persisted = self._durable_fields()
         self._vote_again()
+        self._is_recovering = self.executed < self._last_checkpoint
 
     # Inputs ----------------------------------------------------------------------------------------------------------
 
@@ -86,6 +87,10 @@ class PbftCore(NormalCase):
         """One unit of logical time has passed."""
         assert self._executing is None, "the outcome of an execution comes before anything else"
         self._ticks += 1
+        if self._is_recovering:
+            self._is_recovering = False
+            self._execute_next()
+            return self._effects()
         self._elapsed_ticks = self._elapsed_ticks + 1 if self._is_timer_running() else 0
         if self._elapsed_ticks >= self.timeout_ticks:
             # "If the timer of backup i expires in view v, the backup starts a view change to move the system to view
@@ -98,6 +103,9 @@ class PbftCore(NormalCase):
     def step(self, message: object) -> Effects:
         """A message has arrived. Whatever it is, this does not raise: see `Effects.refused`."""
         assert self._executing is None, "the outcome of an execution comes before anything else"
+        if self._is_recovering:
+            # A NEW-VIEW could discard the batches that the first tick has to execute again.
+            return self._refuse(Refusal.RECOVERING)
         fault = fault_of(message, self.config)
         if fault is not None:
             return self._refuse(Refusal.MALFORMED if fault == "malformed" else Refusal.OVERSIZED)
@@ -291,8 +299,8 @@ class PbftCore(NormalCase):
         self._seal_and_send(Status(self.view, self.is_active, self.low, self.executed), *self.others)
         self._fetch_state()
         slot = self.log.get(self.executed + 1)
-        if slot is not None and slot.is_committed and slot.body is None:
-            self._fetch_batch(slot)
+        if slot is not None and slot.is_committed and slot.digest is not None and slot.body is None:
+            self._fetch_batch(slot.sequence, slot.digest)
         self._relay_pending()
 
     def _relay_pending(self) -> None:
@@ -346,7 +354,8 @@ class PbftCore(NormalCase):
             # Nothing can be executed in any view before the state has come.
             return False
         if not self.is_active:
-            return len(self._view_changes.of(self.view)) >= self.config.quorum
+            # A VIEW-CHANGE for a later view counts too, because it has replaced its sender's message for this view.
+            return sum(view >= self.view for view in self._view_changes.views().values()) >= self.config.quorum
         has_accepted = any(slot.sequence > self.executed and slot.digest is not None for slot in self.log)
         return has_accepted or bool(self.clients.pending)
 
@@ -368,11 +377,15 @@ class PbftCore(NormalCase):
         self.refusals[reason] += 1
         return Effects(refused=reason)
 
+    def _durable_fields(self) -> tuple[object, ...]:
+        checkpoints = self._checkpoints
+        return self.view, self.is_active, checkpoints.stable, checkpoints.state, self._new_view, self._last_checkpoint
+
     def _effects(self) -> Effects:
         """Collect what has changed since the last input."""
         slots = self.log.take_changes()
         stable, state = self._checkpoints.stable, self._checkpoints.state
-        now = (self.view, self.is_active, stable, state, self._new_view)
+        now = self._durable_fields()
         persist = None
         if slots or now != self._persisted:
             is_same_stable = stable == self._persisted[2]
@@ -383,6 +396,7 @@ class PbftCore(NormalCase):
                 None if is_same_stable else stable,
                 None if is_same_stable and state is self._persisted[3] else state,
                 None if self._new_view is self._persisted[4] else self._new_view,
+                self._last_checkpoint,
             )
         effects = Effects(persist, tuple(self._outbox), self._restore, self._apply)
         self._persisted = now

@@ -58,6 +58,7 @@ class Refusal(Enum):
     REUSED_TIMESTAMP = "the client has used the timestamp for another request"
     NOT_WANTED = "nothing waits for this answer"
     TOO_OFTEN = "the sender was answered a moment ago"
+    RECOVERING = "the replica has restarted, and restores its last checkpoint with its first tick"
 
 
 @dataclass(frozen=True, slots=True)
@@ -104,6 +105,7 @@ class Persist:
     """What must become durable: the view and whether it has begun, and what has changed of the rest.
 
     `slots` replace those of their sequence numbers; all up to that of `stable` are dropped; None means unchanged.
+    `last_checkpoint` is the sequence number of the last checkpoint that the replica has voted for.
     """
 
     view: int
@@ -112,6 +114,7 @@ class Persist:
     stable: CheckpointCertificate | None
     state: ReplicaState | None
     new_view: Signed[NewView] | None
+    last_checkpoint: int = 0
 
 
 @dataclass(frozen=True, slots=True)

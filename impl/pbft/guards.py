@@ -61,6 +61,7 @@ class Guards:
         self._checkpoints = Checkpoints(config, durable.stable, durable.state)
         self._view_changes = ViewChanges(config, authentication)
         self._new_view = durable.new_view
+        self._last_checkpoint = durable.last_checkpoint
         # The batch that the service is executing.
         self._executing: Execution | None = None
         # What the next sequence number is, and up to which timestamp each client's requests are in flight, if this

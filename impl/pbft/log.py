@@ -46,7 +46,11 @@ class Slot:
     @property
     def body(self) -> Batch | None:
         """The batch of that pre-prepare, if it is here."""
-        return NULL_BATCH if self.digest == NULL_DIGEST else self.bodies.get(self.digest or b"")
+        return None if self.digest is None else self.body_of(self.digest)
+
+    def body_of(self, digest: Digest) -> Batch | None:
+        """Return the batch with that digest, or None if the slot does not have it."""
+        return NULL_BATCH if digest == NULL_DIGEST else self.bodies.get(digest)
 
     def keep_body(self, digest: Digest, batch: Batch) -> None:
         """Keep a batch, and forget the oldest if there are too many."""

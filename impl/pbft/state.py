@@ -20,6 +20,7 @@ class DurableState:
     stable: CheckpointCertificate = GENESIS
     state: ReplicaState | None = None
     new_view: Signed[NewView] | None = None
+    last_checkpoint: int = 0
 
     def after(self, persist: Persist) -> DurableState:
         """This state once `persist` is durable."""
@@ -33,6 +34,7 @@ class DurableState:
             stable,
             state,
             persist.new_view or self.new_view,
+            persist.last_checkpoint,
         )
 
 

@@ -308,6 +308,19 @@ def _mangled(chance: Any, message: Message) -> Any:
     return replace(message, content=replace(message.content, **{name: chance.choice((-1, 1 << 70, None, b"x" * 9999))}))
 
 
+class Withholding(Behaviour):
+    """Lets one correct replica execute a batch that the others cannot commit, and sends nothing else.
+
+    That replica then has no reason to time out, but the others need it for their view change.
+    """
+
+    def transform(self, dest: str, message: Message) -> Iterable[Unicast]:
+        favourite, excluded = self.arsenal.victims[0], self.arsenal.victims[-1]
+        is_commit = isinstance(message, Signed) and isinstance(message.content, Commit)
+        is_shown = dest != excluded if isinstance(message, Proposal) else is_commit and dest == favourite
+        return [(dest, message)] if is_shown else []
+
+
 BEHAVIOURS: dict[Attack, list[type[Behaviour]]] = {
     Attack.NONE: [],
     Attack.TWINS: [],
@@ -321,6 +334,7 @@ BEHAVIOURS: dict[Attack, list[type[Behaviour]]] = {
     Attack.BAD_VIEW_CHANGES: [BadViewChanges],
     Attack.BAD_NEW_VIEWS: [BadNewViews],
     Attack.MUTATION: [Mutation],
+    Attack.WITHHOLDING: [Withholding],
     Attack.MIXED: [
         Behaviour,
         Silence,

@@ -25,6 +25,7 @@ class Attack(Enum):
     TWINS = "twins"
     CLIENTS = "clients"
     MIXED = "mixed"
+    WITHHOLDING = "withholding"
 
 
 @dataclass(frozen=True, slots=True)

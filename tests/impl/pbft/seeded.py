@@ -266,7 +266,7 @@ _ALL = (
     SeededBug("HighestView", "none", WithoutHighestView, network="rounds"),
     SeededBug("NullFill", "mutation", WithoutNullFill),
     SeededBug("BackupsCheck", "bad-new-views", WithoutBackupsCheck, network="storm"),
-    SeededBug("LowMark", "replay", WithoutLowMark),
+    SeededBug("LowMark", "replay", WithoutLowMark, network="storm"),
     SeededBug("HighMark", "mutation", WithoutHighMark),
     SeededBug("CheckpointQuorum", "wrong-digests", WithoutCheckpointQuorum),
     SeededBug("CertifiedState", "wrong-digests", WithoutCertifiedState),
@@ -275,7 +275,7 @@ _ALL = (
     SeededBug("BatchDigest", "wrong-digests", WithoutBatchDigest),
     SeededBug("ExactlyOnce", "equivocation", WithoutExactlyOnce),
     SeededBug("ValidCollected", "bad-view-changes", WithoutValidCollected),
-    SeededBug("Joining", "silence", WithoutJoining),
+    SeededBug("Joining", "withholding", WithoutJoining),
     SeededBug("QuorumOfAll", "equivocation", WithoutQuorumOfAll, replicas=6),
     SeededBug("FPlusOneReplies", "wrong-digests", PbftCore, ClientWithoutWitness),
 )

@@ -265,7 +265,8 @@ def test_it_is_refused_and_counted_and_nothing_has_changed(reason: Refusal, make
 
 
 def test_every_reason_has_its_case() -> None:
-    assert {reason for reason, *_ in CASES} == set(Refusal)
+    # RECOVERING needs a restart: see test_progress.py.
+    assert {reason for reason, *_ in CASES} == set(Refusal) - {Refusal.RECOVERING}
 
 
 def test_a_client_that_reuses_timestamps_after_the_execution() -> None:
