@@ -37,7 +37,7 @@ from typing import ClassVar, cast
 
 from ..agreement import Application
 from ..certificates import Certificate
-from ..encoding import digest_of
+from ..encoding import Digest, digest_of
 from ..signing import Authentication, Signature, Signed, make_votes
 from .accountability import Commitment
 from .config import Config
@@ -58,6 +58,10 @@ from .messages import (
     fault_of,
 )
 from .pacemaker import Pacemaker
+
+VOTES_KEPT = 2
+"""Votes stored per replica. With only one, a faulty leader could displace a vote that still has to be counted, by
+showing its own block to the voter."""
 
 
 class HotStuffCore(Pacemaker):
@@ -81,18 +85,26 @@ class HotStuffCore(Pacemaker):
         durable: DurableState | None = None,
     ) -> None:
         super().__init__(replica_id, config, authentication, application, durable or DurableState())
-        # The last vote of each replica.
-        self._votes: dict[str, Signed[Vote]] = {}
+        # The latest votes of each replica, by view and phase.
+        self._votes: dict[str, dict[tuple[int, ...], Signed[Vote]]] = {name: {} for name in config.replicas}
         if self.position.vote is not None:
-            self._votes[replica_id] = self.position.vote
+            self._keep_vote(self.position.vote)
         # The proposal of this view, and whether it still has to be judged.
         self._proposal: Proposal | None = None
         self._is_judged = False
-        # The highest certificate whose block was not here, since when, and how far the chain to it is here.
+        # The highest certificate whose block was missing, and the ticks since fetching it last made progress.
         self._missing: QuorumCertificate | None = None
         self._missing_ticks = 0
+        entry = self.position.entry
+        if isinstance(entry.vote, Vote) and entry.vote.block not in self._tree:
+            self._missing = Certificate(entry.vote, entry.votes)
+        # The number of attempts to fetch, which selects the peer; the last block received in this attempt, and the
+        # greatest height that the attempt has reached.
+        self._attempts = 0
         self._fetched = self._tree.root
-        self._answered: dict[str, tuple[int, int]] = {}
+        self._fetched_height = self._tree.height
+        # The tick and the height of each recently answered `Fetch`, by sender and block.
+        self._answered: dict[tuple[str, Digest], tuple[int, int]] = {}
 
     @property
     def blocks_stored(self) -> int:
@@ -136,17 +148,24 @@ class HotStuffCore(Pacemaker):
             return Refusal.UNKNOWN_REPLICA
         if vote.content.phase > self.last_phase:
             return Refusal.MALFORMED
-        known = self._votes.get(vote.sender)
+        kept = self._votes[vote.sender]
+        known = kept.get(vote.content.place)
         if known is not None and known.content == vote.content:
             return Refusal.DUPLICATE
-        if known is not None and vote.content.place < known.content.place:
+        if len(kept) == VOTES_KEPT and vote.content.place < min(kept):
             return Refusal.STALE
         if not self._is_authentic(vote):
             return Refusal.BAD_SIGNATURE
-        if known is not None and vote.content.place == known.content.place:
+        if known is not None:
             return self._accuse(known, vote)
-        self._votes[vote.sender] = vote
+        self._keep_vote(vote)
         return None
+
+    def _keep_vote(self, vote: Signed[Vote]) -> None:
+        kept = self._votes[vote.sender]
+        kept[vote.content.place] = vote
+        if len(kept) > VOTES_KEPT:
+            del kept[min(kept)]
 
     def _on_proposal(self, proposal: Proposal) -> Refusal | None:
         header, block = proposal.header, proposal.block
@@ -176,6 +195,16 @@ class HotStuffCore(Pacemaker):
         return None
 
     def _on_new_view(self, message: NewView) -> Refusal | None:
+        """Handle the timeout, and count the vote even if the timeout is late or already known.
+
+        A faulty replica can cause both: it can end the view early, or forward the timeout without the vote.
+        """
+        refusal, vote = self._on_timeout(message), message.vote
+        if refusal not in (None, Refusal.DUPLICATE) or vote is None or vote.sender != message.timeout.sender:
+            return refusal
+        return None if self._on_vote(vote) is None else refusal
+
+    def _on_timeout(self, message: NewView) -> Refusal | None:
         timeout, high = message.timeout, message.high
         if timeout.sender not in self.others:
             return Refusal.UNKNOWN_REPLICA
@@ -194,8 +223,6 @@ class HotStuffCore(Pacemaker):
         self._follow(view, high, message.entry)
         if not self._has_given_up(timeout.sender, view):
             self._timeouts[timeout.sender] = timeout
-        if message.vote is not None and message.vote.sender == timeout.sender:
-            self._on_vote(message.vote)
         return None
 
     def _help(self, timeout: Signed[Timeout]) -> Refusal | None:
@@ -232,6 +259,17 @@ class HotStuffCore(Pacemaker):
         """That of the highest certificate, whether its block is here or not."""
         return (self._wanted or self.position.high).vote.place
 
+    def _enter_view(self, certificate: ViewCertificate) -> None:
+        """Send this replica's vote to all if the others time out of the view before it does.
+
+        The collector may be faulty, and no `NewView` of this replica has carried the vote.
+        """
+        before = self.position
+        super()._enter_view(certificate)
+        has_timed_out = self.position.view > before.view and isinstance(certificate.vote, Timeout)
+        if has_timed_out and before.vote is not None and before.given_up < before.vote.content.view == before.view:
+            self._send(before.vote, *self.others)
+
     def _follow(self, view: int, certified: QuorumCertificate, entry: ViewCertificate | None) -> None:
         """Go on to a view because one of these certificates, as `_proves_entry` has it, ends the one before."""
         self._take_certificate(certified)
@@ -251,9 +289,10 @@ class HotStuffCore(Pacemaker):
         """Make a certificate of the votes of a quorum."""
         known = self._known_place
         signatures: defaultdict[Vote, dict[str, bytes]] = defaultdict(dict)
-        for sender, vote in self._votes.items():
-            if vote.content.place > known and isinstance(vote.proof, Signature):
-                signatures[vote.content][sender] = vote.proof.value
+        for sender, kept in self._votes.items():
+            for place, signed in kept.items():
+                if place > known and isinstance(signed.proof, Signature):
+                    signatures[signed.content][sender] = signed.proof.value
         for vote, voters in signatures.items():
             if self._is_enough(voters):
                 certificate = Certificate(vote, make_votes(self.config, voters))
@@ -272,26 +311,34 @@ class HotStuffCore(Pacemaker):
         if self._wanted is not None:
             self._missing_ticks += 1
             if self._missing_ticks % self.config.status_ticks == 1 % self.config.status_ticks:
-                self._fetched = self._tree.root  # What came after it may be another branch.
+                self._attempts += 1
+                # Start again from the root: the blocks fetched so far may be on another branch.
+                self._fetched, self._fetched_height = self._tree.root, self._tree.height
                 self._fetch(self._wanted)
 
     def _fetch(self, wanted: QuorumCertificate) -> None:
         if self._fetched not in self._tree:
             self._fetched = self._tree.root
         fetch = Fetch(self._tree.height_of(self._fetched), wanted.vote.block)
-        turn = self._missing_ticks // self.config.status_ticks + wanted.vote.view
-        self._send(self.authentication.sign(fetch), self.others[turn % len(self.others)])
+        self._send(self.authentication.sign(fetch), self.others[self._attempts % len(self.others)])
 
     def _on_fetch(self, message: Signed[object], fetch: Fetch) -> Refusal | None:
+        """Send the requested blocks, at a limited rate.
+
+        The limit is per block. Otherwise a faulty replica could replay an old `Fetch` to use up the answers that the
+        sender needs.
+        """
         if message.sender not in self.others:
             return Refusal.UNKNOWN_REPLICA
-        ticks, height = self._answered.get(message.sender, (-self.config.status_ticks, 0))
-        if self._ticks - ticks < max(1, self.config.status_ticks // 2) and fetch.height <= height:
+        tip = fetch.block if fetch.block in self._tree else self.position.high.vote.block
+        expired = self._ticks - max(1, self.config.status_ticks // 2)
+        ticks, height = self._answered.get((message.sender, tip), (expired, 0))
+        if ticks > expired and fetch.height <= height:
             return Refusal.TOO_OFTEN
         if not self._is_authentic(message):
             return Refusal.BAD_SIGNATURE
-        self._answered[message.sender] = self._ticks, fetch.height
-        tip = fetch.block if fetch.block in self._tree else self.position.high.vote.block
+        self._answered = {key: answer for key, answer in self._answered.items() if answer[0] > expired}
+        self._answered[message.sender, tip] = self._ticks, fetch.height
         blocks = self.decisions[fetch.height : fetch.height + MAX_BLOCKS_SENT]
         blocks += self._tree.branch(tip)[max(0, fetch.height - len(self.decisions)) :]
         if blocks:
@@ -332,7 +379,10 @@ class HotStuffCore(Pacemaker):
         for block in certified:
             self._tree.add(block)
             self._learn(block.justify)
-        self._fetched, self._missing_ticks = certified[-1].digest, 1
+        self._fetched = certified[-1].digest
+        # Only progress postpones the next attempt, or a faulty peer could repeat one answer to keep its turn.
+        if certified[-1].height > self._fetched_height:
+            self._fetched_height, self._missing_ticks = certified[-1].height, 1
         if is_complete:
             self._learn(wanted)
         else:
@@ -398,7 +448,8 @@ class HotStuffCore(Pacemaker):
         self._send_vote(Vote(block.header.view, PREPARE, block.digest))
 
     def _send_vote(self, vote: Vote) -> None:
-        signed = self._votes[self.replica_id] = self._sign_vote(vote)
+        signed = self._sign_vote(vote)
+        self._keep_vote(signed)
         collector = self.collector(vote.view)
         if collector != self.replica_id:
             self._send(signed, collector)
@@ -423,8 +474,7 @@ class HotStuffCore(Pacemaker):
         position = self.position
         certificates = (position.proof, position.high, position.locked)
         tips = [self._fetched, *(certificate.vote.block for certificate in certificates)]
-        if position.vote is not None:
-            tips.append(position.vote.content.block)
+        tips += [vote.content.block for vote in self._votes[self.replica_id].values()]
         blocks = self._tree.keep(tips)
         if blocks != position.blocks:
             self.position = replace(position, blocks=blocks)

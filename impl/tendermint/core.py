@@ -75,9 +75,11 @@ class TendermintCore(Rules):
         durable = durable or DurableState()
         super().__init__(replica_id, config, authentication, application, durable)
         self.config = config
-        self._answered: dict[str, int] = {}
+        # The greatest height that each replica has reported, and the tick of the last answer: see `_on_status`.
+        self._reported: dict[str, int] = {}
+        self._answered: dict[tuple[str, bool], int] = {}
         self._forget_height()
-        for vote in self.position.votes:
+        for vote in (*self.position.entry, *self.position.votes):
             self._ballots.add(vote, self.position.round)
         if self.position.proposal is not None:
             self._proposals[self.position.proposal.propose.content.round] = self.position.proposal
@@ -216,23 +218,38 @@ class TendermintCore(Rules):
             self._send(status, *self.others)
 
     def _on_status(self, message: Signed[object], status: Status) -> Refusal | None:
-        if message.sender not in self.others:
+        """Send a replica what it has missed, at a limited rate.
+
+        Statuses below the sender's greatest height have a rate limit of their own. Otherwise a faulty replica could
+        replay an old status to use up the answers that the sender needs.
+        """
+        sender = message.sender
+        if sender not in self.others:
             return Refusal.UNKNOWN_REPLICA
-        last = self._answered.get(message.sender)
-        if last is not None and self._ticks - last < max(1, self.config.status_ticks // 2):
+        reported = self._reported.get(sender, 0)
+        key = (sender, status.height >= reported)
+        last = self._answered.get(key)
+        is_too_soon = last is not None and self._ticks - last < max(1, self.config.status_ticks // 2)
+        if is_too_soon and status.height <= reported:
             return Refusal.TOO_OFTEN
         if not self._is_authentic(message):
             return Refusal.BAD_SIGNATURE
-        self._answered[message.sender] = self._ticks
+        self._reported[sender] = max(reported, status.height)
+        if not is_too_soon:
+            self._answered[key] = self._ticks
+            self._send_decisions(sender, status.height)
+            if status.height == self.position.height:
+                self._send_again(sender)
+        return None
+
+    def _send_decisions(self, dest: str, height: int) -> None:
+        """Send the decisions from `height` on, up to the limits on their number and size."""
         size = 0
-        for decision in self.decisions[status.height - 1 :][: self.config.max_decisions_sent]:
+        for decision in self.decisions[height - 1 : height - 1 + self.config.max_decisions_sent]:
             size += len(decision.value)
             if size > max(MAX_DECISION_BYTES_SENT, len(decision.value)):
                 break
-            self._send(Certified(decision.certificate, decision.value), message.sender)
-        if status.height == self.position.height:
-            self._send_again(message.sender)
-        return None
+            self._send(Certified(decision.certificate, decision.value), dest)
 
     def _send_again(self, dest: str) -> None:
         """All that counts at this height: votes of all replicas, the proposal, and what a quorum has prevoted."""
@@ -349,7 +366,10 @@ class TendermintCore(Rules):
     def _start_round(self, round_: int) -> None:
         votes = tuple(vote for vote in self.position.votes if vote.content.round >= round_ - 1)
         locked = self._locked_after(self.position.round)
-        self.position = replace(self.position, round=round_, step="propose", votes=votes, proposal=None, locked=locked)
+        entry = self._ballots.votes(Precommit, round_ - 1)
+        self.position = replace(
+            self.position, round=round_, step="propose", votes=votes, proposal=None, locked=locked, entry=entry
+        )
         self._round_ticks = self._prevote_ticks = self._precommit_ticks = 0
         self._ballots.forget_before(round_ - 1)
         self._proposals = {of: proposal for of, proposal in self._proposals.items() if of >= round_ - 1}

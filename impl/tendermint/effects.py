@@ -30,7 +30,9 @@ class Position:
     `step` is what it does next in its round: "propose" or prevote, "prevote" or precommit, "precommit" when it has done
     so. It has precommitted `locked`; `valid` is the last value that it knows a quorum to have prevoted, as `polka`
     proves. `proposal` is what it has proposed in this round, `votes` are its own in this round and the one before.
-    `relied_on` has the polkas that justify its votes at this height: see `accountability`.
+    `relied_on` has the polkas that justify its votes at this height: see `accountability`. `entry` has the precommits
+    that the replica holds of the previous round when it enters this one. Replicas that are still in that round may
+    need them to leave it, and no other replica may have them.
     """
 
     height: int = 1
@@ -42,6 +44,7 @@ class Position:
     proposal: Proposal | None = None
     votes: tuple[Signed[Vote], ...] = ()
     relied_on: tuple[Certificate, ...] = ()
+    entry: tuple[Signed[Vote], ...] = ()
 
     @property
     def proof_round(self) -> int:

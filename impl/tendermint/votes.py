@@ -29,7 +29,7 @@ class Ballots:
     @property
     def are_there(self) -> bool:
         """Whether any replica has voted."""
-        return any(self._votes.values())
+        return bool(self._votes)
 
     def known(self, vote: Signed[Vote]) -> Signed[Vote] | None:
         """The vote of the same replica in the same place."""
@@ -41,9 +41,14 @@ class Ballots:
         self._votes[place][vote.sender] = vote
         later = sorted({round_ for (_, round_), votes in self._votes.items() if vote.sender in votes} - {current_round})
         for round_ in [round_ for round_ in later if round_ > current_round][:-MAX_LATER_ROUNDS]:
-            for (_, of), votes in self._votes.items():
-                if of == round_:
-                    votes.pop(vote.sender, None)
+            for place in [place for place in self._votes if place[1] == round_]:
+                self._votes[place].pop(vote.sender, None)
+                if not self._votes[place]:
+                    del self._votes[place]
+
+    def votes(self, kind: type, round_: int) -> tuple[Signed[Vote], ...]:
+        """Return the votes of that kind and round."""
+        return tuple(self._votes.get((kind, round_), {}).values())
 
     def voters(self, kind: type, round_: int) -> set[str]:
         """Who has voted, for whatever."""
@@ -68,7 +73,7 @@ class Ballots:
 
     def rounds(self) -> list[int]:
         """The rounds that there are votes of, latest first."""
-        return sorted({round_ for (_, round_), votes in self._votes.items() if votes}, reverse=True)
+        return sorted({round_ for _, round_ in self._votes}, reverse=True)
 
     def forget_before(self, round_: int) -> None:
         """Drop the votes of earlier rounds."""

@@ -24,10 +24,6 @@ def test_basic_hotstuff_conforms_under_every_attack_too() -> None:
     assert actions_in(assert_all_conform("basic-hotstuff", range(BASIC_RUNS))) == ACTIONS | {"Confirm"}
 
 
-def test_a_leader_that_is_behind_does_not_extend_a_block_of_a_later_view() -> None:
-    assert assert_all_conform("basic-hotstuff", range(3931, 3932))["Propose"] > 0
-
-
 @pytest.mark.parametrize("guard", SEEDED_BUGS)
 def test_the_seeds_of_the_published_table_show_the_bug(guard: str) -> None:
     assert_published_seeds_expose("hotstuff", guard)

@@ -62,6 +62,7 @@ def behaviours(
     forgery: type[Behaviour],
     bad_proofs: type[Behaviour],
     mutation: type[Behaviour],
+    early_timeouts: type[Behaviour],
 ) -> dict[Attack, tuple[type[Behaviour], ...]]:
     """What a faulty replica draws from in each attack, anew every now and then."""
     return {
@@ -76,4 +77,5 @@ def behaviours(
         Attack.BAD_PROOFS: (bad_proofs,),
         Attack.MUTATION: (mutation,),
         Attack.MIXED: (Behaviour, Silence, Delay, withholding, equivocation, forgery, Replay, bad_proofs, mutation),
+        Attack.EARLY_TIMEOUTS: (early_timeouts,),
     }

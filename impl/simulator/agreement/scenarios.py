@@ -23,6 +23,7 @@ class Attack(Enum):
     MUTATION = "mutation"
     TWINS = "twins"
     MIXED = "mixed"
+    EARLY_TIMEOUTS = "early-timeouts"
 
 
 @dataclass(frozen=True, slots=True)

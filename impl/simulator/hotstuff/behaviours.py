@@ -12,6 +12,7 @@ from ...certificates import Certificate
 from ...encoding import Digest, digest_of
 from ...hotstuff import Signed
 from ...hotstuff.messages import (
+    GENESIS_CERTIFICATE,
     PREPARE,
     Block,
     Chain,
@@ -187,4 +188,38 @@ class Mutation(agreement.Mutation):
         return self.arsenal.random.choice(blocks).digest if blocks else digest_of(b"")
 
 
-BEHAVIOURS = behaviours(Withholding, Equivocation, Forgery, BadProofs, Mutation)
+class EarlyTimeouts(Behaviour):
+    """Times out of every view at once and never votes, so views end before all correct replicas have timed out.
+
+    As leader it shows a block to too few replicas to certify it. Their next timeouts then carry that vote, instead of
+    the vote that it failed to collect.
+    """
+
+    def transform(self, dest: str, message: Any) -> Iterable[Unicast]:
+        return []
+
+    def spontaneous(self) -> Iterable[Unicast]:
+        # The attacker is one view ahead after it has collected a certificate, which it keeps to itself.
+        view = self.arsenal.core().position.view
+        for early in range(max(1, view - 1), view + 1):
+            message = NewView(self.arsenal.sign(Timeout(early)), GENESIS_CERTIFICATE, None, None)
+            yield from ((victim, message) for victim in self.arsenal.victims)
+        if self.arsenal.config.leader(view) == self.arsenal.me and (proposal := self._decoy(view)) is not None:
+            yield from ((victim, proposal) for victim in self.arsenal.victims[1:])
+
+    def _decoy(self, view: int) -> Proposal | None:
+        """Return a proposal that rests on timeouts alone, or None if too few of them have arrived."""
+        arsenal, timeout = self.arsenal, Timeout(view - 1)
+        seen = [one for one in arsenal.collusion.seen if isinstance(one, NewView) and one.timeout.content == timeout]
+        timeouts = (arsenal.sign(timeout), *(one.timeout for one in seen))
+        signatures = {one.sender: one.proof.value for one in timeouts if isinstance(one.proof, Signature)}
+        highs = [one.high for one in seen if one.timeout.sender in arsenal.victims]
+        if not highs or not arsenal.config.is_quorum(signatures):
+            return None
+        parent = highs[0].vote.block
+        height = next((block.height for block in arsenal.collusion.blocks if block.digest == parent), 0)
+        header = arsenal.sign(Header(view, height + 1, parent, digest_of(b"")))
+        return Proposal(header, b"", highs[0], Certificate(timeout, make_votes(arsenal.config, signatures)))
+
+
+BEHAVIOURS = behaviours(Withholding, Equivocation, Forgery, BadProofs, Mutation, EarlyTimeouts)

@@ -8,11 +8,12 @@ from typing import Any, ClassVar
 from ...evidence import Statement
 from ...hotstuff import Block, HotStuffCore
 from ...hotstuff.accountability import Commitment, evidence_of, is_committed, is_convincing
+from ...hotstuff.core import VOTES_KEPT
 from ...hotstuff.messages import NewView, Proposal, Vote
 from ...signing import Signed
 from .. import agreement
 
-BRANCHES = 5
+BRANCHES = 4 + VOTES_KEPT
 """How many blocks a replica may hold on to, with all that lead to them: see `HotStuffCore._forget`."""
 
 

@@ -165,4 +165,20 @@ def make_proposal(arsenal: Arsenal, place: Place, value: bytes) -> Proposal:
     return Proposal(arsenal.sign(Propose(*place, digest_of(value), NEW)), value, None)
 
 
-BEHAVIOURS = behaviours(Withholding, Equivocation, Forgery, BadProofs, Mutation)
+class EarlyTimeouts(Behaviour):
+    """Votes nil in every round at once, to one replica only, so that this replica leaves rounds before the others."""
+
+    def __init__(self, arsenal: Arsenal) -> None:
+        super().__init__(arsenal)
+        self._victim = arsenal.random.choice(arsenal.victims)
+
+    def transform(self, dest: str, message: Any) -> Iterable[Unicast]:
+        return []
+
+    def spontaneous(self) -> Iterable[Unicast]:
+        position = self.arsenal.core().position
+        for kind in (Prevote, Precommit):
+            yield self._victim, self.arsenal.sign(kind(position.height, position.round, None))
+
+
+BEHAVIOURS = behaviours(Withholding, Equivocation, Forgery, BadProofs, Mutation, EarlyTimeouts)

@@ -6,11 +6,12 @@ from dataclasses import replace
 
 import pytest
 from comitia.impl.hotstuff import BasicHotStuffCore
+from comitia.impl.hotstuff.messages import Chain
 from comitia.impl.simulator.hotstuff import simulate
 from comitia.impl.simulator.hotstuff.scenarios import BASIC_ATTACKS
 
 from ..replicas import REPLICAS
-from .harness import QUICK, Cluster
+from .harness import QUICK, Cluster, certified, child, vote_for
 
 
 class BasicCluster(Cluster):
@@ -67,3 +68,13 @@ def test_under_every_attack_correct_replicas_agree_and_go_on(attack: str) -> Non
         run = simulate(seed, BASIC_ATTACKS[attack])
         assert run.decided >= 2
         assert run.accused <= set(run.faulty)
+
+
+def test_a_leader_that_is_behind_does_not_extend_a_block_of_a_later_view() -> None:
+    cluster = BasicCluster(QUICK)
+    later = child(3, b"x")
+    cluster.give("b", certified(vote_for(later)))
+    cluster.give("b", Chain((later,)))
+    assert (cluster.cores["b"].position.view, cluster.cores["b"].position.high.vote.view) == (1, 3)
+    cluster.tick("b")
+    assert not cluster.queue

@@ -41,11 +41,11 @@ def new_view(sender: str, view: int, high: QuorumCertificate = GENESIS_CERTIFICA
 
 
 def voted(effects: Any) -> list[Digest]:
-    """The blocks that it has voted for."""
+    """Return the blocks of the new votes, which go to the collector only; an old vote is sent again to all."""
     return [
         send.message.content.block
         for send in effects.send
-        if isinstance(send.message, Signed) and isinstance(send.message.content, Vote)
+        if isinstance(send.message, Signed) and isinstance(send.message.content, Vote) and len(send.dests) == 1
     ]
 
 
@@ -251,6 +251,17 @@ def test_a_long_chain_without_a_decision_is_fetched_in_parts() -> None:
     assert voted(core.step(propose(child(chain[-1].header.view + 2, b"", chain[-1]))))
 
 
+@pytest.mark.parametrize("forged", [0, 1])
+def test_a_fetched_block_with_another_value_is_refused(forged: int) -> None:
+    one = child(1, b"x")
+    blocks = [one, child(2, b"y", one)]
+    core = alone()
+    core.step(certified(vote_for(blocks[1])))
+    blocks[forged] = replace(blocks[forged], value=b"forged")
+    assert core.step(Chain(tuple(blocks))).refused is Refusal.WRONG_VALUE
+    assert core.blocks_stored == 0
+
+
 def test_a_whole_cluster_may_stop_and_start_again() -> None:
     cluster = Cluster(QUICK)
     for _ in range(4):
@@ -294,6 +305,8 @@ ONE = child(1, b"x")
         (replace(propose(child(5, b"x")), entry=None), Refusal.BAD_PROOF),
         (propose(replace(child(2, b"y", ONE), justify=certified(vote_for(ONE), "bc"))), Refusal.BAD_CERTIFICATE),
         (propose(replace(child(2, b"y", ONE), justify=GENESIS_CERTIFICATE)), Refusal.MALFORMED),
+        (new_view("b", 1, certified(vote_for(ONE), "bc")), Refusal.BAD_CERTIFICATE),
+        (new_view("b", 2, certified(vote_for(ONE), "b")), Refusal.BAD_CERTIFICATE),
         (replace(keys("b").sign(Fetch(0, GENESIS)), sender="c"), Refusal.BAD_SIGNATURE),
         (keys("a").sign(Fetch(0, GENESIS)), Refusal.UNKNOWN_REPLICA),
     ],

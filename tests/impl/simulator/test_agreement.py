@@ -6,7 +6,8 @@ from dataclasses import replace
 from types import ModuleType
 
 import pytest
-from comitia.impl.hotstuff import accountability
+from comitia.impl.hotstuff import HotStuffCore, Signed, accountability
+from comitia.impl.hotstuff.messages import Vote
 from comitia.impl.simulator import OracleViolation, hotstuff, tendermint
 from comitia.impl.simulator.agreement import CLUSTER, AgreementScenario, Attack, attack_scenario
 from comitia.impl.simulator.hotstuff.behaviours import BEHAVIOURS as HOTSTUFF_BEHAVIOURS
@@ -37,6 +38,20 @@ def test_seven_replicas_tolerate_two(protocol: ModuleType) -> None:
     run = protocol.simulate(1, attack_scenario(kind, Attack.MIXED, replicas=7))
     assert len(run.faulty) == 2
     assert run.decided >= 2
+
+
+class _WithoutLateVotes(HotStuffCore):
+    """Drops the votes of views that are over."""
+
+    def _on_vote(self, vote: Signed[Vote]) -> Refusal | None:
+        return Refusal.STALE if vote.content.view < self.position.view else super()._on_vote(vote)
+
+
+def test_early_timeouts_halt_a_hotstuff_core_that_drops_late_votes() -> None:
+    scenario = replace(hotstuff.ATTACKS["early-timeouts"], liveness_phase_ms=2000)
+    with pytest.raises(OracleViolation, match="progress"):
+        hotstuff.simulate(0, scenario, make_core=_WithoutLateVotes)
+    hotstuff.simulate(0, scenario)
 
 
 def test_every_attack_has_its_behaviours() -> None:
@@ -77,7 +92,7 @@ def test_beyond_f_hotstuff_replicas_disagree_and_the_guilty_are_known() -> None:
         liveness_phase_ms=500,
         safety_phase_ms=1200,
     )
-    seed = 44134
+    seed = 51752
     assert is_split(sides_of(seed, scenario.names, 2), scenario.names)
     with pytest.raises(OracleViolation, match="agreement"):
         hotstuff.simulate(seed, scenario)
@@ -98,12 +113,12 @@ def test_beyond_f_replicas_of_basic_hotstuff_disagree_too() -> None:
         safety_phase_ms=1200,
     )
     with pytest.raises(OracleViolation, match="agreement"):
-        hotstuff.simulate(22067, scenario)
+        hotstuff.simulate(44134, scenario)
 
 
 @pytest.mark.parametrize(
     ("protocol", "seed", "options"),
-    [(tendermint, 51752, {}), (tendermint, 84278, {}), (hotstuff, 22067, {"is_basic": True}), (hotstuff, 70010, {})],
+    [(tendermint, 90747, {}), (tendermint, 84278, {}), (hotstuff, 44134, {"is_basic": True}), (hotstuff, 99876, {})],
 )
 def test_a_fork_across_rounds_names_the_faulty_replicas(protocol: ModuleType, seed: int, options: dict) -> None:
     twins = attack_scenario(SCENARIOS[protocol.__name__.rpartition(".")[2]], Attack.TWINS, faulty=2)

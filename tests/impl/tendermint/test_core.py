@@ -7,7 +7,7 @@ from typing import Any
 
 import pytest
 from comitia.impl.encoding import digest_of
-from comitia.impl.signing import Votes
+from comitia.impl.signing import Votes, make_votes
 from comitia.impl.tendermint import Config, Refusal, Signed, TendermintCore, is_convincing
 from comitia.impl.tendermint.messages import (
     NEW,
@@ -33,6 +33,12 @@ def propose(sender: str, round_: int, value: bytes, proof_round: int = NEW, polk
 
 def vote(sender: str, kind: type, round_: int, value: bytes | None, height: int = 1) -> Signed[Any]:
     return keys(sender).sign(kind(height, round_, None if value is None else digest_of(value)))
+
+
+def certified(kind: type, round_: int, value: bytes) -> Certificate:
+    """Return a valid certificate of b, c and d at height 1."""
+    content = kind(1, round_, digest_of(value))
+    return Certificate(content, make_votes(QUICK, {name: keys(name).sign(content).proof.value for name in "bcd"}))
 
 
 def sent(effects: Any, kind: type) -> list[Any]:
@@ -118,6 +124,28 @@ def test_a_later_polka_unlocks() -> None:
     assert sent(core.step(propose("d", 2, b"y", 1, polka)), Prevote) == [Prevote(1, 2, digest_of(b"y"))]
 
 
+def test_a_polka_from_before_the_lock_does_not_unlock() -> None:
+    core = alone()
+    core.step(propose("c", 1, b"x"))
+    for other in "bc":
+        core.step(vote(other, Prevote, 1, b"x"))
+    assert core.position.locked is not None
+    assert core.position.locked.round == 1
+    for other in "bc":
+        core.step(vote(other, Precommit, 2, None))
+    assert sent(core.step(propose("d", 2, b"y", 0, certified(Prevote, 0, b"y"))), Prevote) == [Prevote(1, 2, None)]
+
+
+@pytest.mark.parametrize(
+    ("config", "silent"),
+    [(replace(QUICK, replicas=REPLICAS[:3]), "c"), (replace(QUICK, weights=(1, 1, 2, 2)), "d")],
+)
+def test_exactly_two_thirds_are_no_quorum(config: Config, silent: str) -> None:
+    cluster = Cluster(config, faulty=silent)
+    cluster.run(25)
+    assert not any(cluster.decided())
+
+
 def test_what_the_application_refuses_gets_no_vote() -> None:
     assert sent(alone().step(propose("b", 0, BAD)), Prevote) == [Prevote(1, 0, None)]
 
@@ -201,6 +229,10 @@ def test_a_round_is_not_joined_for_the_sake_of_faulty_replicas() -> None:
         (replace(propose("b", 0, b"x"), value=b"y"), Refusal.WRONG_VALUE),
         (replace(keys("b").sign(Status(1, 0)), sender="c"), Refusal.BAD_SIGNATURE),
         (Certified(Certificate(Precommit(1, 0, digest_of(b"x")), Votes(0, ())), b"x"), Refusal.BAD_CERTIFICATE),
+        (propose("d", 2, b"x", 1, certified(Prevote, 0, b"x")), Refusal.BAD_PROOF),
+        (propose("d", 2, b"x", 1, certified(Prevote, 1, b"y")), Refusal.BAD_PROOF),
+        (Certified(certified(Precommit, 0, b"x"), b"y"), Refusal.WRONG_VALUE),
+        (Certified(certified(Prevote, 0, b"x"), b"y"), Refusal.WRONG_VALUE),
         (Certified(Certificate(Precommit(1, 0, None), Votes(0, ())), b"x"), Refusal.MALFORMED),
     ],
 )

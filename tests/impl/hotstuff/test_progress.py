@@ -1,0 +1,114 @@
+"""Tests that HotStuff makes progress, in bounded memory, while one replica attacks."""
+
+from __future__ import annotations
+
+import pickle
+from dataclasses import replace
+from typing import Any
+
+import pytest
+from comitia.impl.hotstuff import HotStuffCore, Refusal
+from comitia.impl.hotstuff.messages import GENESIS, PREPARE, Chain, Fetch, NewView, Timeout, Vote
+
+from ..replicas import keys
+from .harness import QUICK, Cluster, Ledger, certified, child, vote_for
+from .test_core import alone, new_view, propose
+
+ONE = child(1, b"x")
+TWO = child(2, b"y", ONE)
+THREE = child(3, b"z", TWO)
+
+
+def with_vote(sender: str) -> NewView:
+    """Return the sender's timeout of view 1, with its vote for `ONE`."""
+    return replace(new_view(sender, 1), vote=keys(sender).sign(vote_for(ONE)))
+
+
+def fetches(effects: Any) -> list[str]:
+    """Return the replicas that are asked for blocks."""
+    return [send.dests[0] for send in effects.send if isinstance(getattr(send.message, "content", None), Fetch)]
+
+
+@pytest.mark.parametrize("faulty", "abcd")
+def test_a_replica_that_times_out_of_every_view_at_once_does_not_stop_the_others(faulty: str) -> None:
+    cluster = Cluster(QUICK, faulty=faulty)
+    for _ in range(100):
+        for name, core in cluster.cores.items():
+            cluster.give(name, new_view(faulty, core.position.view))
+        cluster.run(1)
+    assert min(map(len, cluster.decided())) >= 15
+    assert max(core.blocks_stored for core in cluster.cores.values()) <= 5
+
+
+def test_the_vote_in_a_late_timeout_counts() -> None:
+    core = alone()
+    core.step(propose(ONE))
+    core.step(new_view("d", 1))
+    core.step(with_vote("b"))
+    assert core.position.view == 2
+    core.step(with_vote("c"))
+    assert core.position.high.vote == vote_for(ONE)
+
+
+def test_the_vote_counts_although_its_timeout_was_first_forwarded_without_it() -> None:
+    core = alone()
+    core.step(propose(ONE))
+    core.step(new_view("b", 1))
+    assert core.step(with_vote("b")).refused is None
+    assert core.step(with_vote("b")).refused is Refusal.DUPLICATE
+    core.step(with_vote("c"))
+    assert core.position.high.vote == vote_for(ONE)
+
+
+def test_a_vote_counts_although_the_voter_has_voted_in_the_next_view() -> None:
+    core = alone()
+    core.step(propose(ONE))
+    fork = child(2, b"fork")
+    core.step(propose(fork))
+    core.step(keys("b").sign(vote_for(fork)))
+    core.step(with_vote("b"))
+    core.step(with_vote("d"))
+    assert core.position.high.vote == vote_for(ONE)
+
+
+def test_a_replica_that_is_pulled_out_of_a_view_sends_its_vote_to_all() -> None:
+    core = alone()
+    core.step(propose(ONE))
+    (send,) = core.step(certified(Timeout(1))).send
+    assert (send.message, send.dests) == (keys("a").sign(vote_for(ONE)), ("b", "c", "d"))
+
+
+def test_a_missing_block_is_still_fetched_after_a_restart() -> None:
+    core = alone()
+    core.step(certified(vote_for(ONE)))
+    restarted = HotStuffCore("a", QUICK, keys("a"), Ledger("a"), core.durable_state())
+    assert fetches(restarted.tick())
+    restarted.step(Chain((ONE,)))
+    assert restarted.position.high.vote == vote_for(ONE)
+
+
+def test_a_peer_that_repeats_a_partial_answer_loses_its_turn() -> None:
+    core, asked = alone(), set[str]()
+    core.step(certified(vote_for(THREE)))
+    for _ in range(4 * QUICK.status_ticks):
+        asked.update(fetches(core.tick()), fetches(core.step(Chain((ONE, TWO)))))
+    assert asked == {"b", "c", "d"}
+
+
+def test_a_replayed_fetch_does_not_use_up_the_answer_to_a_new_one() -> None:
+    core = alone()
+    for block in (ONE, TWO):
+        core.step(propose(block))
+    old, new = (keys("b").sign(Fetch(0, block.digest)) for block in (ONE, TWO))
+    core.step(old)
+    assert core.step(old).refused is Refusal.TOO_OFTEN
+    assert [send.message for send in core.step(new).send] == [Chain((ONE, TWO))]
+
+
+def test_votes_and_fetches_of_a_faulty_replica_do_not_grow_the_memory() -> None:
+    core, sizes = alone(), []
+    for view in range(1000, 1100):
+        core.step(keys("d").sign(Vote(view, PREPARE, GENESIS)))
+        core.step(keys("d").sign(Fetch(view, view.to_bytes(32))))
+        sizes.append(len(pickle.dumps(core)))
+    assert sizes[-1] == sizes[10]
