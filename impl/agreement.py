@@ -1,15 +1,15 @@
-"""What the cores that decide on one value after the other have in common: Tendermint and HotStuff.
+"""The base class and the driver contract of Tendermint and HotStuff, which decide on a sequence of values.
 
-An input to a core is a call: `tick()` at regular intervals, `step(message)` for each message that arrives, and
-`got_work()` when the application has something to decide on again. Each returns one frozen `Effects`. Its driver
-carries out `persist`, `send` and `decided`, in that order, and each wholly before the next begins:
+The driver calls `tick()` at regular intervals, `step(message)` for each message that arrives, and `got_work()` when the
+application has new work. Each call returns one frozen `Effects`. The driver carries out `persist`, `send` and `decided`
+in that order, and completes each before it begins the next:
 
-1. `persist` must be durable (fsync has returned) before anything of `send` leaves, as one unit: a replica that forgot
-   in a crash what it signed would sign otherwise, which makes it a faulty one.
-2. `send` may be lost, duplicated, delayed and reordered, in whole or in part.
-3. `decided` goes to the application. The core's next input is `applied_decision()`.
+1. `persist` must be written atomically and be durable (fsync has returned) before any message is sent. A replica that
+   forgets in a crash what it signed may sign a conflicting statement, which makes it faulty.
+2. Any of the messages in `send` may be lost, duplicated, delayed or reordered.
+3. `decided` goes to the application. The core's next input must be `applied_decision()`.
 
-If the replica crashes before `persist` is durable, the input never happened.
+If the replica crashes before `persist` is durable, the input is treated as if it had never arrived.
 """
 
 from __future__ import annotations
@@ -25,31 +25,32 @@ from .signing import Authentication, Signed
 
 
 class Application(Protocol):
-    """What replicas agree for. All but `decide` only answer, and all correct replicas must judge a value alike.
+    """The service whose values the replicas agree on.
 
-    In Tendermint the answers refer to the state after the last decision. In chained HotStuff the values of the last few
-    heights before may not be decided yet, so that whether a value is valid must not depend on them.
+    Only `decide` may change its state, and `validate` must give the same answer on all correct replicas. In Tendermint
+    the methods see the state after the last decision. In chained HotStuff the few preceding heights may still be
+    undecided, so the validity of a value must not depend on them.
     """
 
     def has_work(self) -> bool:
-        """Whether there is anything to decide on. Until one replica has that, a height does not begin."""
+        """Return True if there is something to decide. A height begins only when some replica has work."""
         ...
 
     def propose(self, height: int) -> bytes:
-        """The value that this replica would like to be decided at that height."""
+        """Return the value that this replica proposes for `height`."""
         ...
 
     def validate(self, height: int, value: bytes) -> bool:
-        """Whether `value` may be decided at that height."""
+        """Return True if `value` may be decided at `height`."""
         ...
 
     def decide(self, height: int, value: bytes) -> None:
-        """`value` is decided: the driver hands on what `Effects.decided` has."""
+        """Apply a decided value. The driver calls this for `Effects.decided`."""
         ...
 
 
 class Refusal(Enum):
-    """Why an input was refused; a refused input has changed nothing."""
+    """The reason why an input was refused. A refused input leaves the protocol state unchanged."""
 
     MALFORMED = "no replica following the protocol sends such a message"
     OVERSIZED = "the message exceeds a limit of the configuration"
@@ -68,7 +69,7 @@ class Refusal(Enum):
 
 
 class Decision(Protocol):
-    """A value that is decided, with its height; what else there is depends on the protocol."""
+    """A decided value and its height. Each protocol adds fields of its own."""
 
     @property
     def height(self) -> int: ...
@@ -83,7 +84,7 @@ Decided = TypeVar("Decided", bound=Decision)
 
 @dataclass(frozen=True, slots=True)
 class Persist(Generic[Position, Decided]):
-    """What must become durable: the position, which replaces the one before, and a decision, which is added."""
+    """An update of the durable state: a position that replaces the stored one, and possibly a decision to append."""
 
     position: Position
     decision: Decided | None = None
@@ -91,13 +92,13 @@ class Persist(Generic[Position, Decided]):
 
 @dataclass(frozen=True, slots=True)
 class DurableState(Generic[Position, Decided]):
-    """What was persisted. The decision of height h is `decisions[h - 1]`."""
+    """The state on a replica's disk. The decision of height h is `decisions[h - 1]`."""
 
     position: Position
     decisions: tuple[Decided, ...] = ()
 
     def after(self, *persists: Persist[Position, Decided]) -> Self:
-        """The state once these, one after the other, are durable."""
+        """Return the state that results from applying these updates in order."""
         if not persists:
             return self
         added = tuple([persist.decision for persist in persists if persist.decision is not None])
@@ -106,18 +107,19 @@ class DurableState(Generic[Position, Decided]):
 
 @dataclass(frozen=True, slots=True)
 class Send(Generic[Message]):
-    """One message to each of `dests`."""
+    """A message to send to each replica in `dests`."""
 
     message: Message
     dests: tuple[str, ...]
 
 
-# Without slots, for the same reason as `Certificate`.
+# No slots: Python 3.11 cannot call a subscripted generic dataclass that is frozen and has slots.
 @dataclass(frozen=True)
 class Effects(Generic[Position, Message, Decided]):
-    """The whole outcome of one input; `refused` if it was not taken. `evidence` proves that replicas are faulty.
+    """The result of one input to a core.
 
-    `steps` are those of the protocol that the input has led to, for whoever writes a trace, if the core tells them.
+    `refused` is set if the input was rejected. `evidence` proves that other replicas are faulty. `steps` lists the
+    protocol steps that the input caused, for tracing; a core may leave it empty.
     """
 
     persist: Persist[Position, Decided] | None = None
@@ -129,9 +131,9 @@ class Effects(Generic[Position, Message, Decided]):
 
 
 class Replica(ABC, Generic[Position, Message, Decided]):
-    """The frame of a core: `position` is what it must not forget of where it is, `decisions` what it has decided.
+    """The base class of a core. `position` is its durable protocol state, and `decisions` its decided values.
 
-    Raises ValueError if `replica_id` is not a replica of the configuration, or the cluster has no name.
+    Raises ValueError if `replica_id` is not in the configuration, or if the cluster has no name.
     """
 
     def __init__(
@@ -156,20 +158,20 @@ class Replica(ABC, Generic[Position, Message, Decided]):
         self.refusals = dict.fromkeys(Refusal, 0)
         self._ticks = 0
         self._is_applying = False
-        # What the effects of the input under way consist of.
+        # The effects collected so far for the current input.
         self._outbox: list[Send[Message]] = []
         self._evidence: list[Evidence] = []
         self._steps: list[Any] = []
         self._decided: Decided | None = None
 
     def durable_state(self) -> DurableState[Position, Decided]:
-        """All that is durable once the last effects are carried out."""
+        """Return the state that is on disk once the last effects have been carried out."""
         return self._make_durable(self.position, tuple(self.decisions))
 
     # Inputs ----------------------------------------------------------------------------------------------------------
 
     def tick(self) -> Effects[Position, Message, Decided]:
-        """One unit of logical time has passed."""
+        """Advance logical time by one tick."""
         assert not self._is_applying, "what was decided has to be applied before anything else"
         self._ticks += 1
         self._expire()
@@ -178,7 +180,7 @@ class Replica(ABC, Generic[Position, Message, Decided]):
         return self._effects()
 
     def step(self, message: object) -> Effects[Position, Message, Decided]:
-        """A message has arrived. Whatever it is, this does not raise: see `Effects.refused`."""
+        """Handle a received message. An invalid message never raises an exception; it sets `Effects.refused`."""
         assert not self._is_applying, "what was decided has to be applied before anything else"
         refusal = self._take(message)
         if refusal is not None:
@@ -188,7 +190,7 @@ class Replica(ABC, Generic[Position, Message, Decided]):
         return self._effects()
 
     def applied_decision(self) -> Effects[Position, Message, Decided]:
-        """The application has what `Effects.decided` of the last input said. The next height begins."""
+        """Begin the next height. Call this once the application has applied `Effects.decided`."""
         assert self._is_applying
         self._is_applying = False
         self._begin_height()
@@ -196,33 +198,33 @@ class Replica(ABC, Generic[Position, Message, Decided]):
         return self._effects()
 
     def got_work(self) -> Effects[Position, Message, Decided]:
-        """`Application.has_work` has become true."""
+        """Tell the core that `Application.has_work` has become true."""
         assert not self._is_applying, "what was decided has to be applied before anything else"
         self._advance()
         return self._effects()
 
-    # What a protocol brings ------------------------------------------------------------------------------------------
+    # Methods that each protocol implements ---------------------------------------------------------------------------
 
     @abstractmethod
     def _expire(self) -> None:
-        """Time has passed: stop waiting for what has not come."""
+        """Advance the timers by one tick and handle those that expire."""
 
     @abstractmethod
     def _ask(self) -> None:
-        """Tell others, now and then, what is missing here."""
+        """Ask other replicas for missing data, if a request is due."""
 
     @abstractmethod
     def _take(self, message: Any) -> Refusal | None:
-        """Judge a message, and keep what is of use."""
+        """Validate a message and store its useful parts. Return the reason if it is refused."""
 
     @abstractmethod
     def _advance(self) -> None:
-        """Take every step that is possible."""
+        """Apply the protocol's rules until none is enabled."""
 
     def _begin_height(self) -> None:
-        """What was decided is applied."""
+        """Prepare for the next height, after the application has applied a decision."""
 
-    # What is sent and stored -----------------------------------------------------------------------------------------
+    # Collecting effects ----------------------------------------------------------------------------------------------
 
     def _send(self, message: Message, *dests: str) -> None:
         if dests:

@@ -1,11 +1,15 @@
-"""HotStuff (Yin et al. 2019) as a pure core: replicas agree on a chain of blocks, as long as less than a third of them
-are faulty.
+"""HotStuff (Yin et al. 2019) as a pure core: replicas agree on a chain of blocks if less than a third are faulty.
 
-`core` holds chained HotStuff, with `safety` and `pacemaker`, and `basic` what differs where one block at a time is
-decided. `effects` has what must be durable; `messages` what travels; `tree` the blocks that are not decided;
-`accountability` who is to blame for a fork; `tracing` the trace events. `comitia.impl.agreement` has the contract with
-the driver and the application. Signatures are those of `comitia.impl.signing`, and of `comitia.impl.ed25519` outside of
-simulations.
+  core            chained HotStuff, built on `safety` and `pacemaker`
+  basic           basic HotStuff, which decides one block at a time
+  effects         the durable state
+  messages        the messages and their validation
+  tree            the undecided blocks
+  accountability  identifies the faulty replicas after a fork
+  tracing         trace events
+
+`comitia.impl.agreement` defines the contract with the driver and the application. Signatures come from
+`comitia.impl.signing`, and from `comitia.impl.ed25519` outside of simulations.
 """
 
 from ..evidence import Evidence, is_convincing

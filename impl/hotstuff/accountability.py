@@ -1,14 +1,14 @@
-"""Who is to blame when replicas have decided differently.
+"""Identifies the faulty replicas after correct HotStuff replicas have decided differently.
 
-Two blocks that conflict are committed only if more than a third of the replicas have signed what no correct one signs:
+Two conflicting blocks can be committed only if more than a third of the replicas break one of two rules:
 
-equivocation  votes for two blocks in one view;
-amnesia       a vote against a lock. One vote shows that the replica was locked on a block X: in chained HotStuff its
-              vote for the grandchild of X, in basic HotStuff its commit vote for X. Later it has voted for a block
-              whose parent is older than X.
+  equivocation  A replica votes for two blocks in one view.
+  amnesia       A replica votes against its lock. One vote shows that it was locked on a block X: its vote for the
+                grandchild of X in chained HotStuff, or its commit vote for X in basic HotStuff. A later vote is for a
+                block whose parent is older than X.
 
-Blocks name their parents, and votes name blocks. So the votes of a quorum in two commitments prove both.
-The variants lock differently, so whoever judges a cluster of basic HotStuff must pass `is_basic=True`.
+Blocks contain the digests of their parents and votes contain the digests of blocks, so the votes in two commitments
+suffice to prove either offence. The two variants lock differently: pass `is_basic=True` for basic HotStuff.
 """
 
 from __future__ import annotations
@@ -28,22 +28,28 @@ from .messages import COMMIT, GENESIS, PREPARE, Block, Header, QuorumCertificate
 
 @dataclass(frozen=True, slots=True)
 class Commitment:
-    """Proof that the first of `blocks` is committed, and the block `before` it, None for the one that all chains begin
-    with: each block is certified by the next, and the last one, which commits, by `certificate`."""
+    """Proof that the first of `blocks` is committed.
+
+    Each block is certified by the next, and the last by `certificate`, which triggers the commit. `before` is the
+    header of the first block's parent, or None if that is the genesis block.
+    """
 
     before: Header | None
     blocks: tuple[Block, ...]
     certificate: QuorumCertificate
 
     def certificates(self) -> Iterator[tuple[Block, QuorumCertificate]]:
-        """Each block with its certificate."""
+        """Return pairs of a block and its certificate."""
         return zip(self.blocks, (*(block.justify for block in self.blocks[1:]), self.certificate), strict=True)
 
 
 @dataclass(frozen=True, slots=True)
 class Amnesia:
-    """Two votes of one replica. The first is for the last of the blocks `locking`, and locks the replica on the first
-    of them. The second is for `conflicting`, whose parent is `parent`."""
+    """Two votes of one replica, the second of which violates the lock that the first implies.
+
+    `first` is for the last block of `locking`, and locks the replica on the first block of `locking`. `second` is for
+    the block `conflicting`, whose parent is `parent`.
+    """
 
     first: Signed[Vote]
     second: Signed[Vote]
@@ -62,7 +68,7 @@ Proof: TypeAlias = Evidence | Amnesia
 def is_committed(
     authentication: Authentication, config: Config, commitment: Commitment, *, is_basic: bool = False
 ) -> bool:
-    """Whether quorums have signed all that it takes."""
+    """Return True if the commitment's blocks form a chain, satisfy the commit rule and are all certified."""
     blocks = commitment.blocks
     views = [block.header.view for block in blocks[-3:]]
     if is_basic:
@@ -81,7 +87,7 @@ def is_committed(
 
 
 def evidence_of(config: Config, one: Commitment, other: Commitment) -> tuple[Proof, ...]:
-    """Proof against all replicas that have made both commitments possible, if the blocks conflict."""
+    """Return evidence against the replicas that caused two conflicting commitments; none if they do not conflict."""
     if one.before != other.before or one.blocks[0].digest == other.blocks[0].digest:
         return ()
     votes = {block.header.view: certificate for block, certificate in one.certificates()}
@@ -93,7 +99,7 @@ def evidence_of(config: Config, one: Commitment, other: Commitment) -> tuple[Pro
 
 
 def _amnesia(config: Config, first: Commitment, second: Commitment) -> Iterator[Amnesia]:
-    """The first vote in `second` after the lock of `first` is against it."""
+    """Yield evidence from the earliest certificate in `second` that is later than the lock of `first`."""
     length = 1 if first.certificate.vote.phase == COMMIT else 3
     locking = tuple(block.header for block in first.blocks[-length:])
     parent = second.before
@@ -106,7 +112,7 @@ def _amnesia(config: Config, first: Commitment, second: Commitment) -> Iterator[
 
 
 def is_convincing(authentication: Authentication, proof: Proof, *, is_basic: bool = False) -> bool:
-    """Whether the culprit has signed what no correct replica signs. Anybody can judge that."""
+    """Return True if `proof` shows that its culprit broke a rule. This needs no state of any replica."""
     first, second = proof.first.content, proof.second.content
     if isinstance(proof, Amnesia):
         is_forbidden = _breaks_lock(proof, is_basic)

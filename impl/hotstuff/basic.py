@@ -1,16 +1,16 @@
-"""Basic HotStuff: one block at a time.
+"""Basic HotStuff, which decides one block at a time.
 
-A view has up to four phases. The leader proposes a block, and the replicas vote for it three times, each time for the
-certificate of the votes before, which the leader has sent to all (Yin et al. 2019, algorithms 1 and 2):
+A view has up to four phases. The leader proposes a block and the replicas vote for it three times. After each vote the
+leader sends the resulting certificate to all (Yin et al. 2019, algorithms 1 and 2):
 
-  prepare      a replica votes for the block, if its lock allows that
-  pre-commit   for the certificate of the first votes
-  commit       for that of the second, and is locked on the block
-  decide       with the certificate of the third, the block is committed, and the view is over
+  prepare      a replica votes for the block if its lock allows that
+  pre-commit   it votes again when it sees the prepare certificate
+  commit       it locks on the block and votes again when it sees the pre-commit certificate
+  decide       the commit certificate commits the block and ends the view
 
-Then the replicas show the last certificate to the next leader. All else is as in chained HotStuff: messages, locks,
-timeouts, and how replicas that are behind catch up. A decision takes more time, and 8(n - 1) messages instead of
-2(n - 1); but it does not wait for blocks after it.
+The replicas then send the commit certificate to the next leader. Messages, locks, timeouts and catching up work as in
+chained HotStuff. A view takes longer, and 8(n - 1) messages instead of 2(n - 1), but a decision does not wait for later
+blocks.
 """
 
 from __future__ import annotations
@@ -23,7 +23,7 @@ from .messages import COMMIT, PRE_COMMIT, QuorumCertificate, ViewCertificate, Vo
 
 
 class BasicHotStuffCore(HotStuffCore):
-    """One replica of basic HotStuff. All replicas of a cluster must be of this kind."""
+    """One replica of basic HotStuff. It cannot share a cluster with replicas of chained HotStuff."""
 
     last_phase = COMMIT
 
@@ -31,7 +31,7 @@ class BasicHotStuffCore(HotStuffCore):
         return not isinstance(certificate.vote, Vote) or certificate.vote.phase == COMMIT or certificate.vote.view == 0
 
     def _learn(self, certificate: QuorumCertificate) -> None:
-        """A quorum has voted for a block that is here, in one of the phases."""
+        """Update the highest certificate, the lock and the commit from any certificate for a stored block."""
         vote, before = certificate.vote, self.position
         block = self._tree.get(vote.block)
         if block is None:
@@ -41,20 +41,20 @@ class BasicHotStuffCore(HotStuffCore):
         if self._is_locked_by(vote) and vote.view > before.locked.vote.view:
             self.position = replace(self.position, locked=certificate)
         if self.position != before:
-            self._did("Learn", block)
+            self._record_step("Learn", block)
         if self._is_final(vote):
             self._commit(block, certificate)
 
     def _is_locked_by(self, vote: Vote) -> bool:
-        """Whether the replica is locked on what a quorum has voted for like that: it has seen the first certificate."""
+        """Return True if a certificate for `vote` locks its block: the voters have seen the prepare certificate."""
         return vote.phase >= PRE_COMMIT
 
     def _is_final(self, vote: Vote) -> bool:
-        """Whether a block is committed when a quorum has voted for it like that."""
+        """Return True if a certificate for `vote` commits its block."""
         return vote.phase == COMMIT
 
     def _may_confirm(self, vote: Vote) -> bool:
-        """Once in a phase, and not in a view that is over or given up.
+        """Return True if the replica may cast `vote`: once per phase, in the current view, and before it times out.
 
         Unlike in the paper, a replica confirms only a block that it has voted for. Safety does not need this, but
         accountability does: a vote of any phase then shows that the signer's lock allowed the block.
@@ -65,7 +65,7 @@ class BasicHotStuffCore(HotStuffCore):
         return vote.view == self.position.view > self.position.given_up and last.content.place < vote.place
 
     def _enter_view(self, certificate: ViewCertificate) -> None:
-        """The next leader may not have heard of the decision."""
+        """Enter the next view, and forward a commit certificate to the next leader, which may have missed it."""
         view = self.position.view
         super()._enter_view(certificate)
         leader = self.config.leader(self.position.view)
@@ -77,11 +77,11 @@ class BasicHotStuffCore(HotStuffCore):
             self._send(certificate, *self.others)
 
     def _rules(self) -> tuple[Callable[[], bool], ...]:
-        # What is decided comes first: the next leader proposes nothing if there is no more work.
+        # Decide first, so that the next leader proposes nothing if the decision leaves no work.
         return self._decide, self._confirm, *super()._rules()
 
     def _confirm(self) -> bool:
-        """Vote in the phase after that of the highest certificate."""
+        """Vote in the phase that follows the phase of the highest certificate."""
         high = self.position.high.vote
         vote = replace(high, phase=high.phase + 1)
         if high.phase == COMMIT or not self._may_confirm(vote):

@@ -1,4 +1,4 @@
-"""What all replicas of one cluster are configured with alike."""
+"""The configuration that all replicas of a HotStuff cluster share."""
 
 from __future__ import annotations
 
@@ -10,11 +10,11 @@ from ..quorum import byzantine_quorum, byzantine_witness
 
 @dataclass(frozen=True, slots=True)
 class Config:
-    """The replicas, which lead by turns, and the limits of one cluster.
+    """The replicas of a cluster, which take turns as leader, and its timeouts and limits.
 
-    Times are in ticks. A replica gives up its view after `view_ticks`. Where no block is decided although every replica
-    has led twice, each view takes `growth_ticks` longer than the one before. A leader proposes `pause_ticks` after its
-    view has begun. Who misses something asks for it every `status_ticks`.
+    Times are in ticks. A replica times out of a view after `view_ticks`. Once every replica has led twice without a
+    decision, each further view lasts `growth_ticks` longer than the one before. A leader proposes `pause_ticks` after
+    its view begins. A replica that lacks a block requests it every `status_ticks`.
     """
 
     replicas: tuple[str, ...]
@@ -35,13 +35,13 @@ class Config:
             raise ValueError(f"a leader has to propose before the others give up its view: {self}")
 
     def is_quorum(self, members: Collection[str]) -> bool:
-        """Whether any other quorum shares a correct replica with these distinct replicas."""
+        """Return True if these distinct replicas share a correct replica with every other quorum."""
         return len(members) >= byzantine_quorum(len(self.replicas))
 
     def has_correct(self, members: Collection[str]) -> bool:
-        """Whether one of these distinct replicas is surely correct."""
+        """Return True if these distinct replicas must include a correct one."""
         return len(members) >= byzantine_witness(len(self.replicas))
 
     def leader(self, view: int) -> str:
-        """The replica that proposes in that view."""
+        """Return the replica that proposes in `view`."""
         return self.replicas[view % len(self.replicas)]

@@ -1,30 +1,26 @@
-"""The pure core of a chained HotStuff replica: a tick or a message in, one frozen `Effects` out.
+"""The pure core of a chained HotStuff replica: it takes a tick or a message and returns one frozen `Effects`.
 
-Theory of operation
-===================
+Less than a third of the replicas may be faulty, in arbitrary ways. The core does no I/O, reads no clock and draws no
+random numbers. Its driver carries out the effects of each call before the next; see `comitia.impl.agreement`.
 
-A `HotStuffCore` is one of several replicas, of which less than a third are faulty, whatever these do. It does no I/O,
-reads no clock and draws no random numbers: its driver calls it and carries out the effects of each call before the next
-(the contract is in `comitia.impl.agreement`).
+Replicas agree on a chain of blocks, each with a value. The protocol follows section 5 of Yin et al., "HotStuff: BFT
+consensus with linearity and responsiveness" (2019).
 
-Replicas agree on a chain of blocks, each with a value. The protocol is that of Yin et al., "HotStuff: BFT consensus
-with linearity and responsiveness" (2019), section 5.
+  propose   The leader changes with each view. It proposes a child of the highest certified block that it knows.
+  vote      A replica votes at most once per view, and sends its vote only to the leader of the next view.
+  certify   The votes of a quorum form a certificate. It starts the next view, whose block carries it.
+  lock      A replica is locked on the parent of the highest certified block that it knows.
+  commit    When a block, its child and its grandchild are certified in three consecutive views, the block and its
+            ancestors are committed. The application receives their values in order.
+  time out  When a view takes too long, a replica sends a timeout to all. A quorum of timeouts ends the view. The
+            replica's last vote also goes to all, because the leader that should collect it may be faulty.
+  fetch     A replica that has a certificate but not its block requests the block and its ancestors.
 
-  propose   Each view has another leader. It proposes a block after the last one that it knows to be certified.
-  vote      Each replica votes at most once in a view, and sends its vote to the leader of the next view alone.
-  certify   The votes of a quorum are a certificate, which the next block carries. With it, the next view begins.
-  lock      A replica is locked on the parent of the last block that it knows to be certified.
-  commit    A block is committed, with all before it, when it is certified and so are two blocks after it, in three
-            views that follow each other. The application gets the values one after the other.
-  give up   When a view takes too long, replicas say so to all. A quorum of them ends the view. They send their last
-            vote along: the leader who should have it may be faulty.
-  fetch     A replica that knows a certificate, but not the block, asks the others for it, and for those before it.
+The safety rules are in `safety`, and view synchronisation is in `pacemaker`. Safety depends only on `position`, which
+is persisted before any signed message is sent and is restored after a crash.
 
-`safety` has the rules that make all replicas agree, `pacemaker` those that bring them on. `position` is all that
-matters for safety. It is persisted before anything that was signed leaves, and a replica that starts again has it.
-
-No view begins until a replica has work. A replica proposes its own when it leads, so that a service should tell all
-replicas of its work. Blocks that are there only to commit those before them have the value b"".
+A view begins only when some replica has work. A leader proposes only its own work, so a service should give its work to
+all replicas. Blocks that serve only to commit their ancestors have the value b"".
 """
 
 from __future__ import annotations
@@ -67,14 +63,14 @@ showing its own block to the voter."""
 class HotStuffCore(Pacemaker):
     """One replica of chained HotStuff.
 
-    `authentication` holds the keys of `replica_id` and the name of the cluster. `durable` is what was persisted before
-    the last crash; the default is a replica that has never run. The application must have applied all its decisions.
+    `authentication` holds the keys of `replica_id` and the name of the cluster. `durable` is the state persisted before
+    the last crash; omit it on the first start. The application must have applied all decisions in it.
 
-    Raises ValueError if `replica_id` is not a replica of the configuration, or the cluster has no name.
+    Raises ValueError if `replica_id` is not in the configuration, or if the cluster has no name.
     """
 
     last_phase: ClassVar = PREPARE
-    """How far the votes of a view go."""
+    """The last voting phase of a view."""
 
     def __init__(
         self,
@@ -89,9 +85,9 @@ class HotStuffCore(Pacemaker):
         self._votes: dict[str, dict[tuple[int, ...], Signed[Vote]]] = {name: {} for name in config.replicas}
         if self.position.vote is not None:
             self._keep_vote(self.position.vote)
-        # The proposal of this view, and whether it still has to be judged.
+        # The latest proposal, and whether this replica has already decided whether to vote for it.
         self._proposal: Proposal | None = None
-        self._is_judged = False
+        self._is_proposal_checked = False
         # The highest certificate whose block was missing, and the ticks since fetching it last made progress.
         self._missing: QuorumCertificate | None = None
         self._missing_ticks = 0
@@ -108,16 +104,16 @@ class HotStuffCore(Pacemaker):
 
     @property
     def blocks_stored(self) -> int:
-        """How many blocks it has that are not decided."""
+        """The number of undecided blocks that the replica stores."""
         return len(self._tree)
 
     @property
     def last_view(self) -> int:
-        """The view of its last decision."""
+        """The view of the last decided block."""
         return self._tree.root_view
 
     def commitment(self, height: int) -> Commitment:
-        """Proof of its decision at that height: see `comitia.impl.hotstuff.accountability`."""
+        """Return the proof of the decision at `height`; see `comitia.impl.hotstuff.accountability`."""
         before = self.decisions[height - 2].header if height > 1 else None
         proof = self.position.proof
         return Commitment(before, (*self.decisions[height - 1 :], *self._tree.branch(proof.vote.block)), proof)
@@ -191,7 +187,7 @@ class HotStuffCore(Pacemaker):
         if not self._proves_entry(view, proposal.justify, proposal.entry):
             return Refusal.BAD_PROOF
         self._follow(view, proposal.justify, proposal.entry)
-        self._proposal, self._is_judged = proposal, False
+        self._proposal, self._is_proposal_checked = proposal, False
         return None
 
     def _on_new_view(self, message: NewView) -> Refusal | None:
@@ -209,10 +205,10 @@ class HotStuffCore(Pacemaker):
         if timeout.sender not in self.others:
             return Refusal.UNKNOWN_REPLICA
         view = timeout.content.view
-        is_news = high.vote.place > self.position.high.vote.place
-        if not is_news and view < self.position.view:
-            return self._help(timeout)
-        if not is_news and self._has_given_up(timeout.sender, view):
+        is_higher = high.vote.place > self.position.high.vote.place
+        if not is_higher and view < self.position.view:
+            return self._send_certificates(timeout)
+        if not is_higher and self._has_timed_out(timeout.sender, view):
             return Refusal.DUPLICATE
         if not self._is_authentic(timeout):
             return Refusal.BAD_SIGNATURE
@@ -221,16 +217,16 @@ class HotStuffCore(Pacemaker):
         if view > self.position.view and not self._proves_entry(view, high, message.entry):
             return Refusal.BAD_PROOF
         self._follow(view, high, message.entry)
-        if not self._has_given_up(timeout.sender, view):
+        if not self._has_timed_out(timeout.sender, view):
             self._timeouts[timeout.sender] = timeout
         return None
 
-    def _help(self, timeout: Signed[Timeout]) -> Refusal | None:
-        """Tell a replica in an earlier view what it has missed: this one may have nothing else to say any more."""
+    def _send_certificates(self, timeout: Signed[Timeout]) -> Refusal | None:
+        """Send the latest certificates to a replica in an earlier view. An idle cluster sends it nothing else."""
         if not self._is_authentic(timeout):
             return Refusal.BAD_SIGNATURE
         high = self.position.high
-        for certificate in (high, self._entry_beside(high)):
+        for certificate in (high, self._entry_proof(high)):
             if certificate is not None and certificate != GENESIS_CERTIFICATE:
                 self._send(certificate, timeout.sender)
         return None
@@ -250,13 +246,13 @@ class HotStuffCore(Pacemaker):
 
     @property
     def _wanted(self) -> QuorumCertificate | None:
-        """The highest certificate, if its block is missing here."""
+        """The highest known certificate if its block is missing, otherwise None."""
         known = max(self.position.high.vote.view, self._tree.root_view)
         return None if self._missing is None or self._missing.vote.view <= known else self._missing
 
     @property
     def _known_place(self) -> tuple[int, ...]:
-        """That of the highest certificate, whether its block is here or not."""
+        """The view and phase of the highest known certificate, even if its block is missing."""
         return (self._wanted or self.position.high).vote.place
 
     def _enter_view(self, certificate: ViewCertificate) -> None:
@@ -271,13 +267,13 @@ class HotStuffCore(Pacemaker):
             self._send(before.vote, *self.others)
 
     def _follow(self, view: int, certified: QuorumCertificate, entry: ViewCertificate | None) -> None:
-        """Go on to a view because one of these certificates, as `_proves_entry` has it, ends the one before."""
+        """Enter `view` on certificates that `_proves_entry` has accepted, unless the replica is already there."""
         self._take_certificate(certified)
         if entry is not None and self.position.view < view:
             self._enter_view(entry)
 
     def _take_certificate(self, certificate: QuorumCertificate) -> None:
-        """Learn what is certified; if the block is not here, the replica wants it."""
+        """Apply a verified certificate, or mark its block for fetching if the block is missing."""
         self._enter_view(certificate)
         vote = certificate.vote
         if vote.block in self._tree:
@@ -286,7 +282,7 @@ class HotStuffCore(Pacemaker):
             self._missing, self._missing_ticks = certificate, 0
 
     def _count_votes(self) -> bool:
-        """Make a certificate of the votes of a quorum."""
+        """Form a certificate if a quorum has cast the same vote. Return True if that raised the highest certificate."""
         known = self._known_place
         signatures: defaultdict[Vote, dict[str, bytes]] = defaultdict(dict)
         for sender, kept in self._votes.items():
@@ -302,12 +298,12 @@ class HotStuffCore(Pacemaker):
         return False
 
     def _announce(self, certificate: QuorumCertificate) -> None:
-        """This replica has made a certificate; others get it with the next block."""
+        """Publish a certificate that this replica has formed. Chained HotStuff sends it with the next block instead."""
 
-    # Blocks that are missing -----------------------------------------------------------------------------------------
+    # Fetching missing blocks -----------------------------------------------------------------------------------------
 
     def _ask(self) -> None:
-        """Ask another replica every time; a correct one among them has the block."""
+        """Request the missing block when an attempt is due. Peers are asked in turn, so a correct one is reached."""
         if self._wanted is not None:
             self._missing_ticks += 1
             if self._missing_ticks % self.config.status_ticks == 1 % self.config.status_ticks:
@@ -342,11 +338,11 @@ class HotStuffCore(Pacemaker):
         blocks = self.decisions[fetch.height : fetch.height + MAX_BLOCKS_SENT]
         blocks += self._tree.branch(tip)[max(0, fetch.height - len(self.decisions)) :]
         if blocks:
-            self._send(Chain(self._first(blocks)), message.sender)
+            self._send(Chain(self._first_part(blocks)), message.sender)
         return None
 
-    def _first(self, blocks: list[Block]) -> tuple[Block, ...]:
-        """As many as a message may hold, but two at least: the last one proves those before it."""
+    def _first_part(self, blocks: list[Block]) -> tuple[Block, ...]:
+        """Return the leading blocks that fit into one message, but at least two: a block certifies its parent."""
         size, found = 0, 0
         for block in blocks[:MAX_BLOCKS_SENT]:
             size += len(block.value)
@@ -356,7 +352,7 @@ class HotStuffCore(Pacemaker):
         return tuple(blocks[:found])
 
     def _on_chain(self, blocks: tuple[Block, ...]) -> Refusal | None:
-        """Each block is certified by the next, and the last one if it is missing here."""
+        """Store fetched blocks. Each needs a certificate: from its child, or the wanted one for the last block."""
         wanted = self._wanted
         if wanted is None:
             return Refusal.NOT_WANTED
@@ -393,46 +389,49 @@ class HotStuffCore(Pacemaker):
     # Rules that apply as soon as they can ----------------------------------------------------------------------------
 
     def _advance(self) -> None:
-        """Take every step that is possible."""
         while self._decided is None and any(step() for step in self._rules()):
             pass
-        self._forget()
+        self._prune()
 
     def _rules(self) -> tuple[Callable[[], bool], ...]:
-        """The steps, the first ones first; each tells whether it was taken."""
+        """Return the rules in order of priority. Each rule returns True if it took a step."""
         return self._count_votes, self._count_timeouts, self._propose, self._vote, self._decide
 
     def _propose(self) -> bool:
-        """Propose once in a view, and vote for that."""
+        """Propose a block and vote for it, if this replica leads the view and has not voted in it."""
         view = self.position.view
         if not self._may_propose(self.replica_id, view) or not self._may_vote(view) or not self._has_begun():
             return False
         if self._view_ticks < self.config.pause_ticks:
             return False
-        if self._wanted is not None and 2 * self._view_ticks < self._patience:
+        if self._wanted is not None and 2 * self._view_ticks < self._timeout_ticks:
             return False
         parent, high = self.position.high.vote.block, self.position.high
         if high.vote.view >= view:
             return False  # In basic HotStuff, a replica can learn of a later view's votes before it gets there.
         if parent not in self._tree:
-            return False  # More replicas are faulty than may be, and what was decided contradicts the certificate.
+            return False  # A decision contradicts the certificate: more replicas are faulty than tolerated.
         has_work = self.application.has_work()
         value = self.application.propose(self._tree.height_of(parent) + 1) if has_work else b""
         header, block = self._sign_block(value)
-        self._proposal = Proposal(header, value, high, self._entry_beside(high))
-        self._is_judged = True
+        self._proposal = Proposal(header, value, high, self._entry_proof(high))
+        self._is_proposal_checked = True
         self._send(self._proposal, *self.others)
         self._cast(block)
         return True
 
     def _vote(self) -> bool:
-        """Vote for what the leader proposes, once all blocks before it are here."""
-        if self._proposal is None or self._is_judged or not self._may_vote(self._proposal.header.content.view):
+        """Vote for the leader's proposal if it is acceptable, once all its ancestors are stored."""
+        if (
+            self._proposal is None
+            or self._is_proposal_checked
+            or not self._may_vote(self._proposal.header.content.view)
+        ):
             return False
         block = self._proposal.block
         if block.header.parent not in self._tree:
             return False
-        self._is_judged = True
+        self._is_proposal_checked = True
         self._learn(block.justify)
         if not self._tree.is_next(block) or not self._lock_allows(block.justify) or not self._is_valid(block):
             return False
@@ -440,7 +439,7 @@ class HotStuffCore(Pacemaker):
         return True
 
     def _is_valid(self, block: Block) -> bool:
-        """Whether the application accepts the value; it is not asked about blocks that nobody has asked for."""
+        """Return True if the application accepts the block's value. Empty filler blocks are always valid."""
         return not block.value or self.application.validate(block.height, block.value)
 
     def _cast(self, block: Block) -> None:
@@ -455,11 +454,11 @@ class HotStuffCore(Pacemaker):
             self._send(signed, collector)
 
     def collector(self, view: int) -> str:
-        """Who gets the votes of that view."""
+        """Return the replica that collects the votes of `view`."""
         return self.config.leader(view + 1)
 
     def _decide(self) -> bool:
-        """Hand on the next committed block."""
+        """Hand the next committed block to the application."""
         if self.position.committed == self._tree.root:
             return False
         block = self._tree.branch(self.position.committed)[0]
@@ -469,8 +468,8 @@ class HotStuffCore(Pacemaker):
         self._is_applying = True
         return True
 
-    def _forget(self) -> None:
-        """Keep the blocks that may still matter, and no others."""
+    def _prune(self) -> None:
+        """Drop the blocks that no certificate, recent vote or running fetch needs, and put the rest in the position."""
         position = self.position
         certificates = (position.proof, position.high, position.locked)
         tips = [self._fetched, *(certificate.vote.block for certificate in certificates)]

@@ -1,5 +1,4 @@
-"""What a HotStuff replica must not forget, and what an input to the core asks its driver to do: see
-`comitia.impl.agreement` for the contract."""
+"""The durable state and the effects of a HotStuff replica. The driver contract is in `comitia.impl.agreement`."""
 
 from __future__ import annotations
 
@@ -17,13 +16,16 @@ __all__ = ["Application", "DurableState", "Effects", "Persist", "Position", "Ref
 
 @dataclass(frozen=True, slots=True)
 class Position:
-    """All that a replica must not forget of where it is.
+    """The protocol state that a replica must keep across a crash.
 
-    It is in `view`, to which `entry` gave it access. `voted` is the last view in which it has voted or which it has
-    given up, `given_up` the last that it has given up, `vote` its last vote. `high` is the highest certificate that it
-    knows, `locked` that of the block that it is locked on. `committed` is the last block that it knows to be committed,
-    with its height; `proof` is the certificate that committed it. `blocks` are those that may still matter and are not
-    decided, parents first.
+    view, entry  the current view, and the certificate that ended the previous one
+    voted        the last view in which the replica has voted or timed out
+    given_up     the last view in which it has timed out
+    vote         its last vote
+    high         the highest certificate whose block it has
+    locked       the certificate of the block that it is locked on
+    committed    the last block known to be committed, at `committed_height`, by the certificate `proof`
+    blocks       the undecided blocks that are still needed, parents first
     """
 
     view: int = 1
@@ -41,7 +43,7 @@ class Position:
 
 @dataclass(frozen=True, slots=True)
 class Step:
-    """What a replica did, as specs/hotstuff/HotStuff.tla names it, with which block, and where it was afterwards."""
+    """One action of specs/hotstuff/HotStuff.tla that a replica took, with its block and the position afterwards."""
 
     action: str
     position: Position
@@ -50,7 +52,7 @@ class Step:
 
 @dataclass(frozen=True, slots=True)
 class DurableState(agreement.DurableState[Position, Block]):
-    """What was persisted; by default, what a replica has that has never run."""
+    """The state on a replica's disk. The default is the state of a replica that has never run."""
 
     position: Position = Position()
 

@@ -1,7 +1,7 @@
-"""What travels between replicas, and the test of whether it is well formed and within bounds.
+"""The messages of HotStuff, and the checks of their shape and size.
 
-A block is known by the digest of its header, which names its parent and its value by their digests. So whoever knows
-the digest of one block knows all that come before it.
+A block is identified by the digest of its header, which contains the digests of its parent and its value. The digest of
+one block therefore fixes the whole chain before it.
 """
 
 from __future__ import annotations
@@ -15,12 +15,12 @@ from ..signing import Signed, Votes, is_digest, is_number, is_signed, is_votes
 from .config import Config
 
 PREPARE, PRE_COMMIT, COMMIT = range(3)
-"""The phases of a vote; chained HotStuff has the first alone."""
+"""The voting phases. Chained HotStuff uses only PREPARE."""
 
 
 @dataclass(frozen=True, slots=True)
 class Header:
-    """Where a block stands. `payload` is the digest of its value."""
+    """A block's position in the chain. `payload` is the digest of the block's value."""
 
     view: int
     height: int
@@ -29,13 +29,13 @@ class Header:
 
     @property
     def place(self) -> tuple[int, ...]:
-        """A leader proposes one block in a view."""
+        """The key for detecting equivocation: a leader may propose only one block per view."""
         return (self.view,)
 
 
 @dataclass(frozen=True, slots=True)
 class Vote:
-    """The sender votes for the block of that digest, in one phase of its view."""
+    """A vote for the block with digest `block`, in one phase of a view."""
 
     view: int
     phase: int
@@ -48,7 +48,7 @@ class Vote:
 
 @dataclass(frozen=True, slots=True)
 class Timeout:
-    """The sender has given up that view, and votes no more in it."""
+    """A statement that the sender has timed out of `view` and will not vote in it again."""
 
     view: int
 
@@ -59,23 +59,23 @@ class Timeout:
 
 @dataclass(frozen=True, slots=True)
 class Fetch:
-    """The sender wants the blocks that lead to `block`, from after `height` on."""
+    """A request for the blocks above `height` on the chain that ends at `block`."""
 
     height: int
     block: Digest
 
 
 QuorumCertificate: TypeAlias = certificates.Certificate[Vote]
-"""A quorum has voted for a block."""
+"""Proof that a quorum has voted for a block."""
 TimeoutCertificate: TypeAlias = certificates.Certificate[Timeout]
-"""A quorum has given up a view."""
+"""Proof that a quorum has timed out of a view."""
 ViewCertificate: TypeAlias = QuorumCertificate | TimeoutCertificate
-"""Either ends a view."""
+"""A certificate that can end a view."""
 
 
 @dataclass(frozen=True, slots=True)
 class Block:
-    """A value in its place, and the certificate of the block before it."""
+    """A value with its header. `justify` is the certificate of the parent block."""
 
     header: Header
     value: bytes
@@ -92,7 +92,7 @@ class Block:
 
 @dataclass(frozen=True, slots=True)
 class Proposal:
-    """What a leader says: a block, and proof that the view before has ended, unless `justify` is that."""
+    """A leader's block. `entry` proves that the previous view has ended, unless `justify` already does."""
 
     header: Signed[Header]
     value: bytes
@@ -110,8 +110,11 @@ class Proposal:
 
 @dataclass(frozen=True, slots=True)
 class NewView:
-    """The sender has given up a view. It tells what it knows: its highest certificate, its last vote, which may have
-    reached nobody, and proof that the view before has ended, unless `high` is that."""
+    """The message that a replica sends to all when it times out of a view.
+
+    It carries the sender's highest certificate and its last vote, which may have reached nobody. `entry` proves that
+    the previous view has ended, unless `high` already does.
+    """
 
     timeout: Signed[Timeout]
     high: QuorumCertificate
@@ -121,7 +124,7 @@ class NewView:
 
 @dataclass(frozen=True, slots=True)
 class Chain:
-    """The answer to a `Fetch`: blocks, each the parent of the next."""
+    """The answer to a `Fetch`: consecutive blocks, each the parent of the next."""
 
     blocks: tuple[Block, ...]
 
@@ -129,18 +132,18 @@ class Chain:
 Message: TypeAlias = Signed[Vote | Fetch] | Proposal | NewView | Chain | ViewCertificate
 
 Fault: TypeAlias = Literal["malformed", "oversized"]
-"""What is wrong with a message by itself: its shape, or its size."""
+"""A defect that can be seen in a message alone: a wrong shape or an excessive size."""
 
 GENESIS = digest_of(Header(0, 0, bytes(DIGEST_BYTES), bytes(DIGEST_BYTES)))
-"""The block that all chains begin with. It has no value, and needs no votes."""
+"""The digest of the first block of every chain. That block has no value and needs no votes."""
 GENESIS_CERTIFICATE: QuorumCertificate = certificates.Certificate(Vote(0, PREPARE, GENESIS), Votes(0, ()))
 
 MAX_BLOCKS_SENT = 16
-"""How many blocks a replica that is behind gets at a time."""
+"""The maximum number of blocks in one `Chain`."""
 
 
 def fault_of(message: object, config: Config) -> Fault | None:
-    """Why no replica that follows the protocol sends `message`, whatever its state; None if one may."""
+    """Return the defect of a message that no correct replica would send in any state, or None if it has none."""
     match message:
         case Signed():
             return None if is_signed(message) and (_is_vote(message.content) or _is_fetch(message.content)) else _BAD
@@ -180,7 +183,7 @@ def _fault_of_chain(blocks: object, config: Config) -> Fault | None:
 
 
 def _fault_of_block(block: object, config: Config) -> Fault | None:
-    """A block comes after its parent, and has the parent's certificate."""
+    """Check a block's shape and size, and that `justify` is for its parent and from an earlier view."""
     if type(block) is not Block or not _is_header(block.header) or not _is_certificate(block.justify, config):
         return _BAD
     parent = block.justify.vote

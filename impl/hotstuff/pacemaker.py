@@ -1,7 +1,7 @@
-"""When replicas go on to another view: what liveness rests on, and nothing else.
+"""View synchronisation for HotStuff. Only liveness depends on it.
 
-A view ends with a certificate: a quorum has voted for its block, or has given it up. Whoever says anything in a view
-proves that the one before has ended, so that one message is enough to bring a replica that is behind into the view.
+A view ends with a certificate: a quorum has either voted for its block or timed out. Every proposal and timeout carries
+proof that the previous view has ended, so a single message brings a lagging replica into the current view.
 """
 
 from __future__ import annotations
@@ -20,7 +20,7 @@ from .safety import SafetyRules
 
 
 class Pacemaker(SafetyRules):
-    """The views of one replica."""
+    """The part of a replica that runs the view timer and changes views."""
 
     def __init__(
         self,
@@ -32,17 +32,17 @@ class Pacemaker(SafetyRules):
     ) -> None:
         super().__init__(replica_id, config, authentication, application, durable)
         self._view_ticks = 0
-        # The last view that each replica has given up.
+        # The latest timeout of each replica.
         self._timeouts: dict[str, Signed[Timeout]] = {}
 
     @property
-    def _patience(self) -> int:
-        """How long a view may take: longer if nothing was decided although every replica has led twice."""
+    def _timeout_ticks(self) -> int:
+        """The view timeout in ticks. It grows once every replica has led twice without a decision."""
         lost = self.position.view - self._tree.root_view - 2 * len(self.config.replicas)
         return self.config.view_ticks + self.config.growth_ticks * max(0, lost)
 
     def _has_begun(self) -> bool:
-        """Whether anybody wants a decision; nobody waits for a proposal before that."""
+        """Return True if some replica wants a decision. Until then, the view does not time out."""
         return (
             self.application.has_work()
             or any(block.value for block in self._tree)
@@ -50,18 +50,18 @@ class Pacemaker(SafetyRules):
         )
 
     def _ends_view(self, certificate: ViewCertificate) -> bool:
-        """Whether the view of the certificate is over with it."""
+        """Return True if the certificate ends its view, as every certificate does in chained HotStuff."""
         return True
 
     def _enter_view(self, certificate: ViewCertificate) -> None:
-        """Go on to the view after that of the certificate, if that is over, unless this replica is there already."""
+        """Enter the view after the certificate's, if the certificate ends its view and the replica is not past it."""
         if certificate.vote.view >= self.position.view and self._ends_view(certificate):
             self.position = replace(self.position, view=certificate.vote.view + 1, entry=certificate)
             self._view_ticks = 0
-            self._did("EnterView")
+            self._record_step("EnterView")
 
     def _proves_entry(self, view: int, certified: QuorumCertificate, entry: ViewCertificate | None) -> bool:
-        """Whether one of these certificates ends the view before."""
+        """Return True if one of the certificates ends the view before `view`. The caller has verified `certified`."""
         if self._is_entry(view, certified):
             return True
         return entry is not None and self._is_entry(view, entry) and self._is_certified(entry)
@@ -69,38 +69,38 @@ class Pacemaker(SafetyRules):
     def _is_entry(self, view: int, certificate: ViewCertificate) -> bool:
         return certificate.vote.view == view - 1 and self._ends_view(certificate)
 
-    def _entry_beside(self, certified: QuorumCertificate) -> ViewCertificate | None:
-        """The proof to send with `certified`."""
+    def _entry_proof(self, certified: QuorumCertificate) -> ViewCertificate | None:
+        """Return the proof of entry into the current view, or None if `certified` already is that proof."""
         return None if self._is_entry(self.position.view, certified) else self.position.entry
 
     # Timeouts --------------------------------------------------------------------------------------------------------
 
     def _expire(self) -> None:
-        """Give the view up after a while, and say so again now and then."""
+        """Advance the view timer. Once it has expired, send a timeout every `view_ticks`."""
         if self._view_ticks < self.config.pause_ticks or self._has_begun():
             self._view_ticks += 1
-        waited = self._view_ticks - self._patience
+        waited = self._view_ticks - self._timeout_ticks
         if waited >= 0 and waited % self.config.view_ticks == 0:
-            self._give_up()
+            self._time_out()
 
-    def _give_up(self) -> None:
+    def _time_out(self) -> None:
         timeout = self._timeouts[self.replica_id] = self._sign_timeout()
         high = self.position.high
-        self._send(NewView(timeout, high, self.position.vote, self._entry_beside(high)), *self.others)
+        self._send(NewView(timeout, high, self.position.vote, self._entry_proof(high)), *self.others)
 
-    def _has_given_up(self, sender: str, view: int) -> bool:
+    def _has_timed_out(self, sender: str, view: int) -> bool:
         known = self._timeouts.get(sender)
         return known is not None and known.content.view >= view
 
     def _may_join(self, voters: Collection[str]) -> bool:
-        """Whether one correct replica has given up the view, so that all may."""
+        """Return True if `voters` must include a correct replica, so that this replica may time out with them."""
         return self.config.has_correct(voters)
 
     def _is_given_up(self, voters: Collection[str]) -> bool:
         return self.config.is_quorum(voters)
 
     def _count_timeouts(self) -> bool:
-        """Give the view up with others, and leave it when a quorum has done so."""
+        """Time out when f + 1 other replicas have, and leave the view when a quorum has."""
         signatures: defaultdict[int, dict[str, bytes]] = defaultdict(dict)
         for sender, timeout in self._timeouts.items():
             if timeout.content.view >= self.position.view and isinstance(timeout.proof, Signature):
@@ -110,6 +110,6 @@ class Pacemaker(SafetyRules):
                 self._enter_view(Certificate(Timeout(view), make_votes(self.config, voters)))
                 return True
             if view == self.position.view and self.replica_id not in voters and self._may_join(voters):
-                self._give_up()
+                self._time_out()
                 return True
         return False

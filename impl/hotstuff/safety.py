@@ -1,10 +1,10 @@
-"""The rules on which safety rests: what a replica may believe, sign, be locked on and commit.
+"""The safety rules of HotStuff: what a replica may accept, sign, lock on and commit.
 
-Nothing here knows of time. All that a replica signs of consequence, it signs here: at most one vote in a view, none in
-a view that it has given up, and none against its lock. Each rule is a method, so that a test can take it away and see
-what happens.
+No rule depends on time. Blocks, votes and timeouts are signed only here. A replica votes at most once per view, never
+after it has timed out of the view, and never against its lock. Each rule is a method, so that a test can override it
+and check that the bug is detected.
 
-Numbers are those of the algorithms in Yin et al., "HotStuff: BFT consensus with linearity and responsiveness" (2019).
+Numbers refer to the algorithms in Yin et al., "HotStuff: BFT consensus with linearity and responsiveness" (2019).
 """
 
 from __future__ import annotations
@@ -33,7 +33,7 @@ from .tree import BlockTree
 
 
 class SafetyRules(Replica[Position, Message, Block]):
-    """What a replica may do and believe at its `position`."""
+    """The part of a replica that enforces the safety rules on its `position`."""
 
     def __init__(
         self,
@@ -47,7 +47,7 @@ class SafetyRules(Replica[Position, Message, Block]):
         self.config = config
         self._tree = BlockTree(durable.decisions, durable.position.blocks)
 
-    # Who says so -----------------------------------------------------------------------------------------------------
+    # Authentication --------------------------------------------------------------------------------------------------
 
     def _is_authentic(self, message: Signed[object]) -> bool:
         return self.authentication.is_authentic(message)
@@ -59,28 +59,27 @@ class SafetyRules(Replica[Position, Message, Block]):
         return self.config.is_quorum(voters)
 
     def _is_certified(self, certificate: ViewCertificate) -> bool:
-        """Whether a quorum has signed; what this replica has checked before, it need not check again."""
+        """Return True if a quorum has signed the certificate. Those in the position are not verified again."""
         known = (GENESIS_CERTIFICATE, self.position.high, self.position.locked, self.position.entry)
         return certificate in known or is_certified(self.authentication, self.config, certificate)
 
-    # Locks and commits (5) -------------------------------------------------------------------------------------------
+    # Locks and commits (algorithm 5) ---------------------------------------------------------------------------------
 
     def _lock_allows(self, justify: QuorumCertificate) -> bool:
-        """A replica votes for what comes after the block that it is locked on, or after one certified later."""
+        """Return True if `justify` certifies the locked block, or a block of a later view."""
         parent, locked = justify.vote, self.position.locked.vote
         return parent.block == locked.block or parent.view > locked.view
 
     def _locked_by(self, block: Block) -> QuorumCertificate:
-        """What the replica is locked on when it learns that `block` is certified: the parent, whose certificate a
-        quorum has seen."""
+        """Return the lock that follows when `block` is certified: its parent's certificate, which a quorum has seen."""
         return block.justify
 
     def _is_committed_by(self, grandchild: Block, child: Block) -> bool:
-        """Whether the certificate of `grandchild` commits the parent of `child`: three views follow each other."""
+        """Return True if certifying `grandchild` commits the parent of `child`: the three views are consecutive."""
         return grandchild.header.view == child.header.view + 1 == child.justify.vote.view + 2
 
     def _learn(self, certificate: QuorumCertificate) -> None:
-        """A quorum has voted for a block that is here: this may be a higher certificate, a later lock, a commit."""
+        """Update the highest certificate, the lock and the commit from a certificate for a stored block."""
         block = self._tree.get(certificate.vote.block)
         if block is None:
             return
@@ -91,15 +90,15 @@ class SafetyRules(Replica[Position, Message, Block]):
         if locked.vote.view > before.locked.vote.view:
             self.position = replace(self.position, locked=locked)
         if self.position != before:
-            self._did("Learn", block)
+            self._record_step("Learn", block)
         child = self._tree.get(block.header.parent)
         if child is not None and self._is_committed_by(block, child):
             self._commit(self._tree.get(child.header.parent), certificate)
 
     def _commit(self, block: Block | None, proof: QuorumCertificate) -> None:
-        """A block is committed, if it is here; this is news if it comes after the last one.
+        """Commit `block` if it is stored and descends from the last committed block.
 
-        One that is on another branch is ignored: then more replicas are faulty than may be.
+        A block on another branch is ignored. That happens only if more replicas are faulty than tolerated.
         """
         if block is None:
             return
@@ -107,35 +106,35 @@ class SafetyRules(Replica[Position, Message, Block]):
         if self.position.committed in known[:-1]:
             height = block.height
             self.position = replace(self.position, committed=block.digest, committed_height=height, proof=proof)
-            self._did("Commit", block)
+            self._record_step("Commit", block)
 
-    def _did(self, action: str, block: Block | None = None) -> None:
+    def _record_step(self, action: str, block: Block | None = None) -> None:
         self._steps.append(Step(action, self.position, block))
 
-    # What is signed --------------------------------------------------------------------------------------------------
+    # Signing ---------------------------------------------------------------------------------------------------------
 
     def _may_vote(self, view: int) -> bool:
-        """Once in a view, and not in one that is over or given up."""
+        """Return True if `view` is the current view and the replica has neither voted nor timed out in it."""
         return self.position.voted < view == self.position.view
 
     def _sign_block(self, value: bytes) -> tuple[Signed[Header], Block]:
-        """A block of this replica, after the last one that it knows to be certified (4)."""
+        """Create and sign a child of the highest certified block (algorithm 4)."""
         high = self.position.high
         height = self._tree.height_of(high.vote.block) + 1
         header = self.authentication.sign(Header(self.position.view, height, high.vote.block, digest_of(value)))
         block = Block(header.content, value, high)
-        self._did("Propose", block)
+        self._record_step("Propose", block)
         return header, block
 
     def _sign_vote(self, vote: Vote) -> Signed[Vote]:
         signed = self.authentication.sign(vote)
         self.position = replace(self.position, voted=vote.view, vote=signed)
-        self._did("SendVote" if vote.phase == PREPARE else "Confirm", self._tree.get(vote.block))
+        self._record_step("SendVote" if vote.phase == PREPARE else "Confirm", self._tree.get(vote.block))
         return signed
 
     def _sign_timeout(self) -> Signed[Timeout]:
         view = self.position.view
         if self.position.given_up < view:
             self.position = replace(self.position, voted=view, given_up=view)
-            self._did("SendTimeout")
+            self._record_step("SendTimeout")
         return self.authentication.sign(Timeout(view))

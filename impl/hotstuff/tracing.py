@@ -1,6 +1,6 @@
-"""Trace events of what a core did. They bear the names of the actions of specs/hotstuff/HotStuff.tla.
+"""Converts the steps of a HotStuff core to trace events, named after the actions of specs/hotstuff/HotStuff.tla.
 
-A block is named by the beginning of its digest.
+A trace identifies a block by a prefix of its digest.
 """
 
 from __future__ import annotations
@@ -15,12 +15,12 @@ from .messages import GENESIS
 
 
 def name_of(digest: Digest) -> str:
-    """How traces call a block."""
+    """Return the name of a block in traces."""
     return digest.hex()[:12]
 
 
 def make_header(config: Config, faulty: Iterable[str], phases: int = 1) -> Header:
-    """The header of a trace of the correct replicas; basic HotStuff has three `phases` in a view."""
+    """Return the header for a trace of the correct replicas. Pass `phases=3` for basic HotStuff."""
     constants: dict[str, Value] = {
         "Replicas": config.replicas,
         "Byzantine": frozenset(faulty),
@@ -32,12 +32,12 @@ def make_header(config: Config, faulty: Iterable[str], phases: int = 1) -> Heade
 
 
 def derive_events(node: str, effects: Effects) -> list[Event]:
-    """The steps that `node` took with one input."""
+    """Return the events for the steps that `node` took on one input."""
     return [_event(node, step) for step in effects.steps]
 
 
 def restart_event(node: str, after: Position) -> Event:
-    """A replica has started again after a crash."""
+    """Return the event for a replica's restart after a crash."""
     return _event(node, Step("Restart", after))
 
 

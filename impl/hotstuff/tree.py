@@ -1,4 +1,4 @@
-"""The blocks after the last one that is decided: a tree, of which one branch will be decided."""
+"""The tree of undecided blocks. One of its branches will be decided."""
 
 from __future__ import annotations
 
@@ -9,7 +9,7 @@ from .messages import GENESIS, Block
 
 
 class BlockTree:
-    """`root` is the last decided block, and `root_view` its view; a block is added after its parent."""
+    """The blocks that descend from `root`, the last decided block, which was proposed in `root_view`."""
 
     def __init__(self, decisions: Sequence[Block], blocks: Iterable[Block]) -> None:
         self.root = decisions[-1].digest if decisions else GENESIS
@@ -29,28 +29,28 @@ class BlockTree:
         return digest == self.root or digest in self._blocks
 
     def get(self, digest: Digest) -> Block | None:
-        """The block of that digest; None for the root, and for those that are not here."""
+        """Return the block with that digest, or None for the root and for unknown blocks."""
         return self._blocks.get(digest)
 
     def height_of(self, digest: Digest) -> int:
-        """The height of a block that is here."""
+        """Return the height of the root or of a stored block."""
         return self.height if digest == self.root else self._blocks[digest].height
 
     def is_next(self, block: Block) -> bool:
-        """Whether its parent is here, one below."""
+        """Return True if the block's parent is in the tree and the block's height is one greater."""
         return block.header.parent in self and block.height == self.height_of(block.header.parent) + 1
 
     def add(self, block: Block) -> None:
-        """Add a block that comes next."""
+        """Add a block whose parent is in the tree."""
         assert self.is_next(block)
         self._blocks.setdefault(block.digest, block)
 
     def branch(self, tip: Digest) -> list[Block]:
-        """The blocks from after the root to `tip`; none if it does not come after the root."""
+        """Return the blocks from the root's child to `tip`, or none if `tip` does not descend from the root."""
         return [self._blocks[digest] for digest in self._path(tip)]
 
     def _path(self, tip: Digest) -> list[Digest]:
-        """Their digests."""
+        """Return the digests of the blocks on `branch(tip)`."""
         found: list[Digest] = []
         while (block := self._blocks.get(tip)) is not None:
             found.append(tip)
@@ -58,13 +58,13 @@ class BlockTree:
         return found[::-1] if tip == self.root else []
 
     def decide(self, block: Block) -> None:
-        """`block`, a child of the root, is the new root."""
+        """Make `block`, a child of the root, the new root."""
         assert block.header.parent == self.root
         self.root, self.root_view, self.height = block.digest, block.header.view, block.height
         del self._blocks[self.root]
 
     def keep(self, tips: Iterable[Digest]) -> tuple[Block, ...]:
-        """Drop all blocks but those that lead from the root to one of `tips`; the result is what is left."""
+        """Drop all blocks that are not on a path from the root to one of `tips`, and return the remaining ones."""
         kept: set[Digest] = set()
         for tip in tips:
             kept.update(self._path(tip))

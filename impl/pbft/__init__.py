@@ -1,8 +1,11 @@
-"""PBFT (Castro and Liskov 1999) as pure cores: a replica that tolerates f faulty ones among 3f + 1, and its clients.
+"""PBFT (Castro and Liskov 1999) as pure cores for replicas and clients. Of 3f + 1 replicas, f may be faulty.
 
-`core` holds the protocol, with `agreement` and `guards`; `client` the client's side; `effects` the contract with the
-driver; `messages` what travels; `authentication` the signatures and codes, of which `ed25519` has the real ones (it
-needs `comitia[pbft]`); `tracing` the derivation of trace events from what a core did.
+core            the replica, built on `agreement` and `guards`
+client          the client
+effects         the contract with the driver
+messages        the messages and their validation
+authentication  signatures and MACs; `ed25519` has the keys for production, and needs `comitia[pbft]`
+tracing         trace events
 """
 
 from .authentication import Authentication, Keyring, Scheme, SymmetricKeyring

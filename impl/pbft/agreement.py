@@ -1,5 +1,4 @@
-"""The normal case of a replica: requests, agreement, execution, checkpoints and state transfer (sections 4.1 to
-4.3)."""
+"""The normal case of PBFT: requests, agreement, execution, checkpoints and state transfer (sections 4.1 to 4.3)."""
 
 from __future__ import annotations
 
@@ -29,7 +28,7 @@ from .messages import (
 
 
 class NormalCase(Guards):
-    """What happens within a view. Each handler of a message returns why it is refused, or None and has taken it."""
+    """The part of a replica that works within a view. Message handlers return a `Refusal`, or None on acceptance."""
 
     # Requests (section 4.1) ------------------------------------------------------------------------------------------
 
@@ -47,11 +46,11 @@ class NormalCase(Guards):
             # "If the request has already been processed, the replicas simply re-send the reply".
             self._reply(record.client, record.timestamp, record.result)
             return None
-        is_news = self.clients.pending.get(request.client) != message
+        is_new = self.clients.pending.get(request.client) != message
         self.clients.wait_for(message)
         if self.is_primary:
             self._propose()
-        elif is_news:
+        elif is_new:
             # "Otherwise, if the replica is not the primary, it relays the request to the primary."
             self._send(message, self.primary)
         return None
@@ -60,7 +59,7 @@ class NormalCase(Guards):
         self._seal_and_send(Reply(self.view, timestamp, client, result), client)
 
     def _propose(self) -> None:
-        """Give numbers to batches of what waits, as long as the water marks and the number in flight allow."""
+        """Assign sequence numbers to batches of pending requests, within the water marks and `max_in_flight`."""
         while self.is_primary and self.is_active and self.executed >= self.low:
             is_full = self._next > self.executed + self.config.max_in_flight
             batch = tuple(
@@ -88,10 +87,13 @@ class NormalCase(Guards):
     # Agreement (section 4.2) -----------------------------------------------------------------------------------------
 
     def _on_proposal(self, proposal: Proposal) -> Refusal | None:
-        """Section 4.2: "A backup accepts a pre-prepare message provided: the signatures in the request and the
-        pre-prepare message are correct and d is the digest for m; it is in view v; it has not accepted a pre-prepare
-        message for view v and sequence number n containing a different digest; the sequence number in the
-        pre-prepare message is between a low water mark, h, and a high water mark, H."""
+        """Verify and accept a pre-prepare with its batch.
+
+        Section 4.2: "A backup accepts a pre-prepare message provided: the signatures in the request and the pre-prepare
+        message are correct and d is the digest for m; it is in view v; it has not accepted a pre-prepare message for
+        view v and sequence number n containing a different digest; the sequence number in the pre-prepare message is
+        between a low water mark, h, and a high water mark, H".
+        """
         message, batch = proposal.pre_prepare, proposal.batch
         content = message.content
         if message.sender not in self.others:
@@ -103,10 +105,10 @@ class NormalCase(Guards):
             return objection
         slot = self.log.slot(content.sequence)
         self.log.has_changed(slot)
-        is_news = slot.digest != content.digest
+        is_new = slot.digest != content.digest
         slot.pre_prepare = message
         slot.keep_body(content.digest, batch)
-        if is_news:
+        if is_new:
             self._vote_to_prepare(slot)
             self._try_to_prepare(slot)
         self._execute_next()
@@ -128,8 +130,11 @@ class NormalCase(Guards):
         return None if all(map(self._is_genuine, batch)) else Refusal.BAD_REQUEST
 
     def _vote_to_prepare(self, slot: Slot) -> None:
-        """Section 4.2: "If backup i accepts the pre-prepare message, it enters the prepare phase by multicasting a
-        PREPARE message"; the primary's pre-prepare is its vote."""
+        """Send a backup's PREPARE. The primary sends none, because its pre-prepare is its vote.
+
+        Section 4.2: "If backup i accepts the pre-prepare message, it enters the prepare phase by multicasting a PREPARE
+        message".
+        """
         if self.is_primary or slot.digest is None:
             return
         vote = self.authentication.sign(Prepare(self.view, slot.sequence, slot.digest))
@@ -161,9 +166,12 @@ class NormalCase(Guards):
         return objection
 
     def _try_to_prepare(self, slot: Slot) -> None:
-        """Section 4.2: "prepared(m, v, n, i) is true if and only if replica i has inserted in its log: the request
-        m, a pre-prepare for m in view v with sequence number n, and 2f prepares from different backups that match
-        the pre-prepare". It multicasts a COMMIT "when prepared(m, v, n, i) becomes true"."""
+        """Store a certificate and send a COMMIT if the slot has just become prepared.
+
+        Section 4.2: "prepared(m, v, n, i) is true if and only if replica i has inserted in its log: the request m, a
+        pre-prepare for m in view v with sequence number n, and 2f prepares from different backups that match the
+        pre-prepare".
+        """
         if slot.pre_prepare is None or slot.is_prepared:
             return
         place = slot.pre_prepare.content
@@ -186,9 +194,11 @@ class NormalCase(Guards):
         self._try_to_commit(slot)
 
     def _try_to_commit(self, slot: Slot) -> None:
-        """Section 4.2: "committed-local(m, v, n, i) is true if and only if prepared(m, v, n, i) is true and i has
-        accepted 2f + 1 commits (possibly including its own) from different replicas that match the pre-prepare for
-        m"."""
+        """Mark a prepared slot as committed if it has enough matching COMMITs.
+
+        Section 4.2: "committed-local(m, v, n, i) is true if and only if prepared(m, v, n, i) is true and i has accepted
+        2f + 1 commits (possibly including its own) from different replicas that match the pre-prepare for m".
+        """
         if slot.is_committed or not slot.is_prepared or slot.digest is None:
             return
         if len(self._matching(slot.commits, slot.digest)) >= self._commits_needed():
@@ -196,8 +206,10 @@ class NormalCase(Guards):
             self._execute_next()
 
     def _execute_next(self) -> None:
-        """Section 4.2: "Each replica i executes the operation requested by m after committed-local(m, v, n, i) is true
-        and i's state reflects the sequential execution of all requests with lower sequence numbers".
+        """Hand the next committed batch to the service, or fetch the batch if it is missing.
+
+        Section 4.2: "Each replica i executes the operation requested by m after committed-local(m, v, n, i) is true and
+        i's state reflects the sequential execution of all requests with lower sequence numbers".
 
         After a restart, the batches up to the last checkpoint that this replica voted for are executed again without
         waiting for commits. Its vote promised that state to the others, who may have discarded their logs.
@@ -248,14 +260,17 @@ class NormalCase(Guards):
         return None
 
     def _try_to_stabilise(self, sequence: int, digest: Digest) -> None:
-        """Section 4.3: "Each replica collects checkpoint messages in its log until it has 2f + 1 of them for
-        sequence number n with the same digest d signed by different replicas"."""
+        """Act on a checkpoint if it has enough votes to be stable.
+
+        Section 4.3: "Each replica collects checkpoint messages in its log until it has 2f + 1 of them for sequence
+        number n with the same digest d signed by different replicas".
+        """
         certificate = self._checkpoints.certificate(sequence, digest, self._checkpoints_needed())
         if certificate is not None:
             self._reach(certificate)
 
     def _reach(self, certificate: CheckpointCertificate) -> None:
-        """A checkpoint is stable. Whoever has that state moves its water marks, whoever has not fetches it first."""
+        """Move the water marks to a stable checkpoint, or first fetch its state if this replica lacks it."""
         if self._checkpoints.own_digest(certificate.sequence) == certificate.digest:
             self._make_stable(certificate)
         elif certificate.sequence > self.executed:
@@ -278,7 +293,7 @@ class NormalCase(Guards):
         return None
 
     def _fetch_state(self) -> None:
-        """Ask f + 1 of those who have voted for the checkpoint: one of them is correct and has the state."""
+        """Request the wanted state from f + 1 replicas that voted for it. One of them is correct and has it."""
         wanted = self._checkpoints.wanted
         if wanted is not None:
             voters = signers_of(self.config, wanted.votes)
@@ -313,7 +328,7 @@ class NormalCase(Guards):
         self._execute_next()
         return None
 
-    # Batches that are missing ----------------------------------------------------------------------------------------
+    # Fetching missing batches ----------------------------------------------------------------------------------------
 
     def _fetch_batch(self, sequence: int, digest: Digest) -> None:
         self._seal_and_send(FetchBatch(sequence, digest), *self.others)

@@ -1,4 +1,4 @@
-"""Which messages of PBFT carry codes instead of signatures. The rest is in `comitia.impl.signing`."""
+"""Selects the PBFT messages that may carry MACs instead of signatures. The rest is in `comitia.impl.signing`."""
 
 from __future__ import annotations
 
@@ -9,10 +9,10 @@ from .messages import Commit, FetchBatch, FetchState, Reply, Status
 __all__ = ["NEVER_SHOWN", "TAG_BYTES", "Authentication", "Keyring", "Scheme", "SymmetricKeyring", "mac"]
 
 NEVER_SHOWN: frozenset[type] = frozenset({Commit, Reply, Status, FetchBatch, FetchState})
-"""The messages that go into no certificate, whose receiver need not convince anybody else."""
+"""The messages that never go into a certificate. Their receiver need not convince a third party, so a MAC suffices."""
 
 
 class Authentication(signing.Authentication):
-    """The seals of one member of a cluster that runs PBFT."""
+    """Authenticates the messages that one member of a PBFT cluster sends and receives."""
 
     never_shown = NEVER_SHOWN

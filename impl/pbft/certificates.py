@@ -1,4 +1,4 @@
-"""Verifying the certificates that others show."""
+"""Verifies the checkpoint certificates and prepared certificates of PBFT."""
 
 from __future__ import annotations
 
@@ -20,7 +20,7 @@ __all__ = ["are_votes_for", "is_prepared", "is_stable", "lowest", "make_votes", 
 
 
 def is_stable(authentication: Authentication, config: Config, certificate: CheckpointCertificate) -> bool:
-    """Whether 2f + 1 replicas have signed that checkpoint; the state before any request is stable as it is."""
+    """Return True if 2f + 1 replicas have signed the checkpoint. The initial checkpoint needs no signatures."""
     if certificate.sequence == 0:
         return certificate == GENESIS
     statement = Checkpoint(certificate.sequence, certificate.digest)
@@ -30,8 +30,10 @@ def is_stable(authentication: Authentication, config: Config, certificate: Check
 
 
 def is_prepared(authentication: Authentication, config: Config, certificate: PreparedCertificate) -> bool:
-    """Whether the primary of the view has signed that pre-prepare and 2f backups the PREPAREs that match it (section
-    4.4: "a valid pre-prepare message ... and 2f matching, valid prepare messages signed by different backups")."""
+    """Return True if the view's primary has signed the pre-prepare and 2f backups have signed matching PREPAREs.
+
+    Section 4.4: "a valid pre-prepare message ... and 2f matching, valid prepare messages signed by different backups".
+    """
     place = (certificate.view, certificate.sequence, certificate.digest)
     primary = config.primary(certificate.view)
     votes = certificate.prepares
@@ -44,6 +46,6 @@ def is_prepared(authentication: Authentication, config: Config, certificate: Pre
 
 
 def lowest(config: Config, signatures: Mapping[str, bytes], count: int) -> dict[str, bytes]:
-    """`count` of the signatures, those of the first replicas in the configuration's order."""
+    """Return the first `count` signatures, in the order of the replicas in the configuration."""
     chosen: Iterable[str] = [replica for replica in config.replicas if replica in signatures][:count]
     return {replica: signatures[replica] for replica in chosen}

@@ -1,7 +1,6 @@
-"""Checkpoints of one replica: votes, the certificate of the last stable one, and the states it can hand out.
+"""The checkpoints of a PBFT replica: the votes, the last stable certificate and the states that it can hand out.
 
-Bounded by the water marks: votes and states are kept for the sequence numbers between them that are multiples of the
-checkpoint interval, one vote for each replica.
+Memory is bounded: votes and states are kept only for checkpoints between the water marks, with one vote per replica.
 """
 
 from __future__ import annotations
@@ -14,32 +13,34 @@ from .messages import GENESIS, Checkpoint, CheckpointCertificate, ReplicaState, 
 
 
 class Checkpoints:
-    """`stable` is the last stable checkpoint (its sequence number is the low water mark) and `state` the state there,
-    None while it has to be fetched; `wanted` is a stable checkpoint that others have reached and this replica has
-    not."""
+    """Tracks checkpoints until they become stable.
+
+    `stable` is the last stable checkpoint, whose sequence number is the low water mark. `state` is the state at that
+    checkpoint, or None while it is being fetched. `wanted` is a stable checkpoint whose state this replica lacks.
+    """
 
     def __init__(self, config: Config, stable: CheckpointCertificate, state: ReplicaState | None) -> None:
         self._config = config
         self.stable = stable
         self.state = state
         self.wanted = stable if state is None and stable != GENESIS else None
-        # By sequence number: the votes by replica; the own states and their digests.
+        # Both by sequence number: the vote of each replica, and this replica's own state with its digest.
         self._votes: dict[int, dict[str, Ballot]] = {}
         self._own: dict[int, tuple[Digest, ReplicaState]] = {}
 
     def taken(self, state: ReplicaState) -> Checkpoint:
-        """The own state at a checkpoint; the result is what there is to vote."""
+        """Store this replica's state at a checkpoint, and return the CHECKPOINT to vote for."""
         digest = digest_of(state)
         self._own[state.sequence] = (digest, state)
         return Checkpoint(state.sequence, digest)
 
     def own_digest(self, sequence: int) -> Digest | None:
-        """That of the own state at `sequence`."""
+        """Return the digest of this replica's state at `sequence`, if it has that checkpoint."""
         own = self._own.get(sequence)
         return None if own is None else own[0]
 
     def own(self) -> tuple[Checkpoint, ...]:
-        """The own checkpoints that are not stable yet."""
+        """Return this replica's checkpoints that are not yet stable."""
         return tuple(Checkpoint(sequence, digest) for sequence, (digest, _) in sorted(self._own.items()))
 
     def vote_of(self, sequence: int, replica: str) -> Digest | None:
@@ -47,20 +48,20 @@ class Checkpoints:
         return None if ballot is None else ballot.digest
 
     def votes(self) -> dict[int, dict[str, Digest]]:
-        """The votes so far, by sequence number and replica."""
+        """Return the votes so far, by sequence number and replica."""
         return {
             sequence: {replica: ballot.digest for replica, ballot in votes.items()}
             for sequence, votes in sorted(self._votes.items())
         }
 
     def count(self, vote: Signed[Checkpoint]) -> None:
-        """Remember a vote."""
+        """Store a vote."""
         assert isinstance(vote.proof, Signature)
         ballot = Ballot(vote.content.digest, vote.proof.value)
         self._votes.setdefault(vote.content.sequence, {})[vote.sender] = ballot
 
     def certificate(self, sequence: int, digest: Digest, quorum: int) -> CheckpointCertificate | None:
-        """The proof of that checkpoint, once `quorum` replicas have voted for it."""
+        """Return the checkpoint's certificate if `quorum` replicas have voted for it, otherwise None."""
         votes = self._votes.get(sequence, {})
         signatures = {replica: ballot.signature for replica, ballot in votes.items() if ballot.digest == digest}
         if len(signatures) < quorum:
@@ -70,8 +71,10 @@ class Checkpoints:
         )
 
     def make_stable(self, certificate: CheckpointCertificate, state: ReplicaState | None = None) -> None:
-        """Move the low water mark up, and forget what is below: "discards ... all earlier checkpoints and checkpoint
-        messages" (section 4.3). The state there is `state`, or this replica's own, or else it is wanted."""
+        """Raise the low water mark to this checkpoint, and discard earlier checkpoints and votes (section 4.3).
+
+        The checkpoint's state is `state` if given, or else this replica's own. With neither, it is marked for fetching.
+        """
         assert certificate.sequence >= self.stable.sequence
         own = self._own.get(certificate.sequence)
         if state is None and own is not None and own[0] == certificate.digest:
@@ -86,6 +89,6 @@ class Checkpoints:
             self.wanted = None
 
     def want(self, certificate: CheckpointCertificate) -> None:
-        """Remember that the state at a stable checkpoint is to be fetched, unless a later one is."""
+        """Mark a stable checkpoint's state for fetching, unless a later one is already marked."""
         if self.wanted is None or self.wanted.sequence < certificate.sequence:
             self.wanted = certificate

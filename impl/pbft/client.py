@@ -1,4 +1,4 @@
-"""The pure core of a client: one request at a time, sent to the primary, then to all, until f + 1 replicas agree."""
+"""The pure core of a PBFT client. It sends one request at a time, and waits for f + 1 matching replies."""
 
 from __future__ import annotations
 
@@ -12,7 +12,7 @@ from .messages import Reply, Request, Signature, Signed, fault_of
 
 @dataclass(frozen=True, slots=True)
 class ClientEffects:
-    """The whole outcome of one input: what to send, and the result of the request if it is known now."""
+    """The result of one input to a client: the messages to send, and the request's result if it is now known."""
 
     send: tuple[Send, ...] = ()
     result: bytes | None = None
@@ -20,11 +20,13 @@ class ClientEffects:
 
 
 class ClientCore:
-    """One client (section 4.1). `timestamp` is the last that it has used, 0 if none: after a restart it must not be
-    less than any used before. With `asks_all` each request goes to all replicas at once, which is for protocols whose
-    replicas propose by turns.
+    """One PBFT client (section 4.1).
 
-    Raises ValueError if `client_id` is not a client of the configuration.
+    `timestamp` is the last timestamp that the client has used, or 0. After a restart it must be at least as great as
+    every timestamp used before. A request goes to the primary first, and to all replicas after a timeout. With
+    `asks_all` it goes to all at once, which suits protocols whose replicas take turns to propose.
+
+    Raises ValueError if `client_id` is not in the configuration.
     """
 
     def __init__(
@@ -43,10 +45,10 @@ class ClientCore:
         self.authentication = authentication
         self.timestamp = timestamp
         self.asks_all = asks_all
-        # The latest view that is known, for the sake of its primary.
+        # The latest known view. New requests go to its primary.
         self.view = 0
         self.refusals = dict.fromkeys(Refusal, 0)
-        # The request that waits for its result, with the replies so far: one a replica.
+        # The pending request, and the first reply to it from each replica.
         self._request: Signed[Request] | None = None
         self._replies: dict[str, Reply] = {}
         self._elapsed_ticks = 0
@@ -54,13 +56,13 @@ class ClientCore:
 
     @property
     def is_waiting(self) -> bool:
-        """Whether there is a request without a result."""
+        """True while a request has no result."""
         return self._request is not None
 
     def invoke(self, operation: bytes) -> ClientEffects:
-        """Have `operation` executed; the next one may follow when `ClientEffects.result` has come.
+        """Submit `operation`. The next one may be submitted once `ClientEffects.result` has arrived.
 
-        Raises ValueError if the last has no result yet, or the operation is larger than the configuration allows.
+        Raises ValueError if the last request has no result yet, or if the operation exceeds the configured size.
         """
         if self.is_waiting:
             raise ValueError("the last request has no result yet")
@@ -75,8 +77,7 @@ class ClientCore:
         return ClientEffects((Send(self._request, dests),))
 
     def tick(self) -> ClientEffects:
-        """One unit of logical time has passed: "if the client does not receive replies soon enough, it broadcasts the
-        request to all replicas"."""
+        """Advance logical time by one tick, and resend the pending request to all replicas if it has timed out."""
         if self._request is None:
             return ClientEffects()
         self._elapsed_ticks += 1
@@ -87,11 +88,11 @@ class ClientCore:
         return ClientEffects((Send(self._request, self.config.replicas),))
 
     def send_again(self, replica: str) -> ClientEffects:
-        """Send the request, if there is one without a result, to a replica that was not there before."""
+        """Send the pending request, if any, to a replica that has just become reachable."""
         return ClientEffects(() if self._request is None else (Send(self._request, (replica,)),))
 
     def step(self, message: object) -> ClientEffects:
-        """A message has arrived. Whatever it is, this does not raise: see `ClientEffects.refused`."""
+        """Handle a received message. An invalid message never raises an exception; it sets `ClientEffects.refused`."""
         fault = fault_of(message, self.config)
         if fault == "oversized":
             return self._refuse(Refusal.OVERSIZED)
@@ -111,12 +112,15 @@ class ClientCore:
         return self._accept(reply.result)
 
     def _accept(self, result: bytes) -> ClientEffects:
-        """Section 4.1: "The client waits for f + 1 replies with valid signatures from different replicas, and with the
-        same t and r, before accepting the result r"."""
+        """Complete the request if enough replicas have replied with `result`.
+
+        Section 4.1: "The client waits for f + 1 replies with valid signatures from different replicas, and with the
+        same t and r, before accepting the result r".
+        """
         matching = [reply for reply in self._replies.values() if reply.result == result]
         if len(matching) < self._replies_needed():
             return ClientEffects()
-        # One of f + 1 is correct: the least of their views has begun.
+        # One of the f + 1 replies is from a correct replica, so the cluster has reached the lowest of their views.
         self.view = max(self.view, min(reply.view for reply in matching))
         self._request = None
         return ClientEffects(result=result)

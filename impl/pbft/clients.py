@@ -1,6 +1,6 @@
-"""What a replica knows of the clients: what it last told each, and the request that each waits for.
+"""A replica's record of its clients: the last reply and the pending request of each.
 
-One request a client is remembered and one reply, so that clients cannot make this grow, whatever they send.
+Only one request and one reply are stored per client, so no client can make the record grow.
 """
 
 from __future__ import annotations
@@ -13,23 +13,23 @@ from .messages import ClientRecord, Request, Signed
 
 
 class Clients:
-    """The last-reply cache of section 4.1, and the requests that have arrived and are not executed yet."""
+    """The last-reply cache of section 4.1, and the requests that have arrived but are not yet executed."""
 
     def __init__(self) -> None:
         self._last: dict[str, ClientRecord] = {}
-        # In the order in which they came.
+        # The pending request of each client, in order of arrival.
         self.pending: dict[str, Signed[Request]] = {}
 
     @property
     def records(self) -> tuple[ClientRecord, ...]:
-        """The cache, by client, the same at every replica that has executed the same."""
+        """The cached replies, sorted by client so that replicas with the same history have the same tuple."""
         return tuple(self._last[client] for client in sorted(self._last))
 
     def last(self, client: str) -> ClientRecord | None:
         return self._last.get(client)
 
     def objection(self, request: Request) -> Refusal | None:
-        """Why `request` is neither to be executed nor the one that was executed last."""
+        """Return the reason to refuse `request`, or None if it is new, pending or the last one executed."""
         record = self._last.get(request.client)
         if record is not None and request.timestamp <= record.timestamp:
             if request.timestamp < record.timestamp:
@@ -43,18 +43,18 @@ class Clients:
         return None if waiting.content == request else Refusal.REUSED_TIMESTAMP
 
     def wait_for(self, request: Signed[Request]) -> None:
-        """Remember `request` until it is executed, in place of an earlier one of the client, and behind all others."""
+        """Put `request` at the end of the queue, replacing its client's earlier request. A repeat keeps its place."""
         if self.pending.get(request.content.client) != request:
             self.pending.pop(request.content.client, None)
             self.pending[request.content.client] = request
 
     def executed(self, request: Request, result: bytes) -> None:
-        """Remember the result as what the client was last told."""
+        """Cache the result as the client's last reply, and remove the request from the queue."""
         self._last[request.client] = ClientRecord(request.client, request.timestamp, digest_of(request), result)
         self._forget_pending(request.client, request.timestamp)
 
     def restore(self, records: Iterable[ClientRecord]) -> None:
-        """Take over the cache of a stable checkpoint."""
+        """Replace the cache with that of a stable checkpoint."""
         self._last = {record.client: record for record in records}
         for record in self._last.values():
             self._forget_pending(record.client, record.timestamp)

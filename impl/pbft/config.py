@@ -1,4 +1,4 @@
-"""What all members of one cluster are configured with alike."""
+"""The configuration that all members of a PBFT cluster share."""
 
 from __future__ import annotations
 
@@ -9,13 +9,15 @@ from ..quorum import byzantine_quorum, byzantine_witness, tolerated_byzantine_fa
 
 @dataclass(frozen=True, slots=True)
 class Config:
-    """The members and the limits of one cluster.
+    """The members of a cluster, and its timeouts and limits.
 
-    The primary of view v is `replicas[v % n]`. A checkpoint is taken every `checkpoint_interval` sequence numbers (K
-    in section 4.3), and the high water mark is `window` (L) above the low one. Times are in ticks: a backup waits
-    `request_timeout_ticks` for a request to be executed before it asks for a new view, twice as long after each view
-    that brought nothing, doubling at most `max_timeout_doublings` times; a replica tells where it is every
-    `status_ticks`. A client sends its request again, to all, after `client_timeout_ticks`, doubling likewise.
+    The primary of view v is `replicas[v % n]`. A checkpoint is taken every `checkpoint_interval` sequence numbers (K in
+    section 4.3), and the high water mark is `window` (L) above the low one.
+
+    Times are in ticks. A replica asks for a new view if a request is not executed within `request_timeout_ticks`. That
+    timeout doubles after each view that executes nothing, at most `max_timeout_doublings` times. A replica reports its
+    progress every `status_ticks`. A client resends its request to all replicas after `client_timeout_ticks`, which
+    doubles in the same way.
     """
 
     replicas: tuple[str, ...]
@@ -51,23 +53,23 @@ class Config:
 
     @property
     def faults(self) -> int:
-        """f, the number of faulty replicas that is tolerated."""
+        """The number of faulty replicas that the cluster tolerates, f."""
         return tolerated_byzantine_faults(len(self.replicas))
 
     @property
     def quorum(self) -> int:
-        """2f + 1 where n = 3f + 1; more where n is between two such numbers."""
+        """The size of a quorum: 2f + 1 if n = 3f + 1, and more for other n."""
         return byzantine_quorum(len(self.replicas))
 
     @property
     def witness(self) -> int:
-        """f + 1: a correct replica is among them."""
+        """The smallest number of replicas that must include a correct one, f + 1."""
         return byzantine_witness(len(self.replicas))
 
     def primary(self, view: int) -> str:
-        """The replica that leads `view`: "p = v mod |R|" (section 4)."""
+        """Return the primary of `view`: "p = v mod |R|" (section 4)."""
         return self.replicas[view % len(self.replicas)]
 
     def backoff_ticks(self, base_ticks: int, attempts: int) -> int:
-        """`base_ticks`, doubled for each attempt that was in vain."""
+        """Return `base_ticks` doubled for each failed attempt, at most `max_timeout_doublings` times."""
         return base_ticks << min(attempts, self.max_timeout_doublings)

@@ -1,34 +1,32 @@
-"""The pure core of a PBFT replica: a tick, a message or the outcome of an execution in, one frozen `Effects` out.
+"""The pure core of a PBFT replica: it takes a tick, a message or an execution result and returns one frozen `Effects`.
 
-Theory of operation
-===================
+Of n replicas, f = (n - 1) // 3 may be faulty, in arbitrary ways. The core is deterministic: it does no I/O, reads no
+clock and draws no random numbers. Its driver calls `tick()` at regular intervals, `step(message)` for each message from
+a replica or client, and `executed_batch(outcome)` when the service has executed `Effects.apply`. It carries out the
+effects of each call before the next; see `effects.py`.
 
-A `PbftCore` is one of n replicas of which f = (n - 1) // 3 may do anything at all. It does no I/O, reads no clock and
-draws no random numbers: its driver calls `tick()` at regular intervals, `step(message)` for each message that arrives,
-requests of clients included, and `executed_batch(outcome)` when the service has executed what the effects said to
-apply, and carries out the effects of each before the next (the contract is in `effects.py`). Same state and same input:
-same output.
+The protocol follows Castro and Liskov, "Practical Byzantine Fault Tolerance" (OSDI 1999). Section numbers and
+quotations refer to that paper; "TOCS'02" is their "Practical Byzantine Fault Tolerance and Proactive Recovery". The
+replica has three layers: `guards.py` holds the state and the rules that tests override, `agreement.py` the normal case,
+and this file view changes and retransmission.
 
-The protocol is that of Castro and Liskov, "Practical Byzantine Fault Tolerance" (OSDI 1999), which is what sections
-refer to; "TOCS'02" is their "Practical Byzantine Fault Tolerance and Proactive Recovery". Each rule is quoted beside
-the code that obeys it. Rules that a test must be able to take away, to prove that something notices, are methods of
-their own: `guards.py`, with the state, which `agreement.py` builds on, which this file builds on.
+  request     A client's request waits in `clients` until it is executed. The primary assigns sequence numbers to
+              batches of requests.
+  agreement   Pre-prepare, prepare and commit, with one `Slot` per sequence number between the water marks. A replica
+              votes once per sequence number and view, and sends a COMMIT when it has prepared.
+  execution   Batches run one at a time in order of sequence numbers, and each request runs at most once.
+  checkpoint  One is taken every K sequence numbers, and 2f + 1 matching votes make it stable. The low water mark then
+              rises, older slots are discarded, and lagging replicas fetch the state with that digest.
+  view        When requests wait too long, a replica sends a VIEW-CHANGE and stops voting until the NEW-VIEW. The new
+              primary computes that from 2f + 1 view changes, and the backups repeat the computation.
+  status      Each replica reports its progress periodically, and the others resend what it has missed.
 
-  request     A client's request waits in `clients` until it is executed. The primary gives batches of them numbers.
-  agreement   pre-prepare, prepare, commit, one `Slot` for each sequence number between the water marks. A replica
-              votes once for each number in a view; the COMMIT says that it has prepared.
-  execution   In the order of sequence numbers, one batch at a time, each request of a client at most once.
-  checkpoint  Every K numbers. 2f + 1 equal votes make one stable: the low water mark rises, garbage goes, and whoever
-              is behind fetches the state with that digest.
-  view        When requests wait for too long, VIEW-CHANGE, and no vote until the NEW-VIEW, which the primary computes
-              from 2f + 1 of them and the backups compute again.
-  status      Every now and then a replica tells where it is, and the others send it again what it has missed.
+An input is either refused before it changes anything, and counted in `refusals`, or a handler updates the state and
+queues messages. `_effects` then collects what to persist.
 
-Every input runs in three movements, as in Raft's core: it is refused, with the reason counted, before it has changed
-anything; or a handler changes the state and collects what to send; then `_effects` collects what to persist.
-Whatever a faulty member sends is refused or stored within bounds: a vote for each replica and number between the
-water marks, a view change for each replica, a request and a reply for each client, `log.MAX_BODIES` batches for each
-number.
+A faulty member cannot fill the memory. A replica stores one vote of each kind per replica and sequence number between
+the water marks, one view change per replica, one request and one reply per client, and `log.MAX_BODIES` batches per
+sequence number.
 """
 
 from __future__ import annotations
@@ -66,17 +64,17 @@ from .view_change import Plan, make_pre_prepares, senders_of
 class PbftCore(NormalCase):
     """One PBFT replica.
 
-    `authentication` holds the keys of `replica_id`. `durable` is what was persisted before the last crash; the default
-    is a replica that has never run. The driver starts the service from `durable.state`, if there is one.
+    `authentication` holds the keys of `replica_id`. `durable` is the state persisted before the last crash; omit it on
+    the first start. The driver must load `durable.state`, if there is one, into the service.
 
-    Raises ValueError if `replica_id` is not a replica of the configuration.
+    Raises ValueError if `replica_id` is not in the configuration.
     """
 
     def __init__(
         self, replica_id: str, config: Config, authentication: Authentication, durable: DurableState | None = None
     ) -> None:
         super().__init__(replica_id, config, authentication, durable or DurableState())
-        # What the effects of the next input are computed from.
+        # The values last persisted, which `_effects` compares with the current ones.
         self._persisted = self._durable_fields()
         self._vote_again()
         self._is_recovering = self.executed < self._last_checkpoint
@@ -84,7 +82,7 @@ class PbftCore(NormalCase):
     # Inputs ----------------------------------------------------------------------------------------------------------
 
     def tick(self) -> Effects:
-        """One unit of logical time has passed."""
+        """Advance logical time by one tick."""
         assert self._executing is None, "the outcome of an execution comes before anything else"
         self._ticks += 1
         if self._is_recovering:
@@ -101,7 +99,7 @@ class PbftCore(NormalCase):
         return self._effects()
 
     def step(self, message: object) -> Effects:
-        """A message has arrived. Whatever it is, this does not raise: see `Effects.refused`."""
+        """Handle a received message. An invalid message never raises an exception; it sets `Effects.refused`."""
         assert self._executing is None, "the outcome of an execution comes before anything else"
         if self._is_recovering:
             # A NEW-VIEW could discard the batches that the first tick has to execute again.
@@ -125,7 +123,7 @@ class PbftCore(NormalCase):
         return self._effects() if refusal is None else self._refuse(refusal)
 
     def executed_batch(self, outcome: Outcome) -> Effects:
-        """The service has executed what `Effects.apply` of the last input said."""
+        """Take the results of executing the batch in the last `Effects.apply`."""
         execution = self._executing
         assert execution is not None and len(outcome.results) == len(execution.requests)
         self._executing = None
@@ -145,7 +143,7 @@ class PbftCore(NormalCase):
         return self._effects()
 
     def snapshot(self) -> Snapshot:
-        """A frozen copy of the state, for observers."""
+        """Return a frozen copy of the state, for tracing and tests."""
         return Snapshot(
             self.view,
             self.is_active,
@@ -190,8 +188,11 @@ class PbftCore(NormalCase):
     # View changes (section 4.4) --------------------------------------------------------------------------------------
 
     def _start_view_change(self, view: int) -> None:
-        """Section 4.4: "It stops accepting messages (other than checkpoint, view-change, and new-view messages) and
-        multicasts a VIEW-CHANGE message to all replicas"."""
+        """Leave the current view and ask for `view`.
+
+        Section 4.4: "It stops accepting messages (other than checkpoint, view-change, and new-view messages) and
+        multicasts a VIEW-CHANGE message to all replicas".
+        """
         assert view > self.view
         self.view = view
         self.is_active = False
@@ -221,16 +222,22 @@ class PbftCore(NormalCase):
         return None
 
     def _join(self) -> None:
-        """Section 4.5.2: "if a replica receives a set of f + 1 valid view-change messages from other replicas for views
+        """Join a view change that a correct replica must have started.
+
+        Section 4.5.2: "if a replica receives a set of f + 1 valid view-change messages from other replicas for views
         greater than its current view, it sends a view-change message for the smallest view in the set, even if its
-        timer has not expired"."""
+        timer has not expired".
+        """
         later = [view for view in self._view_changes.views().values() if view > self.view]
         if len(later) >= self._view_changes_to_join():
             self._start_view_change(min(later))
 
     def _try_to_lead(self) -> None:
-        """Section 4.4: "When the primary p of view v + 1 receives 2f valid view-change messages for view v + 1 from
-        other replicas, it multicasts a NEW-VIEW message to all other replicas"."""
+        """Send the NEW-VIEW if this replica is the new primary and has enough view changes.
+
+        Section 4.4: "When the primary p of view v + 1 receives 2f valid view-change messages for view v + 1 from other
+        replicas, it multicasts a NEW-VIEW message to all other replicas".
+        """
         view_changes = self._view_changes.of(self.view)
         if self.is_active or not self.is_primary or len(view_changes) < self._view_changes_needed():
             return
@@ -244,9 +251,12 @@ class PbftCore(NormalCase):
         self._enter(new_view, plan)
 
     def _on_new_view(self, message: Signed[NewView]) -> Refusal | None:
-        """Section 4.4: "A backup accepts a new-view message for view v + 1 if it is signed properly, if the
-        view-change messages it contains are valid for view v + 1, and if the set O is correct; it verifies the
-        correctness of O by performing a computation similar to the one used by the primary"."""
+        """Verify a NEW-VIEW and enter its view. O is its set of pre-prepares.
+
+        Section 4.4: "A backup accepts a new-view message for view v + 1 if it is signed properly, if the view-change
+        messages it contains are valid for view v + 1, and if the set O is correct; it verifies the correctness of O by
+        performing a computation similar to the one used by the primary".
+        """
         content = message.content
         if message.sender != self.config.primary(content.view):
             return Refusal.NOT_PRIMARY
@@ -267,8 +277,11 @@ class PbftCore(NormalCase):
         return None
 
     def _enter(self, new_view: Signed[NewView], plan: Plan) -> None:
-        """Section 4.4: "Then it ... multicasts a prepare for each message in O to all the other replicas, adds these
-        prepares to its log, and enters view v + 1". A number above those of O starts afresh."""
+        """Enter a new view and vote for its pre-prepares, O. Sequence numbers above those of O are free again.
+
+        Section 4.4: "Then it ... multicasts a prepare for each message in O to all the other replicas, adds these
+        prepares to its log, and enters view v + 1".
+        """
         content = new_view.content
         self.view, self.is_active = content.view, True
         self._new_view = new_view
@@ -309,7 +322,7 @@ class PbftCore(NormalCase):
                 self._send(request, self.primary)
 
     def _on_status(self, sender: str, status: Status) -> Refusal | None:
-        """Send again what the sender lacks. It asks often, and so is answered not too often."""
+        """Resend what the sender of a status lacks, at a limited rate."""
         if not self._may_answer(sender):
             return Refusal.TOO_OFTEN
         if status.stable < self.low:
@@ -339,19 +352,21 @@ class PbftCore(NormalCase):
             if slot.is_prepared:
                 self._seal_and_send(Commit(self.view, slot.sequence, slot.digest), peer)
 
-    # Common to all ---------------------------------------------------------------------------------------------------
+    # Timers, restarts and effects ------------------------------------------------------------------------------------
 
     @property
     def timeout_ticks(self) -> int:
-        """How long to wait: "2T" after a view that brought nothing, then "it doubles again" (section 4.5.2)."""
+        """The current timeout, which doubles with each further view change that executes nothing (section 4.5.2)."""
         return self.config.backoff_ticks(self.config.request_timeout_ticks, self._doublings(self._attempts))
 
     def _is_timer_running(self) -> bool:
-        """Section 4.4: "A backup starts a timer when it receives a request and the timer is not already running";
-        after a VIEW-CHANGE "it waits for 2f + 1 view-change messages for view v + 1 and then starts a timer"
-        (4.5.2)."""
+        """Return True if the view-change timer should advance.
+
+        Section 4.4: "A backup starts a timer when it receives a request and the timer is not already running". After a
+        VIEW-CHANGE "it waits for 2f + 1 view-change messages for view v + 1 and then starts a timer" (section 4.5.2).
+        """
         if self.executed < self.low:
-            # Nothing can be executed in any view before the state has come.
+            # A view change would not help: nothing can be executed until the checkpoint's state arrives.
             return False
         if not self.is_active:
             # A VIEW-CHANGE for a later view counts too, because it has replaced its sender's message for this view.
@@ -360,7 +375,7 @@ class PbftCore(NormalCase):
         return has_accepted or bool(self.clients.pending)
 
     def _vote_again(self) -> None:
-        """After a restart: what was promised before the crash stands. Nothing is sent: others will ask."""
+        """Rebuild this replica's own votes after a restart. They are resent only in answer to a status."""
         for slot in self.log:
             if slot.digest is not None:
                 if not self.is_primary:
@@ -382,7 +397,7 @@ class PbftCore(NormalCase):
         return self.view, self.is_active, checkpoints.stable, checkpoints.state, self._new_view, self._last_checkpoint
 
     def _effects(self) -> Effects:
-        """Collect what has changed since the last input."""
+        """Return the effects of the current input, including the durable state that it changed."""
         slots = self.log.take_changes()
         stable, state = self._checkpoints.stable, self._checkpoints.state
         now = self._durable_fields()

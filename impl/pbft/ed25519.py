@@ -1,4 +1,4 @@
-"""The keyring to use outside of simulations: see `comitia.impl.ed25519`."""
+"""Re-exports the keyring for use outside of simulations from `comitia.impl.ed25519`."""
 
 from ..ed25519 import Ed25519Keyring, public_key_of
 

@@ -1,15 +1,16 @@
-"""What an input to the core asks its driver to do: one frozen `Effects` for each input.
+"""The effects of a PBFT core and the contract with its driver. Each input returns one frozen `Effects`.
 
-The driver carries out `persist`, `send`, `restore`, `apply`, in that order, and each wholly before the next begins:
+The driver carries out `persist`, `send`, `restore` and `apply` in that order, and completes each before it begins the
+next:
 
-1. `persist` must be durable (fsync has returned) before anything of `send` leaves, as one unit: a replica that forgot
-   in a crash what it voted for would vote otherwise, which makes it a faulty one.
-2. `send` may be lost, duplicated, delayed and reordered, in whole or in part.
-3. `restore` replaces the state of the service by that of a stable checkpoint.
-4. `apply` is executed by the service, its requests in their order; the core's next input is `executed`, with the
-   results. So a replica executes one batch at a time.
+1. `persist` must be written atomically and be durable (fsync has returned) before any message is sent. A replica that
+   forgets a vote in a crash may cast a conflicting one, which makes it faulty.
+2. Any of the messages in `send` may be lost, duplicated, delayed or reordered.
+3. `restore` replaces the state of the service with that of a stable checkpoint.
+4. The service executes the requests of `apply` in order. The core's next input must be `executed_batch` with the
+   results, so a replica executes one batch at a time.
 
-If the replica crashes before `persist` is durable, the input never happened.
+If the replica crashes before `persist` is durable, the input is treated as if it had never arrived.
 """
 
 from __future__ import annotations
@@ -32,7 +33,7 @@ from .messages import (
 
 
 class Refusal(Enum):
-    """Why an input was refused; a refused input has changed nothing."""
+    """The reason why an input was refused. A refused input leaves the protocol state unchanged."""
 
     MALFORMED = "no member following the protocol sends such a message"
     OVERSIZED = "the message exceeds a limit of the configuration"
@@ -63,7 +64,7 @@ class Refusal(Enum):
 
 @dataclass(frozen=True, slots=True)
 class Send:
-    """One message to each of `dests`."""
+    """A message to send to each member in `dests`."""
 
     message: Message
     dests: tuple[str, ...]
@@ -71,8 +72,11 @@ class Send:
 
 @dataclass(frozen=True, slots=True)
 class Execution:
-    """The requests of one batch that are to be executed, those left out that were executed before; none for the null
-    request. `is_checkpoint` asks for the state of the service afterwards."""
+    """A batch for the service to execute.
+
+    `requests` omits those that were executed before, and is empty for the null request. If `is_checkpoint` is set, the
+    outcome must include the state of the service.
+    """
 
     view: int
     sequence: int
@@ -83,7 +87,7 @@ class Execution:
 
 @dataclass(frozen=True, slots=True)
 class Outcome:
-    """What executing has brought: a result for each request, and the service's state if it was asked for."""
+    """The result of each request in an `Execution`, and the state of the service if a checkpoint is due."""
 
     results: tuple[bytes, ...]
     state: bytes | None = None
@@ -91,8 +95,7 @@ class Outcome:
 
 @dataclass(frozen=True, slots=True)
 class DurableSlot:
-    """What a replica must not forget of one sequence number: the pre-prepare that it voted for in its view, the batches
-    by digest, and the certificate of the latest view in which it prepared."""
+    """The durable part of a slot: its pre-prepare, its batches by digest and its latest prepared certificate."""
 
     sequence: int
     pre_prepare: Signed[PrePrepare] | None
@@ -102,10 +105,11 @@ class DurableSlot:
 
 @dataclass(frozen=True, slots=True)
 class Persist:
-    """What must become durable: the view and whether it has begun, and what has changed of the rest.
+    """An update of the durable state.
 
-    `slots` replace those of their sequence numbers; all up to that of `stable` are dropped; None means unchanged.
-    `last_checkpoint` is the sequence number of the last checkpoint that the replica has voted for.
+    `slots` replace the stored slots with the same sequence numbers, and all slots up to `stable` are dropped. None
+    means unchanged, except that a new `stable` always replaces `state`. `last_checkpoint` is the sequence number of the
+    last checkpoint that the replica has voted for.
     """
 
     view: int
@@ -119,7 +123,7 @@ class Persist:
 
 @dataclass(frozen=True, slots=True)
 class Effects:
-    """The whole outcome of one input; `refused` if it was not taken."""
+    """The result of one input to a core. `refused` is set if the input was rejected."""
 
     persist: Persist | None = None
     send: tuple[Send, ...] = ()

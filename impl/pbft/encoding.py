@@ -1,4 +1,4 @@
-"""Canonical bytes: see `comitia.impl.encoding`."""
+"""Re-exports the canonical encoding and the digests of `comitia.impl.encoding`."""
 
 from ..encoding import DIGEST_BYTES, Digest, digest_of, encode
 

@@ -1,7 +1,6 @@
-"""The state of a replica, and its guards: each is one rule, a method of its own.
+"""The state of a PBFT replica and its guards, the conditions that `agreement.py` and `core.py` check.
 
-A test-only variant of the core overrides one, to prove that its absence is noticed (tests/impl/pbft/seeded.py). What
-the rules are for is in `core.py`, where they are used.
+Each guard is a method, so that a test can override it and check that the bug is detected (tests/impl/pbft/seeded.py).
 """
 
 from __future__ import annotations
@@ -35,11 +34,11 @@ from .view_change import Plan, ViewChanges, has_proposed, make_plan, senders_of
 
 
 class Guards:
-    """What a replica knows, and the rules that need nothing else.
+    """The base class of a replica: its state, and the guards that depend only on that state.
 
-    Readable at any time: `replica_id`, `others`, `view`, `is_active` (False between a VIEW-CHANGE and the NEW-VIEW),
-    `executed` (the last sequence number executed), `low` (the low water mark), `log`, `clients`, `refusals` (how
-    often each reason was given), `primary` and `is_primary`.
+    These attributes may be read at any time: `replica_id`, `others`, `view`, `is_active` (False between a VIEW-CHANGE
+    and the NEW-VIEW), `executed` (the last sequence number executed), `low` (the low water mark), `log`, `clients`,
+    `refusals` (a count for each reason), `primary` and `is_primary`.
     """
 
     def __init__(self, replica_id: str, config: Config, authentication: Authentication, durable: DurableState) -> None:
@@ -64,34 +63,33 @@ class Guards:
         self._last_checkpoint = durable.last_checkpoint
         # The batch that the service is executing.
         self._executing: Execution | None = None
-        # What the next sequence number is, and up to which timestamp each client's requests are in flight, if this
-        # replica leads the view.
+        # Used by the primary: the next sequence number to assign, and the latest timestamp proposed for each client.
         self._next = max([self.executed, *(slot.sequence for slot in self.log if slot.digest is not None)]) + 1
         self._proposed: dict[str, int] = {}
-        # Logical time: ticks in all, since the timer was started, when each question was last answered; and how many
-        # views in a row have brought nothing.
+        # The ticks since the start and since the timer started; the tick at which each kind of request was last
+        # answered; and the number of view changes since the last execution.
         self._ticks = 0
         self._elapsed_ticks = 0
         self._answered: dict[str, int] = {}
         self._attempts = 0
-        # What to send, and what else the effects of the input under way consist of.
+        # The effects collected so far for the current input.
         self._outbox: list[Send] = []
         self._restore: bytes | None = None
         self._apply: Execution | None = None
 
     @property
     def low(self) -> int:
-        """h: "the sequence number of the last stable checkpoint" (section 4.3)."""
+        """The low water mark h, "the sequence number of the last stable checkpoint" (section 4.3)."""
         return self._checkpoints.stable.sequence
 
     @property
     def stable(self) -> CheckpointCertificate:
-        """The last stable checkpoint."""
+        """The certificate of the last stable checkpoint."""
         return self._checkpoints.stable
 
     @property
     def state(self) -> ReplicaState | None:
-        """The state there; None while it is missing."""
+        """The state at the last stable checkpoint, or None while it is being fetched."""
         return self._checkpoints.state
 
     @property
@@ -110,20 +108,22 @@ class Guards:
             self._outbox.append(Send(message, dests))
 
     def _may_answer(self, question: str) -> bool:
-        """Whether the last such question is old enough; each question a replica may ask is one key."""
+        """Return True, and note the time, if the rate limit allows an answer. `question` names the peer and its
+        request.
+        """
         last = self._answered.get(question)
         if last is not None and self._ticks - last < max(1, self.config.status_ticks // 2):
             return False
         self._answered[question] = self._ticks
         return True
 
-    # Who says so -----------------------------------------------------------------------------------------------------
+    # Authentication --------------------------------------------------------------------------------------------------
 
     def _is_authentic(self, message: Signed[object]) -> bool:
         return self.authentication.is_authentic(message)
 
     def _is_genuine(self, request: Signed[Request]) -> bool:
-        """A primary can propose only what a client has asked for."""
+        """Return True if a known client has signed the request, so that a primary cannot invent requests."""
         return (
             request.sender == request.content.client
             and request.sender in self.config.clients
@@ -134,14 +134,14 @@ class Guards:
         return sender == self.primary
 
     def _may_prepare(self, sender: str) -> bool:
-        """2f PREPAREs "from different backups": one of the primary's would be its second vote."""
+        """Return True for a backup. A PREPARE of the primary would be its second vote, after the pre-prepare."""
         return sender != self.primary
 
     def _is_body_of(self, batch: Batch, digest: Digest) -> bool:
-        """Section 4.2: "d is the digest for m"."""
+        """Return True if `digest` is the digest of `batch` (section 4.2)."""
         return digest_of(batch) == digest
 
-    # Where and when --------------------------------------------------------------------------------------------------
+    # Views and water marks -------------------------------------------------------------------------------------------
 
     def _place_objection(self, content: PrePrepare | Prepare | Commit) -> Refusal | None:
         return self._view_objection(content.view) or (
@@ -149,7 +149,7 @@ class Guards:
         )
 
     def _view_objection(self, view: int) -> Refusal | None:
-        """A vote counts in the view that it was given in, and no vote is given between views."""
+        """Return the reason to refuse a vote of `view`, or None. Votes count only in the current view, while active."""
         if view < self.view:
             return Refusal.STALE_VIEW
         if view > self.view:
@@ -157,24 +157,24 @@ class Guards:
         return None if self.is_active else Refusal.VIEW_CHANGING
 
     def _is_in_window(self, sequence: int) -> bool:
-        """Section 4.3: "h < n <= H", and H = h + L."""
+        """Return True if `sequence` is between the water marks: h < n <= H, where H = h + L (section 4.3)."""
         return self._is_above_low(sequence) and self._is_below_high(sequence)
 
     def _is_above_low(self, sequence: int) -> bool:
         return sequence > self.low
 
     def _is_below_high(self, sequence: int) -> bool:
-        """Section 4.3: "to prevent a faulty primary from exhausting the space of sequence numbers"."""
+        """Check the high water mark, which stops a faulty primary from using up sequence numbers (section 4.3)."""
         return sequence <= self.low + self.config.window
 
     def _is_over(self, view: int) -> bool:
-        """Whether a view change to `view` or its new view comes too late."""
+        """Return True if a VIEW-CHANGE or NEW-VIEW for `view` comes too late."""
         return view < self.view or (view == self.view and self.is_active)
 
-    # How many --------------------------------------------------------------------------------------------------------
+    # Quorums ---------------------------------------------------------------------------------------------------------
 
     def _count(self, votes: dict[str, Ballot], sender: str, digest: Digest, signature: bytes) -> Refusal | None:
-        """Keep the first vote of each replica: "different replicas"."""
+        """Store a vote in `votes`, or refuse it if its sender has already voted."""
         known = votes.get(sender)
         if known is not None:
             return Refusal.DUPLICATE if known.digest == digest else Refusal.CONFLICTING
@@ -182,11 +182,11 @@ class Guards:
         return None
 
     def _matching(self, votes: dict[str, Ballot], digest: Digest) -> dict[str, Ballot]:
-        """The votes "that match the pre-prepare"."""
+        """Return the votes for `digest`."""
         return {replica: ballot for replica, ballot in votes.items() if ballot.digest == digest}
 
     def _prepares_needed(self) -> int:
-        """2f, which with the primary's pre-prepare is a quorum."""
+        """Return 2f: with the primary's pre-prepare, that many PREPAREs make a quorum."""
         return self.config.quorum - 1
 
     def _commits_needed(self) -> int:
@@ -202,21 +202,21 @@ class Guards:
         return self.config.witness
 
     def _doublings(self, attempts: int) -> int:
-        """How often the timeout has doubled when so many views in a row were asked for: not for the first."""
+        """Return how often the timeout doubles after `attempts` consecutive view changes. The first does not count."""
         return max(0, attempts - 1)
 
-    # What is believed ------------------------------------------------------------------------------------------------
+    # Validation ------------------------------------------------------------------------------------------------------
 
     def _may_accept_another(self) -> bool:
-        """Never a second pre-prepare "for view v and sequence number n containing a different digest"."""
+        """Return False: a backup never accepts two different pre-prepares for one view and sequence number."""
         return False
 
     def _is_certified(self, state: ReplicaState, certificate: CheckpointCertificate) -> bool:
-        """A state is taken from anybody, but only the one that 2f + 1 replicas have."""
+        """Return True if `state` is the one that the certificate is for. If so, it may come from any sender."""
         return state.sequence == certificate.sequence and digest_of(state) == certificate.digest
 
     def _not_yet_executed(self, batch: Batch) -> tuple[Request, ...]:
-        """Section 4.1: timestamps "ensure exactly-once semantics for the execution of client requests"."""
+        """Return the batch's requests with new timestamps, so that each is executed exactly once (section 4.1)."""
         latest = {record.client: record.timestamp for record in self.clients.records}
         chosen: list[Request] = []
         for message in batch:
@@ -227,18 +227,18 @@ class Guards:
         return tuple(chosen)
 
     def _is_proven(self, content: ViewChange) -> bool:
-        """What a view change reports as prepared must be proven, and so must its checkpoint."""
+        """Return True if the view change has valid certificates for its checkpoint and its prepared batches."""
         return self._view_changes.is_valid(content)
 
     def _has_quorum_of_view_changes(self, content: NewView) -> bool:
-        """2f + 1 distinct senders, one view change of each."""
+        """Return True if a NEW-VIEW has view changes from 2f + 1 distinct senders, and only one from each."""
         senders = senders_of(content.view_changes)
         return len(senders) == len(content.view_changes) >= self.config.quorum
 
     def _plan(self, view_changes: Iterable[ViewChange]) -> Plan:
-        """The digest of the highest view, and the null request in the gaps."""
+        """Return what the new view must propose: the digests of the highest views, and null requests in the gaps."""
         return make_plan(view_changes)
 
     def _has_proposed(self, new_view: Signed[NewView], plan: Plan) -> bool:
-        """Backups compute O again: "performing a computation similar to the one used by the primary"."""
+        """Return True if the pre-prepares of a NEW-VIEW match the plan that this backup has computed itself."""
         return has_proposed(new_view, plan, self.authentication)

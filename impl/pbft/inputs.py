@@ -1,4 +1,4 @@
-"""The inputs of a replica's core as values, for whoever queues, records or replays them."""
+"""The inputs of a PBFT core as values, so that they can be queued, recorded or replayed."""
 
 from __future__ import annotations
 
@@ -17,7 +17,7 @@ class Tick:
 
 @dataclass(frozen=True, slots=True)
 class Receipt:
-    """The input of `PbftCore.step`; the id identifies the message, over its duplicates too."""
+    """The input of `PbftCore.step`. Duplicates of a message have the same `message_id`."""
 
     message: Message
     message_id: str | None = None
@@ -34,7 +34,7 @@ Input: TypeAlias = Tick | Receipt | Executed
 
 
 def give(core: PbftCore, cause: Input) -> Effects:
-    """Give one input to `core`."""
+    """Call the method of `core` that takes this input, and return its effects."""
     match cause:
         case Tick():
             return core.tick()

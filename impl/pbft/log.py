@@ -1,4 +1,4 @@
-"""The slots of one replica: what was proposed for each number between the water marks, and who voted for it."""
+"""The log of a PBFT replica: the proposal and the votes for each sequence number between the water marks."""
 
 from __future__ import annotations
 
@@ -10,14 +10,14 @@ from .encoding import Digest
 from .messages import NULL_BATCH, NULL_DIGEST, Batch, PreparedCertificate, PrePrepare, Signed
 from .state import SlotPicture
 
-# How many different batches a slot keeps: that of its pre-prepare, and earlier views' that might still be proposed
-# again. Another replica has whatever is missing, unless it is faulty, or this limit was exceeded everywhere.
+# The most batches that a slot keeps: that of its pre-prepare, and those of earlier views, which may be proposed again.
+# A dropped batch is fetched from another replica, which fails only if every correct replica has dropped it too.
 MAX_BODIES = 4
 
 
 @dataclass(frozen=True, slots=True)
 class Ballot:
-    """The vote of one replica, for `digest`; the signature is empty where the vote goes into no certificate."""
+    """One replica's vote for `digest`. The signature is empty if the vote never goes into a certificate."""
 
     digest: Digest
     signature: bytes
@@ -25,13 +25,13 @@ class Ballot:
 
 @dataclass(slots=True)
 class Slot:
-    """What is known of one sequence number. `prepares` and `commits` are votes of the current view, one a sender."""
+    """The state of one sequence number. `prepares` and `commits` hold the current view's votes, one per sender."""
 
     sequence: int
     pre_prepare: Signed[PrePrepare] | None = None
     prepares: dict[str, Ballot] = field(default_factory=dict)
     commits: dict[str, Ballot] = field(default_factory=dict)
-    # Prepared in the current view, so that a COMMIT is sent; committed in it, or in an earlier one and executed.
+    # Both flags refer to the current view. A prepared slot has sent its COMMIT.
     is_prepared: bool = False
     is_committed: bool = False
     # The certificate of the latest view in which this replica prepared.
@@ -40,12 +40,12 @@ class Slot:
 
     @property
     def digest(self) -> Digest | None:
-        """That of the pre-prepare accepted in the current view."""
+        """The digest of the pre-prepare accepted in the current view, if any."""
         return None if self.pre_prepare is None else self.pre_prepare.content.digest
 
     @property
     def body(self) -> Batch | None:
-        """The batch of that pre-prepare, if it is here."""
+        """The batch of the accepted pre-prepare, or None if it is missing."""
         return None if self.digest is None else self.body_of(self.digest)
 
     def body_of(self, digest: Digest) -> Batch | None:
@@ -53,7 +53,7 @@ class Slot:
         return NULL_BATCH if digest == NULL_DIGEST else self.bodies.get(digest)
 
     def keep_body(self, digest: Digest, batch: Batch) -> None:
-        """Keep a batch, and forget the oldest if there are too many."""
+        """Store a batch. Above `MAX_BODIES`, drop the oldest batch that is neither prepared nor currently proposed."""
         self.bodies.pop(digest, None)
         self.bodies[digest] = batch
         if len(self.bodies) > MAX_BODIES:
@@ -62,14 +62,14 @@ class Slot:
             del self.bodies[oldest]
 
     def enter_view(self) -> None:
-        """Forget the votes of the view that is over; what was prepared, and the batches, outlive it."""
+        """Forget the previous view's pre-prepare and votes, but keep the prepared certificate and the batches."""
         self.pre_prepare = None
         self.prepares = {}
         self.commits = {}
         self.is_prepared = self.is_committed = False
 
     def picture(self) -> SlotPicture:
-        """A frozen copy, for observers."""
+        """Return a frozen copy for observers."""
         prepared = None if self.certificate is None else (self.certificate.view, self.certificate.digest)
         return SlotPicture(
             self.sequence,
@@ -84,12 +84,12 @@ class Slot:
         )
 
     def durable(self) -> DurableSlot:
-        """What must survive a crash."""
+        """Return the part of the slot that must survive a crash."""
         return DurableSlot(self.sequence, self.pre_prepare, tuple(self.bodies.items()), self.certificate)
 
 
 class Log:
-    """The slots above the low water mark, made when something is first known of them."""
+    """The slots above the low water mark. Each is created on first use."""
 
     def __init__(self, restored: Iterable[DurableSlot] = ()) -> None:
         self._slots: dict[int, Slot] = {}
@@ -100,40 +100,39 @@ class Log:
             slot.bodies = dict(durable.bodies)
 
     def __iter__(self) -> Iterator[Slot]:
-        """In ascending order of sequence numbers."""
+        """Iterate in ascending order of sequence numbers."""
         return iter([self._slots[sequence] for sequence in sorted(self._slots)])
 
     def get(self, sequence: int) -> Slot | None:
         return self._slots.get(sequence)
 
     def slot(self, sequence: int) -> Slot:
-        """The slot of `sequence`, made if it is not there."""
+        """Return the slot for `sequence`, creating it if necessary."""
         if sequence not in self._slots:
             self._slots[sequence] = Slot(sequence)
         return self._slots[sequence]
 
     def has_changed(self, slot: Slot) -> None:
-        """What must survive a crash of `slot` is to be persisted anew."""
+        """Mark the slot to be persisted with the effects of the current input."""
         self._changed.add(slot.sequence)
 
     def collect_garbage(self, stable: int) -> None:
-        """Drop the slots up to `stable`: "discards all pre-prepare, prepare, and commit messages with sequence number
-        less than or equal to n from its log" (section 4.3)."""
+        """Drop the slots up to the stable checkpoint `stable` (section 4.3)."""
         self._slots = {sequence: slot for sequence, slot in self._slots.items() if sequence > stable}
         self._changed = {sequence for sequence in self._changed if sequence > stable}
 
     def enter_view(self) -> None:
-        """Begin a new view with no votes."""
+        """Clear the pre-prepares and votes of all slots for a new view."""
         for slot in self._slots.values():
             slot.enter_view()
             self.has_changed(slot)
 
     def take_changes(self) -> tuple[DurableSlot, ...]:
-        """The slots that `has_changed` was told of since the last call."""
+        """Return the slots that were marked as changed since the last call."""
         changed = tuple(self._slots[sequence].durable() for sequence in sorted(self._changed))
         self._changed.clear()
         return changed
 
     def prepared(self) -> tuple[PreparedCertificate, ...]:
-        """The certificates for a view change, in ascending order of sequence numbers."""
+        """Return the prepared certificates for a VIEW-CHANGE, in ascending order of sequence numbers."""
         return tuple(slot.certificate for slot in self if slot.certificate is not None)

@@ -1,11 +1,10 @@
-"""What travels between replicas and clients, and the test of whether it is well formed and within bounds.
+"""The messages of PBFT's replicas and clients, and the checks of their shape and size.
 
-What one member claims is `Signed`, as `comitia.impl.signing` has it. What anybody can check against a digest or a
-certificate is sent as it is: a batch of requests apart from the pre-prepare that names its digest, a stable checkpoint,
-the state that belongs to one.
+A member's own claims are wrapped in `Signed` from `comitia.impl.signing`. Data that can be checked against a digest or
+a certificate is sent unsigned: batches of requests, stable checkpoints and their states.
 
-The core refuses whatever is not well formed or exceeds the limits of the configuration, so that nothing behind that
-door has to expect it, and what a faulty member can have stored is bounded.
+The core refuses every message that is malformed or exceeds the configured limits. Its handlers can therefore assume
+well-formed input, and a faulty member cannot make it store oversized data.
 """
 
 from __future__ import annotations
@@ -29,7 +28,7 @@ from .encoding import DIGEST_BYTES, Digest, digest_of
 
 @dataclass(frozen=True, slots=True)
 class Request:
-    """<REQUEST, o, t, c>, signed by the client: timestamps of a client's requests increase."""
+    """<REQUEST, o, t, c>, signed by the client. The timestamps of one client's requests increase."""
 
     timestamp: int
     client: str
@@ -39,13 +38,14 @@ class Request:
 Batch: TypeAlias = tuple[Signed[Request], ...]
 NULL_BATCH: Batch = ()
 NULL_DIGEST: Digest = digest_of(NULL_BATCH)
-"""The null request, which only a new view proposes: it "goes through the protocol like other requests, but its
-execution is a no-op" (section 4.4)."""
+"""The digest of the null request, which only a new view proposes. It "goes through the protocol like other requests,
+but its execution is a no-op" (section 4.4).
+"""
 
 
 @dataclass(frozen=True, slots=True)
 class Reply:
-    """<REPLY, v, t, c, i, r>, to the client."""
+    """<REPLY, v, t, c, i, r>: a replica sends a client the result of its request."""
 
     view: int
     timestamp: int
@@ -55,7 +55,7 @@ class Reply:
 
 @dataclass(frozen=True, slots=True)
 class PrePrepare:
-    """<PRE-PREPARE, v, n, d>: the primary of the view gives the batch with this digest the sequence number."""
+    """<PRE-PREPARE, v, n, d>: the primary of the view assigns the sequence number to the batch with this digest."""
 
     view: int
     sequence: int
@@ -73,7 +73,7 @@ class Prepare:
 
 @dataclass(frozen=True, slots=True)
 class Commit:
-    """<COMMIT, v, n, d>: a replica has prepared."""
+    """<COMMIT, v, n, d>: the sender has a prepared certificate for this view, sequence number and digest."""
 
     view: int
     sequence: int
@@ -82,7 +82,7 @@ class Commit:
 
 @dataclass(frozen=True, slots=True)
 class Checkpoint:
-    """<CHECKPOINT, n, d>: a replica's state after executing n, and all before, has this digest."""
+    """<CHECKPOINT, n, d>: the sender's state has this digest after it has executed all batches up to n."""
 
     sequence: int
     digest: Digest
@@ -90,7 +90,7 @@ class Checkpoint:
 
 @dataclass(frozen=True, slots=True)
 class PreparedCertificate:
-    """A pre-prepare's signature and those of 2f backups on the PREPAREs that match it."""
+    """Proof that a batch has prepared: the signatures on its pre-prepare and on 2f matching PREPAREs of backups."""
 
     view: int
     sequence: int
@@ -113,8 +113,11 @@ GENESIS = CheckpointCertificate(0, bytes(DIGEST_BYTES), Votes(0, ()))
 
 @dataclass(frozen=True, slots=True)
 class ViewChange:
-    """<VIEW-CHANGE, v + 1, n, C, P>: `stable` proves the last stable checkpoint (n and C), `prepared` holds, for each
-    sequence number above it that prepared at the sender, the certificate of the highest view, in ascending order."""
+    """<VIEW-CHANGE, v + 1, n, C, P>: the sender has left its view and asks for `view`.
+
+    `stable` proves its last stable checkpoint (n and C). `prepared` (P) has its latest certificate for each sequence
+    number above that checkpoint, in ascending order.
+    """
 
     view: int
     stable: CheckpointCertificate
@@ -132,7 +135,7 @@ class NewView:
 
 @dataclass(frozen=True, slots=True)
 class Status:
-    """Where a replica is, sent now and then, so that others send again what it has missed (section 5.2 of TOCS'02)."""
+    """A replica's periodic report of its progress, so that others resend what it has missed (TOCS'02, section 5.2)."""
 
     view: int
     is_active: bool
@@ -142,7 +145,7 @@ class Status:
 
 @dataclass(frozen=True, slots=True)
 class FetchBatch:
-    """Asks for the batch with this digest, which a sequence number was given to."""
+    """A request for the batch with this digest at this sequence number."""
 
     sequence: int
     digest: Digest
@@ -150,14 +153,14 @@ class FetchBatch:
 
 @dataclass(frozen=True, slots=True)
 class FetchState:
-    """Asks for the state at a stable checkpoint: this one or a later one."""
+    """A request for the state at this stable checkpoint or a later one."""
 
     sequence: int
 
 
 @dataclass(frozen=True, slots=True)
 class Proposal:
-    """A pre-prepare and the batch that it gives a number to."""
+    """A pre-prepare with its batch."""
 
     pre_prepare: Signed[PrePrepare]
     batch: Batch
@@ -165,7 +168,7 @@ class Proposal:
 
 @dataclass(frozen=True, slots=True)
 class BatchBody:
-    """The answer to `FetchBatch`, which its digest proves."""
+    """The answer to `FetchBatch`. The receiver checks the batch against the digest that it asked for."""
 
     sequence: int
     batch: Batch
@@ -173,7 +176,7 @@ class BatchBody:
 
 @dataclass(frozen=True, slots=True)
 class StableCheckpoint:
-    """Tells a replica that is behind of a stable checkpoint, which the certificate proves."""
+    """A message that tells a lagging replica about a stable checkpoint."""
 
     certificate: CheckpointCertificate
 
@@ -190,7 +193,7 @@ class ClientRecord:
 
 @dataclass(frozen=True, slots=True)
 class ReplicaState:
-    """All that a checkpoint's digest is of: the service's state after `sequence`, and what the clients were told."""
+    """The data that a checkpoint's digest covers: the service's state after `sequence`, and the last-reply cache."""
 
     sequence: int
     service: bytes
@@ -199,7 +202,7 @@ class ReplicaState:
 
 @dataclass(frozen=True, slots=True)
 class StateBody:
-    """The answer to `FetchState`: the digest in the certificate is that of the state."""
+    """The answer to `FetchState`: a state, and a certificate with that state's digest."""
 
     certificate: CheckpointCertificate
     state: ReplicaState
@@ -211,11 +214,11 @@ SelfCertified: TypeAlias = Proposal | BatchBody | StableCheckpoint | StateBody
 Message: TypeAlias = Signed[Request | Reply | ReplicaContent] | SelfCertified
 
 Fault: TypeAlias = Literal["malformed", "oversized"]
-"""What is wrong with a message by itself: its shape, or its size."""
+"""A defect that can be seen in a message alone: a wrong shape or an excessive size."""
 
 
 def fault_of(message: object, config: Config) -> Fault | None:
-    """Why no member that follows the protocol sends `message`, whatever its state; None if one may."""
+    """Return the defect of a message that no correct member would send in any state, or None if it has none."""
     match message:
         case Signed():
             if not is_signed(message):
@@ -235,7 +238,7 @@ def fault_of(message: object, config: Config) -> Fault | None:
     return "malformed"
 
 
-# The checks: each returns what is wrong, "malformed" before "oversized" ----------------------------------------------
+# Checks for each message type; each returns the defect or None -------------------------------------------------------
 
 
 def _all_of(*conditions: bool) -> Fault | None:

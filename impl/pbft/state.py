@@ -1,4 +1,4 @@
-"""What a replica restores after a crash, and a frozen picture of all its state."""
+"""The durable state of a PBFT replica, and frozen copies of its full state for observers."""
 
 from __future__ import annotations
 
@@ -12,7 +12,11 @@ from .messages import GENESIS, CheckpointCertificate, NewView, ReplicaState, Sig
 
 @dataclass(frozen=True, slots=True)
 class DurableState:
-    """What was persisted; the default is a first start's. `state` is None where the stable checkpoint's is missing."""
+    """The state on a replica's disk. The default is the state of a replica that has never run.
+
+    `state` is None before the first stable checkpoint, and while the state of the stable checkpoint is being fetched.
+    `last_checkpoint` is the sequence number of the last checkpoint that the replica has voted for.
+    """
 
     view: int = 0
     is_active: bool = True
@@ -23,7 +27,7 @@ class DurableState:
     last_checkpoint: int = 0
 
     def after(self, persist: Persist) -> DurableState:
-        """This state once `persist` is durable."""
+        """Return the state that results from applying `persist`."""
         stable = persist.stable or self.stable
         state = persist.state if persist.stable is not None or persist.state is not None else self.state
         slots = {slot.sequence: slot for slot in (*self.slots, *persist.slots) if slot.sequence > stable.sequence}
@@ -40,8 +44,11 @@ class DurableState:
 
 @dataclass(frozen=True, slots=True)
 class SlotPicture:
-    """One slot: the view and digest of the pre-prepare accepted last, who voted for what in the current view (the own
-    votes included), and the view and digest of the latest prepared certificate."""
+    """A frozen copy of one slot.
+
+    `view` and `digest` belong to the accepted pre-prepare. `prepares` and `commits` are the votes of the current view,
+    including the replica's own. `prepared` has the view and digest of the latest prepared certificate.
+    """
 
     sequence: int
     view: int | None
@@ -56,11 +63,15 @@ class SlotPicture:
 
 @dataclass(frozen=True, slots=True)
 class Snapshot:
-    """All state of a replica at one moment, as far as the protocol acts on it.
+    """A frozen copy of a replica's protocol state.
 
-    `low` is the low water mark, `executed` the last sequence number executed, `slots` those above `low`; `checkpoints`
-    are votes by sequence number and replica; `view_changes` the view of the latest view change of each replica;
-    `timestamps` those of the last executed request of each client, `waiting` those of requests that wait.
+    low           the low water mark
+    executed      the last sequence number executed
+    slots         the slots above `low`
+    checkpoints   the checkpoint votes, by sequence number and replica
+    view_changes  the view that each replica has last asked for
+    timestamps    the timestamp of each client's last executed request
+    waiting       the timestamp of each client's pending request
     """
 
     view: int

@@ -1,20 +1,22 @@
-"""Derives trace events from the outside of the cores: their state before an input, the effects, their state after.
+"""Derives trace events from a PBFT core's state before an input, its effects, and its state after.
 
-The cores know nothing of traces. Events bear the names of the actions of the specification (specs/pbft/PBFT.tla). One
-input of a replica may be several steps, in this order:
+The cores know nothing about traces. Events are named after the actions of specs/pbft/PBFT.tla. One input to a replica
+may cause several steps, in this order:
 
-    AcceptRequest                   a client's request waits to be executed (no action: the specification has no queue)
-    Timeout                         it has waited too long
-    SendViewChange                  the replica gives up its view and reports what it has prepared
-    SendNewView or AcceptNewView    it begins a view, as primary or as backup
-    Execute, TakeCheckpoint         a batch has been executed; the replica votes for a checkpoint
-    CollectGarbage, TransferState   a checkpoint is stable: the low water mark rises, here or with another's state
+    AcceptRequest                   a client's request is queued (not an action: the specification has no queue)
+    Timeout                         the replica has waited too long
+    SendViewChange                  it leaves its view and reports what it has prepared
+    SendNewView or AcceptNewView    it enters a view, as primary or as backup
+    Execute, TakeCheckpoint         it has executed a batch; it votes for a checkpoint
+    CollectGarbage, TransferState   its low water mark rises to a stable checkpoint, with its own or a fetched state
     SendPrePrepare, AcceptPrePrepare, SendCommit
 
-Each observes view, activity, water mark and last executed number of the replica as they are after that step; where
-there is a checkpoint, also what was executed since the last one, and how much in all. An input that is no step, such as
-another vote that is counted, leaves no event: what a replica has received shows in what it does. The specification
-takes digests to be what they are digests of, and so does a trace: it names batches, and states by their history.
+Each event observes the replica's view, whether it is active, its low water mark and its last executed sequence number
+after that step. Checkpoint events also observe the requests executed since the previous checkpoint, and their total
+number. An input that causes no step, such as a vote that completes no quorum, leaves no event.
+
+The specification identifies a digest with the data that it stands for. A trace therefore contains batches in place of
+their digests, and histories of requests in place of states.
 """
 
 from __future__ import annotations
@@ -46,54 +48,54 @@ _History = tuple[Function, ...]
 
 
 UNKNOWN = record(client="nobody", timestamp=0, operation="unknown")
-"""Stands for what no correct replica has ever seen."""
+"""A placeholder for the history of a state that no correct replica has had."""
 
 
 def unseen(digest: Digest) -> Function:
-    """Stands for the batch that `digest` is of while the tracer has not seen it."""
+    """Return a placeholder for the batch with this digest, for use until the tracer has seen the batch."""
     return record(client="nobody", timestamp=0, operation=digest.hex())
 
 
 @dataclass(frozen=True)
 class _Picture:
-    """What the specification knows of one replica, after the events so far."""
+    """The specification's state of one replica after the events so far."""
 
     view: int = 0
     is_active: bool = True
     low: int = 0
     executed: int = 0
     history: _History = ()
-    # How much of the history has been observed.
+    # The length of the history prefix that events have already observed.
     observed: int = 0
-    # By view and sequence number; a replica that follows the protocol has one digest for each.
+    # Triples of view, sequence number and digest. A correct replica has one digest per view and sequence number.
     votes: frozenset[tuple[int, int, Digest]] = frozenset()
     commits: frozenset[tuple[int, int, Digest]] = frozenset()
 
 
 class Tracer:
-    """Makes the events of one run. It sees what correct replicas take and send, and so knows what digests are of."""
+    """Creates the events of one run. It learns the batch behind each digest from the messages of correct replicas."""
 
     def __init__(self, config: Config) -> None:
         self.config = config
         self._pictures = dict.fromkeys(config.replicas, _Picture())
         self._batches: dict[Digest, _History] = {digest_of(NULL_BATCH): ()}
-        # Batches seen for the first time, for whoever takes them from here.
+        # Newly seen batches with their digests. The caller may consume and clear this list.
         self.news: list[tuple[Digest, _History]] = []
-        # By the state of the service; what a replica takes over in a transfer is some replica's history.
+        # The history behind each service state, to explain the state that a replica receives in a transfer.
         self._histories: dict[bytes, _History] = {}
 
     def send_request(self, client: str, request: Request) -> Event:
-        """A client has signed `request`."""
+        """Return the event for a client that signs `request`."""
         return Event(client, "SendRequest", {"r": _request(request)}, {})
 
     def accept_reply(self, client: str, request: Request, result: int) -> Event:
-        """A client believes that `result` entries are in the service's history, its request being the last."""
+        """Return the event for a client that accepts a reply. `result` is the request's position in the history."""
         return Event(client, "AcceptReply", {"r": _request(request), "result": result}, {})
 
     def derive_events(
         self, node: str, cause: Input, before: Snapshot, effects: Effects, after: Snapshot
     ) -> list[Event]:
-        """The steps that `node` took on the input `cause`, in their order; none if it took none."""
+        """Return the events for the steps that `node` took on the input `cause`, in order."""
         if effects.refused is not None:
             return []
         self.learn(cause, effects)
@@ -108,11 +110,11 @@ class Tracer:
         return steps.events
 
     def batch(self, digest: Digest) -> _History:
-        """The batch that `digest` is of."""
+        """Return the batch with this digest, or a placeholder if the tracer has not seen it."""
         return self._batches.get(digest, (unseen(digest),))
 
     def view_change(self, message: Signed[ViewChange]) -> Function:
-        """The specification's record of a VIEW-CHANGE."""
+        """Return the specification's record for a VIEW-CHANGE."""
         content = message.content
         prepared = frozenset((one.view, one.sequence, self.batch(one.digest)) for one in content.prepared)
         return record(
@@ -124,15 +126,15 @@ class Tracer:
         )
 
     def keep_history(self, service: bytes, history: _History) -> None:
-        """A correct replica has this state after this history."""
+        """Record that a correct replica reached the state `service` by executing `history`."""
         self._histories.setdefault(service, history)
 
     def history_of(self, service: bytes) -> _History:
-        """The history after which a correct replica has this state."""
+        """Return the history by which a correct replica reached the state `service`."""
         return self._histories.get(service, (UNKNOWN,))
 
     def learn(self, cause: Input, effects: Effects) -> None:
-        """Remember the batches that an input has brought or led to; see `news`."""
+        """Record the batches that a replica received or sent with one input; see `news`."""
         messages = [send.message for send in effects.send]
         if isinstance(cause, Receipt):
             messages.append(cause.message)
@@ -145,7 +147,7 @@ class Tracer:
 
 
 class _Steps:
-    """The events of one input, and the picture after each."""
+    """Collects the events of one input, and updates the replica's `_Picture` with each."""
 
     def __init__(self, tracer: Tracer, node: str, picture: _Picture) -> None:
         self.events: list[Event] = []
@@ -228,7 +230,7 @@ class _Steps:
         self.events.append(Event(node, action, {"i": node, **args}, observed))
 
     def _history(self, picture: _Picture) -> dict[str, Value]:
-        """What is new in the history; all of it where it came from another replica."""
+        """Return observations of the new part of the history, or of all of it after a state transfer."""
         history, known = picture.history, picture.observed
         if known == 0 or UNKNOWN in history:
             return {f"history[{self._node}]": history}
@@ -237,7 +239,7 @@ class _Steps:
 
 
 def make_header(config: Config, faulty: Iterable[str], operations: Iterable[bytes]) -> Header:
-    """The header of a trace of a cluster in which `faulty` are the replicas that follow no protocol."""
+    """Return the header for a trace of a cluster whose Byzantine replicas are `faulty`."""
     constants: dict[str, Value] = {
         "Replicas": list(config.replicas),
         "Byzantine": frozenset(faulty),

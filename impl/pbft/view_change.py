@@ -1,10 +1,12 @@
-"""View changes (section 4.4): what a NEW-VIEW must propose, computed alike by its primary and by the backups.
+"""Stores view changes and computes what a NEW-VIEW must propose (section 4.4).
+
+The new primary and the backups run the same computation on V, the set of view changes in the NEW-VIEW:
 
     min-s   "the sequence number of the latest stable checkpoint in V"
     max-s   "the highest sequence number in a prepare message in V"
 
-For each number between them the new view proposes the digest that prepared in the highest view according to V, or the
-null request where none did.
+For each sequence number above min-s up to max-s, the new view proposes the digest that prepared in the highest view
+according to V, or the null request if none did.
 """
 
 from __future__ import annotations
@@ -30,7 +32,7 @@ from .messages import (
 
 @dataclass(frozen=True, slots=True)
 class Plan:
-    """What a new view begins with: the stable checkpoint, and the digest of each sequence number above it."""
+    """The start of a new view: its stable checkpoint, and the digest to propose for each sequence number above it."""
 
     stable: CheckpointCertificate
     digests: tuple[tuple[int, Digest], ...]
@@ -40,13 +42,15 @@ Rank = Callable[[PreparedCertificate], tuple[int, Digest]]
 
 
 def by_view(certificate: PreparedCertificate) -> tuple[int, Digest]:
-    """Certificates of one view and sequence number agree on the digest; it is here to make any choice the same one."""
+    """Rank a certificate by its view. The digest only breaks ties, which valid certificates never have."""
     return certificate.view, certificate.digest
 
 
 def make_plan(view_changes: Iterable[ViewChange], rank: Rank = by_view, fills_gaps: bool = True) -> Plan:
-    """What follows from these view changes. Of certificates for one sequence number the one of the highest `rank`
-    counts; a gap between them is filled by the null request."""
+    """Compute the plan of a new view from view changes.
+
+    For each sequence number, the certificate with the highest `rank` wins. Gaps are filled with the null request.
+    """
     view_changes = list(view_changes)
     stable = max((content.stable for content in view_changes), key=lambda certificate: certificate.sequence)
     chosen: dict[int, PreparedCertificate] = {}
@@ -65,7 +69,7 @@ def make_plan(view_changes: Iterable[ViewChange], rank: Rank = by_view, fills_ga
 
 
 class ViewChanges:
-    """The latest valid view change of each replica; what is not valid does not get in, and so masks nothing."""
+    """The latest valid view change of each replica. Invalid ones are never stored, so they cannot hide valid ones."""
 
     def __init__(self, config: Config, authentication: Authentication) -> None:
         self._config = config
@@ -73,28 +77,31 @@ class ViewChanges:
         self._latest: dict[str, Signed[ViewChange]] = {}
 
     def add(self, message: Signed[ViewChange]) -> None:
-        """Keep `message` as its sender's latest."""
+        """Store `message` as its sender's latest view change."""
         self._latest[message.sender] = message
 
     def latest(self, replica: str) -> Signed[ViewChange] | None:
         return self._latest.get(replica)
 
     def views(self) -> dict[str, int]:
-        """The view that each replica has last asked for."""
+        """Return the view that each replica has last asked for."""
         return {replica: message.content.view for replica, message in sorted(self._latest.items())}
 
     def of(self, view: int) -> list[Signed[ViewChange]]:
-        """Those for `view`, in the order of the configuration."""
+        """Return the view changes for `view`, in the order of the replicas in the configuration."""
         found = [self._latest[replica] for replica in self._config.replicas if replica in self._latest]
         return [message for message in found if message.content.view == view]
 
     def forget_before(self, view: int) -> None:
-        """Views before `view` are over."""
+        """Drop the view changes for views before `view`."""
         self._latest = {replica: message for replica, message in self._latest.items() if message.content.view >= view}
 
     def is_valid(self, content: ViewChange) -> bool:
-        """Whether the checkpoint is stable, and each certificate is of an earlier view and a number of its own between
-        the water marks that go with the checkpoint, and proves that the request prepared."""
+        """Return True if the view change proves its stable checkpoint and all its prepared batches.
+
+        The certificates must be from earlier views, and have ascending sequence numbers between the water marks of that
+        checkpoint.
+        """
         low = content.stable.sequence
         previous = low
         if not is_stable(self._authentication, self._config, content.stable):
@@ -109,19 +116,19 @@ class ViewChanges:
 
 
 def senders_of(messages: Sequence[Signed[ViewChange]]) -> frozenset[str]:
-    """Distinct senders: what counts towards 2f + 1."""
+    """Return the distinct senders. Only these count towards 2f + 1."""
     return frozenset(message.sender for message in messages)
 
 
 def make_pre_prepares(
     authentication: Authentication, view: int, digests: Iterable[tuple[int, Digest]]
 ) -> tuple[Signed[PrePrepare], ...]:
-    """O: a pre-prepare for each."""
+    """Return O, the pre-prepares of a NEW-VIEW: one for each pair of sequence number and digest."""
     return tuple(authentication.sign(PrePrepare(view, sequence, digest)) for sequence, digest in digests)
 
 
 def has_proposed(new_view: Signed[NewView], plan: Plan, authentication: Authentication) -> bool:
-    """Whether O is what `plan` says, signed by the sender."""
+    """Return True if the NEW-VIEW has exactly the pre-prepares of `plan`, each signed by its sender."""
     content = new_view.content
     proposed = [(message.content.sequence, message.content.digest) for message in content.pre_prepares]
     return proposed == list(plan.digests) and all(

@@ -1,10 +1,16 @@
-"""Tendermint (Buchman, Kwon and Milosevic 2018) as a pure core: replicas decide on one value after the other, as long
-as the faulty ones have less than a third of the votes.
+"""Tendermint (Buchman, Kwon and Milosevic 2018) as a pure core.
 
-`core` holds the protocol, with `rules`; `effects` the contract with the driver and the application; `messages` what
-travels; `votes` what was received; `accountability` who is to blame for a fork; `tracing` the derivation of trace
-events from what a core did. Signatures are those of `comitia.impl.signing`, and of `comitia.impl.ed25519` outside of
-simulations.
+Replicas decide on a sequence of values, provided that the faulty ones hold less than a third of the voting weight.
+
+  core            the protocol, built on `rules`
+  effects         the durable state
+  messages        the messages and their validation
+  votes           the store of received votes
+  accountability  identifies the faulty replicas after a fork
+  tracing         trace events
+
+`comitia.impl.agreement` defines the contract with the driver and the application. Signatures come from
+`comitia.impl.signing`, and from `comitia.impl.ed25519` outside of simulations.
 """
 
 from ..evidence import Evidence, is_convincing

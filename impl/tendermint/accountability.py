@@ -1,12 +1,12 @@
-"""Who is to blame when replicas have decided differently.
+"""Identifies the faulty replicas after correct Tendermint replicas have decided differently.
 
-A fork needs replicas with more than a third of all weight to break one of two rules:
+A fork needs replicas with more than a third of the weight to break one of two rules:
 
-equivocation  A replica signs two votes of one kind in one round. The two signatures prove it.
-amnesia       A replica precommits one value and later prevotes another, although no polka has released its lock.
+  equivocation  A replica signs two votes of one kind in one round. The two signatures prove it.
+  amnesia       A replica precommits one value and later prevotes another, although no polka has released its lock.
 
 Signatures cannot prove that a polka does not exist. So every replica stores the polkas that it acts on, and can always
-show the one that released its lock. `investigate` judges a fork by the polkas that the replicas hand in.
+show the one that released its lock. `investigate` uses the polkas that the replicas hand in.
 """
 
 from __future__ import annotations
@@ -23,7 +23,7 @@ from .messages import Certificate, Precommit, Prevote, is_certificate
 
 @dataclass(frozen=True, slots=True)
 class Amnesia:
-    """A precommit of one replica, and its later prevote for another value, which no known polka justifies."""
+    """A replica's precommit and its later prevote for another value, which no known polka justifies."""
 
     first: Signed[Statement]
     second: Signed[Statement]
@@ -34,14 +34,14 @@ class Amnesia:
 
 
 def evidence_of(config: Config, one: Certificate, other: Certificate) -> tuple[Evidence, ...]:
-    """Proof against each replica that has signed both certificates, if they are of one round and conflict."""
+    """Return evidence against each replica that has signed both certificates, if they conflict within one round."""
     return equivocations(config, one, other)
 
 
 def investigate(
     authentication: Authentication, config: Config, one: Certificate, other: Certificate, polkas: Iterable[Certificate]
 ) -> tuple[Evidence | Amnesia, ...]:
-    """Evidence against replicas with more than a third of the weight, if the commits `one` and `other` conflict.
+    """Return evidence against replicas with more than a third of the weight, if the two commits conflict.
 
     `polkas` must include `TendermintCore.polkas(height)` of every correct replica: a replica that withholds its polkas
     may be accused of amnesia. Faulty replicas may hand in anything or nothing.

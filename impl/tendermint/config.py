@@ -1,4 +1,4 @@
-"""What all replicas of one cluster are configured with alike."""
+"""The configuration that all replicas of a Tendermint cluster share."""
 
 from __future__ import annotations
 
@@ -8,16 +8,16 @@ from dataclasses import dataclass
 
 @dataclass(frozen=True, slots=True)
 class Config:
-    """The replicas and the limits of one cluster.
+    """The replicas of a cluster, and its timeouts and limits.
 
-    `weights` are those of the replicas' votes, in their order; by default all are 1. The faulty replicas must have less
-    than a third of all weight. `proposers` propose by turns; by default these are the replicas. One that is named more
-    often has more turns.
+    `weights` gives the voting weight of each replica, in order; the default is 1 for all. The faulty replicas must hold
+    less than a third of the total. `proposers` take turns to propose, and default to `replicas`. A name that appears
+    more often gets more turns.
 
     Times are in ticks. A replica waits `propose_ticks` for a proposal, and `vote_ticks` for more votes when a quorum
-    has voted for different things; each round waits `growth_ticks` longer than the one before. A height begins
-    `pause_ticks` after the decision before it. Who makes no progress asks the others every `status_ticks`,
-    and gets up to `max_decisions_sent` decisions from each.
+    has voted without agreeing. Both timeouts grow by `growth_ticks` with each round. A height begins `pause_ticks`
+    after the previous decision. A replica that makes no progress asks the others every `status_ticks`, and receives up
+    to `max_decisions_sent` decisions from each.
     """
 
     replicas: tuple[str, ...]
@@ -44,19 +44,19 @@ class Config:
             raise ValueError(f"no time and no size can be negative: {self}")
 
     def weight_of(self, members: Collection[str]) -> int:
-        """What the votes of these replicas weigh together, each counted once."""
+        """Return the total voting weight of these replicas, counting each once."""
         weights = self.weights or (1,) * len(self.replicas)
         return sum(weight for replica, weight in zip(self.replicas, weights, strict=True) if replica in members)
 
     def is_quorum(self, members: Collection[str]) -> bool:
-        """Whether they have more than two thirds of all weight, so that any other quorum shares a correct replica."""
+        """Return True if they hold more than two thirds of the weight; two such sets share a correct replica."""
         return 3 * self.weight_of(members) > 2 * self.weight_of(self.replicas)
 
     def has_correct(self, members: Collection[str]) -> bool:
-        """Whether they have more than a third of all weight, so that one of them is correct."""
+        """Return True if they hold more than a third of the weight, and so include a correct replica."""
         return 3 * self.weight_of(members) > self.weight_of(self.replicas)
 
     def proposer(self, height: int, round_: int) -> str:
-        """The replica that proposes in that round."""
+        """Return the replica that proposes in that round."""
         proposers = self.proposers or self.replicas
         return proposers[(height + round_) % len(proposers)]

@@ -1,28 +1,24 @@
-"""The pure core of a Tendermint replica: a tick or a message in, one frozen `Effects` out.
+"""The pure core of a Tendermint replica: it takes a tick or a message and returns one frozen `Effects`.
 
-Theory of operation
-===================
+Replicas with less than a third of the voting weight may be faulty, in arbitrary ways. The core does no I/O, reads no
+clock and draws no random numbers. Its driver carries out the effects of each call before the next; see
+`comitia.impl.agreement`.
 
-A `TendermintCore` is one of several replicas, of which the faulty ones, whatever they do, have less than a third of the
-votes. It does no I/O, reads no clock and draws no random numbers: its driver calls `tick()` at regular intervals,
-`step(message)` for each message that arrives, `applied_decision()` when the application has what was decided, and
-`got_work()` when the application has something to decide on again, and carries out the effects of each before the next
-(the contract is in `comitia.impl.agreement`).
+Replicas decide on a sequence of values; the index of a value is its height. The protocol follows Buchman, Kwon and
+Milosevic, "The latest gossip on BFT consensus" (2018). Line numbers refer to its algorithm 1. A polka is a quorum of
+prevotes for one value, and a commit is a quorum of precommits.
 
-Replicas decide on one value after the other; the place of a value is its height. The protocol is that of Buchman, Kwon
-and Milosevic, "The latest gossip on BFT consensus" (2018), whose algorithm 1 the numbers refer to.
+  propose     The proposer changes with each round. It proposes the value of the latest polka that it knows, with that
+              polka as proof, or else a value from its application.
+  prevote     A replica prevotes for the proposal if the application accepts it and its lock allows it.
+  precommit   A replica that sees a polka precommits its value and locks on it.
+  decide      A replica that sees a commit decides its value.
+  rounds      When votes are split or missing, replicas time out and vote nil, and the next round begins.
+  status      A replica that makes no progress reports its height. The others send it their votes, proposal and polka,
+              or the decision. So every correct replica eventually learns what one of them knows.
 
-  propose     Each round has another proposer. It proposes the last value that it knows a quorum to have prevoted, with
-              the proof of that, or one from its application.
-  prevote     For the proposal, if the application accepts it and the replica is not locked on another value.
-  precommit   For what a quorum has prevoted: the replica is locked on it from then on.
-  decide      What a quorum has precommitted.
-  rounds      When votes fall apart or do not come, replicas vote for nil after a while, and the next round begins.
-  status      A replica that makes no progress tells where it is, and the others send it what it has missed: votes, the
-              proposal and what was prevoted, or the decision. So what one correct replica has all get in the end.
-
-`position` is all that matters for safety. It is persisted before anything that was signed leaves, and a replica that
-starts again has it, with its own signatures: it signs nothing else for the same place.
+Safety depends only on `position`, which is persisted before any signed message is sent. It contains the replica's own
+votes and proposal, so a restarted replica signs nothing that conflicts with them.
 """
 
 from __future__ import annotations
@@ -52,16 +48,16 @@ from .rules import Rules
 from .votes import Ballots
 
 MAX_DECISION_BYTES_SENT = 1 << 22
-"""How much a replica that is behind gets at a time, unless it is one decision."""
+"""The size limit for the decisions in one answer to a lagging replica. A single larger decision is still sent."""
 
 
 class TendermintCore(Rules):
     """One Tendermint replica.
 
-    `authentication` holds the keys of `replica_id` and the name of the cluster. `durable` is what was persisted before
-    the last crash; the default is a replica that has never run. The application must have applied all its decisions.
+    `authentication` holds the keys of `replica_id` and the name of the cluster. `durable` is the state persisted before
+    the last crash; omit it on the first start. The application must have applied all decisions in it.
 
-    Raises ValueError if `replica_id` is not a replica of the configuration, or the cluster has no name.
+    Raises ValueError if `replica_id` is not in the configuration, or if the cluster has no name.
     """
 
     def __init__(
@@ -83,7 +79,7 @@ class TendermintCore(Rules):
             self._ballots.add(vote, self.position.round)
         if self.position.proposal is not None:
             self._proposals[self.position.proposal.propose.content.round] = self.position.proposal
-        # Of the next height, one message of each kind and sender.
+        # Messages that arrived early for the next height, at most one per sender and kind.
         self._early: dict[tuple[str, type], Message] = {}
 
     def _forget_height(self) -> None:
@@ -94,11 +90,11 @@ class TendermintCore(Rules):
 
     @property
     def votes_stored(self) -> int:
-        """How many votes it has, which no attack can raise without end."""
+        """The number of stored votes. It stays bounded under any attack."""
         return sum(1 for _ in self._ballots)
 
     def polkas(self, height: int) -> tuple[Certificate, ...]:
-        """The polkas that justify this replica's votes at `height`: see `accountability.investigate`."""
+        """Return the polkas that justify this replica's votes at `height`; see `accountability.investigate`."""
         if height == self.position.height:
             return self.position.relied_on
         decision = self.decisions[height - 1] if 1 <= height <= len(self.decisions) else None
@@ -167,7 +163,7 @@ class TendermintCore(Rules):
             return Refusal.BAD_PROOF
         if content.height > self.position.height:
             return self._keep_for_later(propose.sender, Proposal, proposal)
-        # Of rounds that have not begun, the last proposal of each proposer counts: there is no end of such rounds.
+        # Keep only the last proposal of each proposer for future rounds, so that a faulty one cannot fill the memory.
         for round_, other in list(self._proposals.items()):
             if round_ > self.position.round and other.propose.sender == propose.sender:
                 del self._proposals[round_]
@@ -195,7 +191,10 @@ class TendermintCore(Rules):
         return None
 
     def _objection(self, message: Signed[object], height: int, round_: int) -> Refusal | None:
-        """What is wrong with who says so or when. Votes of the round before still count: others may wait for it."""
+        """Return the reason to refuse a message for its sender, height or round, or None.
+
+        Votes of the previous round are accepted, because replicas that are still in it may need them.
+        """
         if message.sender not in self.others:
             return Refusal.UNKNOWN_REPLICA
         if height < self.position.height or (height == self.position.height and round_ < self.position.round - 1):
@@ -203,13 +202,13 @@ class TendermintCore(Rules):
         return Refusal.TOO_EARLY if height > self.position.height + 1 else None
 
     def _keep_for_later(self, sender: str, kind: type, message: Message) -> Refusal | None:
-        """Another replica has decided already, and is at the next height."""
+        """Buffer a message from a replica that has already reached the next height."""
         if (sender, kind) in self._early:
             return Refusal.TOO_EARLY
         self._early[sender, kind] = message
         return None
 
-    # Others that are behind ------------------------------------------------------------------------------------------
+    # Helping lagging replicas ----------------------------------------------------------------------------------------
 
     def _ask(self) -> None:
         waited = self._height_ticks - self.config.pause_ticks
@@ -252,7 +251,7 @@ class TendermintCore(Rules):
             self._send(Certified(decision.certificate, decision.value), dest)
 
     def _send_again(self, dest: str) -> None:
-        """All that counts at this height: votes of all replicas, the proposal, and what a quorum has prevoted."""
+        """Send the votes of all replicas, the current proposal and the latest polka of this height."""
         votes = tuple(self._ballots)
         if votes:
             self._send(Missed(votes), dest)
@@ -263,36 +262,35 @@ class TendermintCore(Rules):
         if valid is not None and polka is not None:
             self._send(Certified(polka, valid.value), dest)
 
-    # Time ------------------------------------------------------------------------------------------------------------
+    # Timeouts --------------------------------------------------------------------------------------------------------
 
     def _has_begun(self) -> bool:
-        """Whether anybody wants a decision at this height; a replica waits for no proposal before that."""
-        return self.position.round > 0 or self._ballots.are_there or self.application.has_work()
+        """Return True if some replica wants a decision at this height. Until then, round 0 does not time out."""
+        return self.position.round > 0 or self._ballots.has_votes or self.application.has_work()
 
     def _expire(self) -> None:
-        """Stop waiting: 57 for a proposal, 61 for a polka, 65 for a commit."""
+        """Advance the timers for a proposal (line 57), a polka (line 61) and a commit (line 65), and act on them."""
         self._height_ticks += 1
         if self._round_ticks < self.config.pause_ticks or self._has_begun():
             self._round_ticks += 1
         position = self.position
         longer = self.config.growth_ticks * position.round
-        patience = self.config.vote_ticks + longer
+        vote_timeout = self.config.vote_ticks + longer
         pause = self.config.pause_ticks if position.round == 0 else 0
         if position.step == "propose" and self._round_ticks > pause + self.config.propose_ticks + longer:
             self._vote(Prevote, None)
         elif position.step == "prevote" and self.config.is_quorum(self._ballots.voters(Prevote, position.round)):
             self._prevote_ticks += 1
-            if self._prevote_ticks > patience:
+            if self._prevote_ticks > vote_timeout:
                 self._vote(Precommit, None)
         if self.config.is_quorum(self._ballots.voters(Precommit, position.round)):
             self._precommit_ticks += 1
-            if self._precommit_ticks > patience:
+            if self._precommit_ticks > vote_timeout:
                 self._start_round(position.round + 1)
 
     # Rules that apply as soon as they can ----------------------------------------------------------------------------
 
     def _advance(self) -> None:
-        """Take every step that is possible."""
         steps: tuple[Callable[[], bool], ...] = (
             self._decide,
             self._learn_polka,
@@ -305,7 +303,7 @@ class TendermintCore(Rules):
             pass
 
     def _find(self, kind: type[Prevote] | type[Precommit], round_: int) -> Certified | None:
-        """The value that a quorum has voted for in that round, if there is one and it is known here."""
+        """Return the value that a quorum has voted for in that round, with its certificate, if both are known."""
         found = self._certified.get((kind, round_))
         if found is not None:
             return found
@@ -330,7 +328,7 @@ class TendermintCore(Rules):
         return valid.value if valid is not None and valid.digest == digest else None
 
     def _decide(self) -> bool:
-        """49: a quorum has precommitted the same value in one round, whichever it is."""
+        """Decide a value that a quorum has precommitted in any one round (line 49)."""
         rounds = {*self._ballots.rounds(), *(round_ for _, round_ in self._certified)}
         commits = [commit for round_ in sorted(rounds) if (commit := self._find(Precommit, round_)) is not None]
         if not commits:
@@ -343,7 +341,7 @@ class TendermintCore(Rules):
         return True
 
     def _learn_polka(self) -> bool:
-        """42: remember the last value that a quorum has prevoted, for when this replica proposes."""
+        """Record the latest polka and its value, for when this replica proposes (line 42)."""
         rounds = {*self._ballots.rounds(), *(round_ for kind, round_ in self._certified if kind is Prevote)}
         for round_ in sorted(rounds, reverse=True):
             if self.position.proof_round < round_ <= self.position.round:
@@ -354,7 +352,7 @@ class TendermintCore(Rules):
         return False
 
     def _jump(self) -> bool:
-        """55: go on to a round that a correct replica is in."""
+        """Skip to a later round that a correct replica must have reached (line 55)."""
         for round_ in self._ballots.rounds():
             if round_ <= self.position.round:
                 return False
@@ -376,7 +374,7 @@ class TendermintCore(Rules):
         self._certified = {place: one for place, one in self._certified.items() if place[1] >= round_ - 1}
 
     def _propose(self) -> bool:
-        """14: propose, once in a round, what may have been decided, or else something new."""
+        """Propose once per round: the value of the latest polka, or else a new value (line 14)."""
         position = self.position
         height, round_ = position.height, position.round
         if (
@@ -398,7 +396,7 @@ class TendermintCore(Rules):
         return True
 
     def _prevote(self) -> bool:
-        """22 and 28: prevote the proposal, or nil if that may not be."""
+        """Prevote for the proposal, or for nil if the lock or the application rejects it (lines 22 and 28)."""
         proposal = self._proposals.get(self.position.round)
         if self.position.step != "propose" or proposal is None:
             return False
@@ -410,7 +408,7 @@ class TendermintCore(Rules):
         return True
 
     def _precommit(self) -> bool:
-        """36: precommit what a quorum has prevoted, and stay with it; 44: nil if a quorum has prevoted that."""
+        """Precommit and lock on the value of this round's polka (line 36), or precommit nil on a nil polka (44)."""
         round_ = self.position.round
         if self.position.step != "prevote":
             return False
@@ -426,7 +424,7 @@ class TendermintCore(Rules):
             return True
         return False
 
-    # What is sent and stored -----------------------------------------------------------------------------------------
+    # Recording votes and their justification -------------------------------------------------------------------------
 
     def _rely_on(self, polka: Certificate) -> None:
         if all(known.vote != polka.vote for known in self.position.relied_on):

@@ -1,5 +1,4 @@
-"""What a Tendermint replica must not forget, and what an input to the core asks its driver to do: see
-`comitia.impl.agreement` for the contract."""
+"""The durable state and the effects of a Tendermint replica. The driver contract is in `comitia.impl.agreement`."""
 
 from __future__ import annotations
 
@@ -16,7 +15,7 @@ __all__ = ["Application", "Choice", "Decision", "DurableState", "Effects", "Pers
 
 @dataclass(frozen=True, slots=True)
 class Choice:
-    """A value that a quorum has prevoted, and the last round in which it did."""
+    """A value that a quorum has prevoted for, and the round of that polka."""
 
     round: int
     digest: Digest
@@ -25,14 +24,16 @@ class Choice:
 
 @dataclass(frozen=True, slots=True)
 class Position:
-    """All that a replica must not forget of the height that it is at.
+    """The state of the current height that a replica must keep across a crash.
 
-    `step` is what it does next in its round: "propose" or prevote, "prevote" or precommit, "precommit" when it has done
-    so. It has precommitted `locked`; `valid` is the last value that it knows a quorum to have prevoted, as `polka`
-    proves. `proposal` is what it has proposed in this round, `votes` are its own in this round and the one before.
-    `relied_on` has the polkas that justify its votes at this height: see `accountability`. `entry` has the precommits
-    that the replica holds of the previous round when it enters this one. Replicas that are still in that round may
-    need them to leave it, and no other replica may have them.
+    step       "propose" until the replica prevotes in this round, then "prevote", and "precommit" once it precommits
+    locked     the last value that it has precommitted
+    valid      the value of the latest polka that it knows, which is `polka`
+    proposal   its own proposal in this round
+    votes      its own votes in this round and the previous one
+    relied_on  the polkas that justify its votes at this height; see `accountability`
+    entry      the precommits of the previous round that it held when it entered this one. Replicas that are still in
+               that round may need them to leave it, and no other replica may have them.
     """
 
     height: int = 1
@@ -48,20 +49,20 @@ class Position:
 
     @property
     def proof_round(self) -> int:
-        """In which round `valid` got its polka."""
+        """The round of the polka for `valid`, or `NEW` if there is none."""
         return NEW if self.valid is None else self.valid.round
 
 
 @dataclass(frozen=True, slots=True)
 class Decision(Certified):
-    """A decided value as a replica stores it, with the polkas that justify its votes at that height."""
+    """A decided value as a replica stores it, with the polkas that justify the replica's votes at that height."""
 
     relied_on: tuple[Certificate, ...]
 
 
 @dataclass(frozen=True, slots=True)
 class DurableState(agreement.DurableState[Position, Certified]):
-    """What was persisted; by default, what a replica has that has never run."""
+    """The state on a replica's disk. The default is the state of a replica that has never run."""
 
     position: Position = Position()
 

@@ -1,7 +1,7 @@
-"""What travels between replicas, and the test of whether it is well formed and within bounds.
+"""The messages of Tendermint, and the checks of their shape and size.
 
-Votes name a value by its digest, None being no value. The value itself travels with the proposal, and with a
-certificate, which proves that a quorum has voted for it.
+A vote contains only the digest of a value, or None for nil. The value itself is sent with a proposal, or with a
+certificate that proves that a quorum has voted for it.
 """
 
 from __future__ import annotations
@@ -15,12 +15,12 @@ from ..signing import Signed, is_digest, is_number, is_signed, is_votes
 from .config import Config
 
 NEW = -1
-"""The round of the proof of a value that was not proposed before."""
+"""The `proof_round` of a value that is proposed without a polka."""
 
 
 @dataclass(frozen=True, slots=True)
 class Propose:
-    """<PROPOSAL, h, r, v, vr>: a quorum has prevoted the value in round `proof_round`, or it is `NEW`."""
+    """The signed part of <PROPOSAL, h, r, v, vr>. `proof_round` is the round of the value's polka, or `NEW`."""
 
     height: int
     round: int
@@ -34,7 +34,7 @@ class Propose:
 
 @dataclass(frozen=True, slots=True)
 class Prevote:
-    """<PREVOTE, h, r, id(v)>."""
+    """The first vote of a round, <PREVOTE, h, r, id(v)>."""
 
     height: int
     round: int
@@ -47,7 +47,7 @@ class Prevote:
 
 @dataclass(frozen=True, slots=True)
 class Precommit:
-    """<PRECOMMIT, h, r, id(v)>: the sender is locked on the value."""
+    """The second vote of a round, <PRECOMMIT, h, r, id(v)>. Unless it is nil, the sender is locked on the value."""
 
     height: int
     round: int
@@ -63,19 +63,19 @@ Vote: TypeAlias = Prevote | Precommit
 
 @dataclass(frozen=True, slots=True)
 class Status:
-    """Where a replica is that makes no progress, so that others send it what it has missed."""
+    """The height and round of a replica that makes no progress. The others answer with what it has missed."""
 
     height: int
     round: int
 
 
 Certificate: TypeAlias = certificates.Certificate[Vote]
-"""The signatures of a quorum on one vote: for a prevote this is called a polka, for a precommit a commit."""
+"""The signatures of a quorum on one vote. It is called a polka for a prevote, and a commit for a precommit."""
 
 
 @dataclass(frozen=True, slots=True)
 class Proposal:
-    """What a proposer says, the value, and the polka of its `proof_round`."""
+    """A signed proposal with its value and the polka of its `proof_round`."""
 
     propose: Signed[Propose]
     value: bytes
@@ -84,7 +84,7 @@ class Proposal:
 
 @dataclass(frozen=True, slots=True)
 class Certified:
-    """A value, and proof that a quorum has voted for it."""
+    """A value with proof that a quorum has voted for it."""
 
     certificate: Certificate
     value: bytes
@@ -96,7 +96,7 @@ class Certified:
 
 @dataclass(frozen=True, slots=True)
 class Missed:
-    """The answer to a status: votes of any replicas."""
+    """An answer to a `Status`: the votes that the sender has stored, from any replica."""
 
     votes: tuple[Signed[Vote], ...]
 
@@ -104,14 +104,15 @@ class Missed:
 Message: TypeAlias = Signed[Vote | Status] | Proposal | Certified | Missed
 
 Fault: TypeAlias = Literal["malformed", "oversized"]
-"""What is wrong with a message by itself: its shape, or its size."""
+"""A defect that can be seen in a message alone: a wrong shape or an excessive size."""
 
 MAX_MISSED_ROUNDS = 4
-"""Of how many rounds a replica sends votes at a time: see `votes.py`."""
+"""The most rounds for which one replica's votes are stored and resent: the previous, the current and two future ones.
+"""
 
 
 def fault_of(message: object, config: Config) -> Fault | None:
-    """Why no replica that follows the protocol sends `message`, whatever its state; None if one may."""
+    """Return the defect of a message that no correct replica would send in any state, or None if it has none."""
     match message:
         case Signed():
             is_fine = is_signed(message) and (_is_vote(message.content) or _is_status(message.content))
@@ -164,7 +165,7 @@ def _is_status(content: object) -> bool:
 
 
 def is_certificate(certificate: object, config: Config) -> bool:
-    """Whether this is a well-formed certificate for a value. No replica shows one for nil."""
+    """Return True if this is a well-formed certificate for a value. Correct replicas never send one for nil."""
     return (
         type(certificate) is certificates.Certificate
         and _is_vote(certificate.vote)

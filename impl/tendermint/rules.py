@@ -1,6 +1,7 @@
-"""The rules on which safety and liveness rest, one method each, so that a test can take one away and see what happens.
+"""The rules that Tendermint's safety and liveness depend on.
 
-Numbers of lines are those of algorithm 1 in Buchman, Kwon and Milosevic, "The latest gossip on BFT consensus" (2018).
+Each rule is a method, so that a test can override it and check that the bug is detected. Line numbers refer to
+algorithm 1 in Buchman, Kwon and Milosevic, "The latest gossip on BFT consensus" (2018).
 """
 
 from __future__ import annotations
@@ -17,11 +18,11 @@ from .messages import NEW, Certificate, Certified, Message, Prevote, Proposal
 
 
 class Rules(Replica[Position, Message, Certified]):
-    """What a replica may do and believe at its `position`."""
+    """The part of a replica that determines what it may accept and vote for at its `position`."""
 
     config: Config
 
-    # Who says so -----------------------------------------------------------------------------------------------------
+    # Authentication --------------------------------------------------------------------------------------------------
 
     def _is_authentic(self, message: Signed[object]) -> bool:
         return self.authentication.is_authentic(message)
@@ -33,13 +34,13 @@ class Rules(Replica[Position, Message, Certified]):
         return is_certified(self.authentication, self.config, certificate)
 
     def _is_proven(self, proposal: Proposal) -> bool:
-        """28: a value proposed again comes with the polka that it got in `proof_round`."""
+        """Return True if the proposal is new and has no polka, or has the valid polka of `proof_round` (line 28)."""
         content, polka = proposal.propose.content, proposal.polka
         if content.proof_round == NEW or polka is None:
             return content.proof_round == NEW and polka is None
         return polka.vote == Prevote(content.height, content.proof_round, content.digest) and self._is_certified(polka)
 
-    # How many --------------------------------------------------------------------------------------------------------
+    # Quorums ---------------------------------------------------------------------------------------------------------
 
     def _is_polka(self, voters: Collection[str]) -> bool:
         return self.config.is_quorum(voters)
@@ -48,23 +49,23 @@ class Rules(Replica[Position, Message, Certified]):
         return self.config.is_quorum(voters)
 
     def _may_jump(self, heard: Collection[str]) -> bool:
-        """55: a correct replica is in that round."""
+        """Return True if the replicas heard from in a round must include a correct one (line 55)."""
         return self.config.has_correct(heard)
 
-    # What to vote for ------------------------------------------------------------------------------------------------
+    # Locks and values ------------------------------------------------------------------------------------------------
 
     def _is_valid(self, value: bytes) -> bool:
         return self.application.validate(self.position.height, value)
 
     def _lock_allows(self, digest: Digest, proof_round: int) -> bool:
-        """23 and 29: a replica votes for what it is locked on, unless a quorum has voted for another value since."""
+        """Return True if there is no lock, the value is the locked one, or its polka is not older (lines 23 and 29)."""
         locked = self.position.locked
         return locked is None or locked.digest == digest or locked.round <= proof_round
 
     def _locked_after(self, round_: int) -> Choice | None:
-        """What the replica is locked on when it leaves that round: the same as before, whatever happened there."""
+        """Return the lock to keep when leaving `round_`. Nothing that happened in the round releases it."""
         return self.position.locked
 
     def _known_value(self) -> Choice | None:
-        """15: what a proposer proposes again."""
+        """Return the value that a proposer must propose again, if any (line 15)."""
         return self.position.valid

@@ -1,14 +1,15 @@
-"""Derives trace events from the outside of a core: its position before an input, what it sends, its position after.
+"""Derives trace events from a core's position before an input, the messages that it sends, and its position after.
 
-The core knows nothing of traces. Events bear the names of the actions of specs/tendermint/Tendermint.tla. One input may
-be several steps. What a replica has signed tells most of them, in this order; the rest is told by its position:
+The core itself knows nothing about traces. Events are named after the actions of specs/tendermint/Tendermint.tla. One
+input may cause several steps. Most are inferred from the messages that the replica signed, in this order, and the rest
+from its position:
 
-    StartRound      it has gone on to a later round
-    LearnPolka      it has learnt what a quorum has prevoted
+    StartRound      the replica has entered a later round
+    LearnPolka      it has learnt that a quorum has prevoted for a value
     SendProposal, SendPrevote, SendPrecommit
     Decide          it has decided, and is at the next height
 
-A value is named by the beginning of its digest.
+A trace identifies a value by a prefix of its digest.
 """
 
 from __future__ import annotations
@@ -25,12 +26,12 @@ NIL = "nil"
 
 
 def name_of(digest: Digest | None) -> str:
-    """How traces call a value."""
+    """Return the name of a value in traces."""
     return NIL if digest is None else digest.hex()[:12]
 
 
 def make_header(config: Config, faulty: Iterable[str], invalid: Iterable[bytes]) -> Header:
-    """The header of a trace of the correct replicas. `invalid` are the values that the application refuses."""
+    """Return the header for a trace of the correct replicas. The application refuses the values in `invalid`."""
     weights = config.weights or (1,) * len(config.replicas)
     constants: dict[str, Value] = {
         "Replica": frozenset(config.replicas),
@@ -45,7 +46,7 @@ def make_header(config: Config, faulty: Iterable[str], invalid: Iterable[bytes])
 
 
 def derive_events(node: str, before: Position, effects: Effects, after: Position) -> list[Event]:
-    """The steps that `node` took with one input."""
+    """Return the events for the steps that `node` took on one input."""
     steps = _Steps(node, before)
     for send in effects.send:
         message = send.message
@@ -65,7 +66,7 @@ def derive_events(node: str, before: Position, effects: Effects, after: Position
 
 
 def restart_event(node: str, after: Position) -> Event:
-    """A replica has started again after a crash."""
+    """Return the event for a replica's restart after a crash."""
     return Event(node, "Restart", {"i": node}, _observed(node, after))
 
 
@@ -84,7 +85,7 @@ def _choice(choice: Choice | None) -> Value:
 
 
 class _Steps:
-    """Follows a replica through one input."""
+    """Collects the events of one input, and tracks the replica's round and valid value between them."""
 
     def __init__(self, node: str, before: Position) -> None:
         self.events: list[Event] = []
@@ -116,7 +117,7 @@ class _Steps:
         self.add("SendPrecommit", {"v": name}, observed)
 
     def reach(self, after: Position) -> None:
-        """What is left to explain where the replica is now."""
+        """Add the events that are still needed to reach the position `after`."""
         valid = _choice(after.valid)
         if after.valid is not None and after.valid.round <= self._round:
             self._learn(valid)

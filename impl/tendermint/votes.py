@@ -1,7 +1,6 @@
-"""The votes of one height that a replica has, one of each replica for a round and kind.
+"""Stores the votes of one height, at most one per replica, round and kind.
 
-What a faulty replica can have stored is bounded: of rounds that have not begun here, those of a replica's votes count
-that are for its latest two.
+For future rounds, only each replica's latest two rounds are kept, so a faulty replica cannot fill the memory.
 """
 
 from __future__ import annotations
@@ -17,7 +16,7 @@ MAX_LATER_ROUNDS = 2
 
 
 class Ballots:
-    """Counts replicas, never messages."""
+    """The received votes, indexed by sender so that a repeated message never counts twice."""
 
     def __init__(self) -> None:
         self._votes: defaultdict[tuple[type, int], dict[str, Signed[Vote]]] = defaultdict(dict)
@@ -27,16 +26,16 @@ class Ballots:
             yield from votes.values()
 
     @property
-    def are_there(self) -> bool:
-        """Whether any replica has voted."""
+    def has_votes(self) -> bool:
+        """True if any replica has voted."""
         return bool(self._votes)
 
     def known(self, vote: Signed[Vote]) -> Signed[Vote] | None:
-        """The vote of the same replica in the same place."""
+        """Return the stored vote with the same sender, kind and round, if any."""
         return self._votes.get((type(vote.content), vote.content.round), {}).get(vote.sender)
 
     def add(self, vote: Signed[Vote], current_round: int) -> None:
-        """Keep `vote`, the first of its replica in its place."""
+        """Store a replica's first vote of this kind and round, and drop its excess votes for future rounds."""
         place = (type(vote.content), vote.content.round)
         self._votes[place][vote.sender] = vote
         later = sorted({round_ for (_, round_), votes in self._votes.items() if vote.sender in votes} - {current_round})
@@ -51,11 +50,11 @@ class Ballots:
         return tuple(self._votes.get((kind, round_), {}).values())
 
     def voters(self, kind: type, round_: int) -> set[str]:
-        """Who has voted, for whatever."""
+        """Return the replicas that have cast a vote of that kind and round, for any value or nil."""
         return set(self._votes.get((kind, round_), ()))
 
     def votes_for(self, kind: type, round_: int, digest: Digest | None) -> Mapping[str, bytes]:
-        """The signatures of those who have voted for `digest`, by name."""
+        """Return the signatures of the votes for `digest`, by sender."""
         found: dict[str, bytes] = {}
         for sender, vote in self._votes.get((kind, round_), {}).items():
             if vote.content.digest == digest and isinstance(vote.proof, Signature):
@@ -63,19 +62,19 @@ class Ballots:
         return found
 
     def digests(self, kind: type, round_: int) -> set[Digest]:
-        """The values that were voted for."""
+        """Return the digests of the values that have votes of that kind and round."""
         votes = self._votes.get((kind, round_), {}).values()
         return {vote.content.digest for vote in votes if vote.content.digest is not None}
 
     def heard(self, round_: int) -> set[str]:
-        """Who has voted at all in that round."""
+        """Return the replicas that have cast a vote of either kind in that round."""
         return {sender for (_, of), votes in self._votes.items() if of == round_ for sender in votes}
 
     def rounds(self) -> list[int]:
-        """The rounds that there are votes of, latest first."""
+        """Return the rounds that have votes, latest first."""
         return sorted({round_ for _, round_ in self._votes}, reverse=True)
 
     def forget_before(self, round_: int) -> None:
-        """Drop the votes of earlier rounds."""
+        """Drop the votes of all rounds before `round_`."""
         for place in [place for place in self._votes if place[1] < round_]:
             del self._votes[place]

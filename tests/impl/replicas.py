@@ -1,4 +1,4 @@
-"""Replicas of Tendermint or HotStuff in one process: what one sends the others get in order, unless a test differs."""
+"""A cluster of Tendermint or HotStuff replicas in one process. Messages arrive in order unless a test drops them."""
 
 from __future__ import annotations
 
@@ -23,7 +23,7 @@ class Ledger:
         self.is_idle = False
 
     def is_next(self, height: int) -> bool:
-        """Whether a value for that height may be asked for now."""
+        """Return True if the core may now ask about a value for `height`."""
         return height == len(self.decided) + 1
 
     def has_work(self) -> bool:
@@ -47,9 +47,9 @@ def keys(member: str, cluster: str = "test") -> Authentication:
 
 
 class Cluster:
-    """`passes` decides which messages arrive. What is sent waits in `queue` until `deliver`.
+    """Replicas whose messages wait in `queue` until `deliver` is called. `passes` decides which ones arrive.
 
-    `make_core`, `durable` and `make_ledger` are those of the protocol.
+    A subclass sets `make_core`, `durable` and `make_ledger` for its protocol.
     """
 
     make_core: Any
@@ -71,7 +71,7 @@ class Cluster:
         return self.make_core(name, self.config, keys(name), self.ledgers[name], self.disks[name])
 
     def restart(self, name: str) -> Any:
-        """Crash, and start again from what is durable."""
+        """Crash a replica and restart it from its durable state."""
         self.cores[name] = self._core(name)
         return self.cores[name]
 
@@ -80,7 +80,7 @@ class Cluster:
             self.carry_out(name, self.cores[name].tick())
 
     def give(self, dest: str, message: Any) -> Effects[Any, Any, Any]:
-        """Have `dest` get `message`, and carry out the effects."""
+        """Deliver `message` to `dest`, and carry out the effects."""
         effects = self.cores[dest].step(message)
         self.carry_out(dest, effects)
         return effects
@@ -97,14 +97,14 @@ class Cluster:
             self.carry_out(name, self.cores[name].applied_decision())
 
     def deliver(self) -> None:
-        """Bring all that is under way, and what comes of it, but nothing of a height after the next."""
+        """Deliver messages until the queue is empty."""
         while self.queue:
             source, dest, message = self.queue.popleft()
             if dest in self.cores and self.passes(source, dest, message):
                 self.give(dest, message)
 
     def run(self, ticks: int) -> None:
-        """Let time pass, with a network that is quicker than a tick."""
+        """Tick every replica `ticks` times, and deliver all resulting messages after each tick."""
         for _ in range(ticks):
             self.tick()
             self.deliver()

@@ -1,6 +1,6 @@
-"""Simulated clusters, some of whose replicas attack the others: what Tendermint and HotStuff have in common.
+"""The part of the attack simulator that Tendermint and HotStuff share.
 
-A protocol brings its core, its oracles, the ways to attack it and its traces: see `AgreementSimulation`.
+Each protocol supplies its core, oracles, attacks and trace events by subclassing `AgreementSimulation`.
 """
 
 from .behaviours import Mutation, Withholding, behaviours

@@ -1,4 +1,4 @@
-"""The ways to attack that Tendermint and HotStuff have in common."""
+"""The attacks that Tendermint and HotStuff share."""
 
 from __future__ import annotations
 
@@ -14,11 +14,11 @@ from .scenarios import Attack
 
 
 class Withholding(Behaviour):
-    """Shows each vote to some of the others only, or late."""
+    """Sends each vote to only some of the other replicas, or sends it late."""
 
     @abstractmethod
     def is_shown(self, message: Any) -> bool:
-        """Whether it is shown in time to all, because it does no harm to withhold it."""
+        """Return True if the message is sent normally, because withholding it would do no harm."""
 
     def transform(self, dest: str, message: Any) -> Iterable[Unicast]:
         if self.is_shown(message):
@@ -30,10 +30,10 @@ class Withholding(Behaviour):
 
 
 class Mutation(Behaviour):
-    """Changes one small thing in some of its messages, to some receivers (after ByzzFuzz)."""
+    """Changes one field in some of its messages, for some receivers, as the ByzzFuzz fuzzer does."""
 
     signed_parts: ClassVar[Mapping[type, str]]
-    """The messages that are more than a signed statement, and the field that has it."""
+    """For each message class that wraps a signed statement, the name of the field that holds it."""
 
     def __init__(self, arsenal: Arsenal) -> None:
         super().__init__(arsenal)
@@ -41,7 +41,7 @@ class Mutation(Behaviour):
 
     @abstractmethod
     def any_digest(self) -> Digest:
-        """One that some message has had."""
+        """Return a digest from an earlier message, to put in place of the right one."""
 
     def transform(self, dest: str, message: Any) -> Iterable[Unicast]:
         if self.arsenal.random.random() < self._share:
@@ -64,7 +64,7 @@ def behaviours(
     mutation: type[Behaviour],
     early_timeouts: type[Behaviour],
 ) -> dict[Attack, tuple[type[Behaviour], ...]]:
-    """What a faulty replica draws from in each attack, anew every now and then."""
+    """Return the behaviours of each attack. A faulty replica picks one of them at random intervals."""
     return {
         Attack.NONE: (),
         Attack.TWINS: (),

@@ -1,4 +1,4 @@
-"""Many runs under attack, one seed each, every attack in turn."""
+"""Runs many simulations, each with its own seed, and cycles through the attacks."""
 
 from __future__ import annotations
 
@@ -13,7 +13,7 @@ from .scenarios import AgreementScenario
 
 @dataclass
 class Campaign(campaign.Campaign):
-    """What came of it. `rounds` counts how often a replica has gone on to a later round."""
+    """The totals of a campaign. `rounds` counts how often a replica left a round without a decision."""
 
     rounds: int = 0
     accused: int = 0
@@ -36,7 +36,7 @@ def run_campaign(
     attack: str | None = None,
     finished: Callable[[Run], None] = lambda run: None,
 ) -> Campaign:
-    """Attack `runs` times, with at most f faulty replicas; `finished` is shown each run that kept every guarantee.
+    """Simulate `runs` runs with at most f faulty replicas, and call `finished` with each run that passes.
 
     Raises KeyError if there is no attack of that name.
     """

@@ -1,7 +1,7 @@
-"""What a decision costs in Tendermint and HotStuff; see `comitia.impl.simulator.measure`.
+"""Measures the cost of a decision in Tendermint and HotStuff; see `comitia.impl.simulator.measure`.
 
-Clients ask all servers at once, and want the same answer of f + 1. All of them sign. Time stands still for the servers,
-so that nothing is under way but what a command causes.
+A client sends each request to all servers and waits for f + 1 matching replies. All messages are signed. The servers
+get no ticks, so every message is caused by a command.
 """
 
 from __future__ import annotations
@@ -24,42 +24,51 @@ from ..scenarios import LinkConditions
 DELAY_MS = 1000
 _DECISIONS = 5
 _WARM_UP = 6
-"""So many commands come before those that count."""
+"""The number of commands that run before the measurement starts."""
 CLIENT = "client"
 
 MakeCore: TypeAlias = Callable[[str, Sequence[str], Authentication, Application], Replica[Any, Any, Any]]
 
 
 def expected_tendermint(servers: int) -> Cost:
-    """Tendermint: a proposal to n - 1 others and two votes of each server to n - 1 others are (n - 1)(2n + 1) messages;
-    n requests and n replies of the client; 5 delays. Signed are the proposal, 2n votes and n replies. Checked are the
-    requests, all messages of a server until it decides, and so all but the precommits beyond a quorum."""
+    """Return the expected cost of a Tendermint decision.
+
+    One proposal and two votes per server, each to n - 1 others, are (n - 1)(2n + 1) messages. The client adds n
+    requests and n replies, and waits 5 delays. The proposal, 2n votes and n replies are signed. A server verifies the
+    request and every message that arrives before it decides, which excludes the precommits beyond a quorum.
+    """
     n, quorum = servers, byzantine_quorum(servers)
     checked = n + (n - 1) + n * (n - 1) + n * (quorum - 1)
     return Cost((n - 1) * (2 * n + 1), 2 * n, 1 + 2 * n + n, checked, 0, 0, 5)
 
 
 def expected_hotstuff(servers: int, blocks: int) -> Cost:
-    """Chained HotStuff, where a command needs so many blocks: each is n - 1 proposals and n - 1 votes; n requests and n
-    replies of the client. Seven delays lead from the first proposal to the decision of the others, two more from and to
-    the client. Signed are a header and n votes for each block, and n replies. Checked are the requests, and for each
-    block the header and the quorum's votes in the certificate by n - 1 servers, and n - 1 votes by the next leader."""
+    """Return the expected cost of a chained HotStuff command that needs the given number of blocks.
+
+    Each block takes n - 1 proposals and n - 1 votes. The client adds n requests and n replies. The other servers decide
+    seven delays after the first proposal, and the client's messages add two. A header and n votes per block, and n
+    replies, are signed. Besides the requests, n - 1 servers verify each block's header and certificate, and the next
+    leader verifies n - 1 votes.
+    """
     n, quorum = servers, byzantine_quorum(servers)
     checked = blocks * (n - 1) * (1 + quorum + 1) + n
     return Cost(blocks * 2 * (n - 1), 2 * n, blocks * (1 + n) + n, checked, 0, 0, 9)
 
 
 def expected_basic_hotstuff(servers: int) -> Cost:
-    """Basic HotStuff: n - 1 proposals; in each of three phases n - 1 votes to the leader and n - 1 certificates of it;
-    n - 1 certificates to the next leader. Signed are a header, 3n votes and n replies. Checked are the requests, the
-    header by n - 1 servers, 3(n - 1) votes by the leader, and a quorum's votes in each of its certificates."""
+    """Return the expected cost of a basic HotStuff decision.
+
+    It takes n - 1 proposals, n - 1 votes and n - 1 certificates in each of three phases, and n - 1 certificates for the
+    next leader. A header, 3n votes and n replies are signed. Besides the requests, n - 1 servers verify the header and
+    the votes in each certificate, and the leader verifies 3(n - 1) votes.
+    """
     n, quorum = servers, byzantine_quorum(servers)
     checked = n + (n - 1) * (1 + 3 + 3 * quorum)
     return Cost(8 * (n - 1), 2 * n, 1 + 3 * n + n, checked, 0, 0, 9)
 
 
 def measure_tendermint(servers: int) -> Measurement:
-    """The cost of a decision of Tendermint among `servers`."""
+    """Measure the cost of a Tendermint decision among `servers`."""
 
     def make(name: str, names: Sequence[str], authentication: Authentication, application: Application) -> Any:
         return tendermint.TendermintCore(name, tendermint.Config(tuple(names)), authentication, application)
@@ -72,17 +81,17 @@ def _make_hotstuff(name: str, names: Sequence[str], authentication: Authenticati
 
 
 def measure_hotstuff(servers: int) -> Measurement:
-    """The cost of a command of chained HotStuff by itself: three more blocks have to follow until all know."""
+    """Measure a single command in chained HotStuff. Three more blocks must follow until all servers decide it."""
     return _Meter(servers, _make_hotstuff).measure("HotStuff", 20, expected_hotstuff(servers, 4))
 
 
 def measure_pipeline(servers: int) -> Measurement:
-    """The same where there is a command for each view: the next commands are in the blocks that follow."""
+    """Measure chained HotStuff with one command per view, where the following blocks carry further commands."""
     return _Meter(servers, _make_hotstuff).measure("HotStuff, busy", 2, expected_hotstuff(servers, 1))
 
 
 def measure_basic_hotstuff(servers: int) -> Measurement:
-    """The cost of a command of basic HotStuff, which decides on one block at a time."""
+    """Measure a command in basic HotStuff, which decides one block at a time."""
 
     def make(name: str, names: Sequence[str], authentication: Authentication, application: Application) -> Any:
         return hotstuff.BasicHotStuffCore(name, hotstuff.Config(tuple(names)), authentication, application)
@@ -91,7 +100,7 @@ def measure_basic_hotstuff(servers: int) -> Measurement:
 
 
 class _Application:
-    """Decides on the requests that have arrived, one at a time."""
+    """An application that proposes the requests that have arrived, one at a time."""
 
     def __init__(self) -> None:
         self.waiting: dict[bytes, Request] = {}
@@ -114,7 +123,7 @@ class _Application:
 
 
 class _Meter:
-    """Servers with a core each, and one client, connected by links that all take the same time."""
+    """A cluster and one client, connected by links with equal delays."""
 
     def __init__(self, servers: int, make_core: MakeCore) -> None:
         self._kinds: Counter[str] = Counter()
@@ -143,10 +152,10 @@ class _Meter:
         self._elapsed_ms: dict[int, int] = {}
 
     def measure(self, title: str, interval: int, expected: Cost) -> Measurement:
-        """Give a command every `interval` delays; what the last ones have caused counts."""
+        """Submit a command every `interval` delays, and return the cost of those after the warm-up."""
         for number in range(1, _WARM_UP + 2 * _DECISIONS):
             self._clock.after(number * interval * DELAY_MS, lambda number=number: self._ask(number))
-        # A moment before the next command.
+        # Stop just before the next command.
         self._clock.run_until(_WARM_UP * interval * DELAY_MS - 1)
         self._kinds.clear()
         self._counts.clear()

@@ -21,7 +21,7 @@ AnyEffects: TypeAlias = Effects[Any, Any, Any]
 AnyState: TypeAlias = DurableState[Any, Any]
 
 INVALID = b"invalid"
-"""What every application refuses."""
+"""A value that every simulated application refuses."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -33,7 +33,7 @@ Input: TypeAlias = Tick | Receipt | Applied
 
 
 class CoreFactory(Protocol):
-    """What makes a core: that of the protocol, or a variant of it."""
+    """Creates a core: the protocol's own, or a variant with a seeded bug."""
 
     def __call__(
         self,
@@ -46,7 +46,7 @@ class CoreFactory(Protocol):
 
 
 class Ledger:
-    """An application that keeps what was decided, and wants something of its own to be decided next."""
+    """An application that records the decided values and always has a value of its own to propose."""
 
     def __init__(self, owner: str, decided: Iterable[bytes] = ()) -> None:
         self.owner = owner
@@ -67,7 +67,7 @@ class Ledger:
 
 
 class AgreementNode(Node[AnyCore, Input, AnyEffects, Any, Any, AnyState]):
-    """A replica that follows the protocol as `make_core` has it."""
+    """A correct replica that runs the core from `make_core`."""
 
     def __init__(
         self,
@@ -93,7 +93,7 @@ class AgreementNode(Node[AnyCore, Input, AnyEffects, Any, Any, AnyState]):
         return self._make_core(replica, self.config, self.authentication, self.ledger, durable)
 
     def inspect(self) -> AnyCore:
-        """The running core or, while the node is down, one with the state on its disk."""
+        """Return the running core or, while the node is down, a new core with the state on its disk."""
         return self.core or self.make_core(self._disk.durable)
 
     def give(self, core: AnyCore, cause: Input) -> AnyEffects:
@@ -128,6 +128,6 @@ class AgreementNode(Node[AnyCore, Input, AnyEffects, Any, Any, AnyState]):
 
 
 class FaultyNode(Tampering, AgreementNode):
-    """A replica whose messages pass through a behaviour."""
+    """A replica whose outgoing messages an attack `Behaviour` may change."""
 
     receipts = Receipt

@@ -1,12 +1,12 @@
-"""Judges every step of the correct replicas of a simulated cluster.
+"""Checks these properties after every step of a correct replica in a simulated cluster.
 
-agreement      no two correct replicas decide differently at one height
-validity       every application accepts what is decided
-certificates   a quorum has signed what is decided
-innocence      no correct replica signs two things that contradict each other, crashes or not
-evidence       whoever is accused is faulty, and the evidence convinces others
-bounds         what a replica stores of others is bounded
-progress       once the network is live, correct replicas go on deciding
+agreement     no two correct replicas decide differently at one height
+validity      every decided value is one that the application accepts
+certificates  a quorum has signed every decision
+innocence     no correct replica signs two contradictory statements, even across crashes
+evidence      only faulty replicas are accused, and others can verify the evidence
+bounds        a replica stores a bounded amount of data from others
+progress      once the network has healed, correct replicas keep deciding (checked at the end of the run)
 """
 
 from __future__ import annotations
@@ -23,7 +23,7 @@ from .node import INVALID, AnyCore
 
 
 class Oracles(ABC):
-    """Watches one run. `forks` has, for each height at which replicas have decided differently, the proof of each."""
+    """Checks one run. `forks` has the proofs of both decisions for each height at which replicas disagree."""
 
     def __init__(self, config: Any, authentication: Authentication, faulty: Iterable[str]) -> None:
         self.config = config
@@ -36,35 +36,35 @@ class Oracles(ABC):
 
     @property
     def decided(self) -> int:
-        """How many heights some correct replica has decided."""
+        """The number of heights that at least one correct replica has decided."""
         return len(self._decisions)
 
-    # What a protocol brings ------------------------------------------------------------------------------------------
+    # Methods that each protocol implements ---------------------------------------------------------------------------
 
     @abstractmethod
     def signed_by(self, node: str, message: Any) -> Iterable[Statement]:
-        """What `node` commits itself to with `message`."""
+        """Return the statements in `message` that `node` has signed and must not contradict."""
 
     @abstractmethod
     def is_proven(self, core: Any, decided: Any) -> bool:
-        """Whether quorums have signed what the decision takes."""
+        """Return True if the decision has the certificates that the protocol requires."""
 
     @abstractmethod
     def excess(self, core: Any) -> str | None:
-        """What the core stores beyond its bounds."""
+        """Return a description of what the core stores beyond its bounds, or None."""
 
     @abstractmethod
     def culprits(self, one: Any, other: Any, cores: Iterable[Any]) -> frozenset[str]:
-        """Whom the evidence names after a fork, given the proofs of both decisions and the correct replicas."""
+        """Return the replicas that the evidence of a fork accuses, given both proofs and the correct replicas."""
 
     def proof_of(self, core: Any, decided: Any) -> Any:
-        """What convinces others of the decision, and shows who is to blame for a fork."""
+        """Return the proof of a decision, from which the culprits of a fork can be found."""
         return decided
 
-    # What all have in common -----------------------------------------------------------------------------------------
+    # Checks that all protocols share ---------------------------------------------------------------------------------
 
     def stepped(self, node: str, core: AnyCore, effects: Effects[Any, Any, Any]) -> Finding | None:
-        """A correct replica has completed a step."""
+        """Check a step of a correct replica, and return the first violation, if any."""
         return (
             self._check_signatures(node, effects)
             or self._check_evidence(node, effects)

@@ -1,6 +1,6 @@
-"""One simulated run of a cluster under attack: a safety phase with faults, then a liveness phase without.
+"""Simulates one run under attack: a safety phase with crashes and network faults, then a liveness phase without.
 
-The faulty replicas attack in both. Only correct replicas leave a trace, and only they are judged.
+The faulty replicas attack in both phases. Only correct replicas are traced and checked.
 """
 
 from __future__ import annotations
@@ -32,11 +32,11 @@ CLUSTER = "simulation"
 
 @dataclass(frozen=True)
 class Run(simulation.Run):
-    """What a run left behind, and how much of what there was at its end.
+    """The trace and the statistics of a finished run.
 
-    `rounds` counts how often a replica has gone on to another round or view without a decision there. `forks` are the
-    proofs of decisions that contradict each other, in a run that was not judged. `culprits` are the replicas that
-    the evidence of these forks names, if more replicas are faulty than the protocol tolerates, but not a quorum.
+    `rounds` counts how often a replica left a round or view without a decision. `forks` has the proofs of conflicting
+    decisions, in a run with `judge=False`. `culprits` are the replicas that the evidence of these forks names, if more
+    replicas are faulty than tolerated but they are not a quorum.
     """
 
     faulty: tuple[str, ...]
@@ -49,7 +49,7 @@ class Run(simulation.Run):
 
 
 class _Unobserved:
-    """Faulty replicas are neither traced nor judged."""
+    """An observer that does nothing, for faulty replicas, which are neither traced nor checked."""
 
     def crashed(self, node: str) -> None: ...
     def restarted(self, node: str, after: Any) -> None: ...
@@ -58,17 +58,17 @@ class _Unobserved:
 
 
 class AgreementSimulation(ABC, Simulation[Any]):
-    """A run of the protocol that a subclass stands for, by its attributes and abstract methods."""
+    """One simulated run. A subclass supplies the protocol through the class attributes and abstract methods."""
 
     core: ClassVar[CoreFactory]
     durable: ClassVar[AnyState]
-    """What a replica starts with that has never run."""
+    """The durable state of a replica that has never run."""
     oracles: ClassVar[type[Oracles]]
     collusion: ClassVar[type[Collusion]]
     behaviours: ClassVar[Mapping[Attack, Sequence[type[Behaviour]]]]
-    """What a faulty replica draws from, anew every now and then."""
+    """The behaviours of each attack. A faulty replica picks one of them at random intervals."""
     deaf_shares: ClassVar[Mapping[type, float]]
-    """See `comitia.impl.simulator.rounds`."""
+    """The probability of a round fault for each message class; see `comitia.impl.simulator.rounds`."""
 
     def __init__(self, seed: int, scenario: AgreementScenario, make_core: CoreFactory, judge: bool) -> None:
         self._config = scenario.config
@@ -94,33 +94,33 @@ class AgreementSimulation(ABC, Simulation[Any]):
             scenario, self.clock, list(self._correct.values()), self.network, self.randomness.stream("faults")
         )
 
-    # What a protocol brings ------------------------------------------------------------------------------------------
+    # Methods that each protocol implements ---------------------------------------------------------------------------
 
     @abstractmethod
     def make_header(self, config: Any, faulty: Iterable[str], invalid: Iterable[bytes]) -> Header:
-        """The header of the trace."""
+        """Return the header of the trace."""
 
     @abstractmethod
     def derive_events(self, node: str, before: Any, effects: AnyEffects, after: Any) -> list[Event]:
-        """The steps that a replica took with one input, between these positions."""
+        """Return the events for the steps that took a replica from position `before` to `after`."""
 
     @abstractmethod
     def restart_event(self, node: str, after: Any) -> Event:
-        """A replica has started again."""
+        """Return the event for a replica's restart."""
 
     @abstractmethod
     def has_given_up(self, before: Any, after: Any) -> bool:
-        """Whether a replica has gone on to another round or view because nothing came of the last."""
+        """Return True if the replica has left a round or view because it timed out."""
 
     @abstractmethod
     def place_of(self, position: Any) -> str:
-        """Where a replica is, in words."""
+        """Describe a replica's position for an error message."""
 
     @abstractmethod
     def round_of(self, message: Any) -> int | None:
-        """A number for the round or view that a message belongs to."""
+        """Return a number for the round or view of a message, or None if it has none."""
 
-    # The course of a run ---------------------------------------------------------------------------------------------
+    # Running ---------------------------------------------------------------------------------------------------------
 
     def run(self) -> Run:
         for copies in self._copies.values():
@@ -172,7 +172,7 @@ class AgreementSimulation(ABC, Simulation[Any]):
         limit = self._scenario.liveness_phase_ms
         return Finding("progress", f"not all have decided {target} heights within {limit} ms: {places}")
 
-    # What nodes report -----------------------------------------------------------------------------------------------
+    # Callbacks from the nodes ----------------------------------------------------------------------------------------
 
     def stepped(self, node: str, cause: Input, before: Any, effects: AnyEffects, after: Any) -> None:
         core = self._correct[node].core
@@ -182,7 +182,7 @@ class AgreementSimulation(ABC, Simulation[Any]):
         self.object(self._oracles.stepped(node, core, effects))
 
     def applied(self, node: str, effects: AnyEffects, after: Any) -> None:
-        """What was handed to the application was judged with the step."""
+        """Do nothing: `stepped` has already checked the decision."""
 
     def crashed(self, node: str) -> None:
         self._faults.restart_later(self._correct[node])
@@ -190,7 +190,7 @@ class AgreementSimulation(ABC, Simulation[Any]):
     def restarted(self, node: str, after: Any) -> None:
         self.recorder.record([self.restart_event(node, after)])
 
-    # The replicas ----------------------------------------------------------------------------------------------------
+    # Creating replicas and delivering messages -----------------------------------------------------------------------
 
     def _keys(self, replica: str) -> Authentication:
         return Authentication(SymmetricKeyring(replica, self._secrets), Scheme.SIGNATURES, CLUSTER)
@@ -228,6 +228,6 @@ class AgreementSimulation(ABC, Simulation[Any]):
                 node.receive(envelope)
 
     def _view_of(self, message: Any) -> int | None:
-        """Who hears whom changes from round to round; None for what belongs to no round."""
+        """Return the index of the twins' partition for the message's round, or None if it has no round."""
         place = self.round_of(message)
         return None if place is None else place % VIEWS

@@ -1,4 +1,4 @@
-"""The clusters that are simulated: sizes and timing, and how the faulty replicas attack."""
+"""Scenarios for Tendermint and HotStuff: cluster size, timing and attack."""
 
 from __future__ import annotations
 
@@ -10,7 +10,7 @@ from ..scenarios import LinkConditions, Scenario
 
 
 class Attack(Enum):
-    """What a faulty replica does, apart from following the protocol."""
+    """A way in which faulty replicas deviate from the protocol."""
 
     NONE = "none"
     SILENCE = "silence"
@@ -28,10 +28,10 @@ class Attack(Enum):
 
 @dataclass(frozen=True, slots=True)
 class AgreementScenario(Scenario):
-    """One kind of run: `faulty` of the `replicas` mount `attack`; correct ones crash too, and start again.
+    """The parameters of a run in which `faulty` of the `replicas` mount `attack`, and correct ones crash and restart.
 
-    `has_round_faults`: see `comitia.impl.simulator.rounds`. In the liveness phase each correct replica has to reach
-    `last_heights` decisions more than any had before.
+    For `has_round_faults` see `comitia.impl.simulator.rounds`. In the liveness phase, every correct replica must reach
+    `last_heights` more decisions than any replica had before that phase.
     """
 
     attack: Attack = Attack.NONE
@@ -43,12 +43,12 @@ class AgreementScenario(Scenario):
 
     @property
     def names(self) -> tuple[str, ...]:
-        """Those of the replicas."""
+        """The names of the replicas."""
         return tuple(f"r{number}" for number in range(1, self.replicas + 1))
 
     @property
     def config(self) -> Any:
-        """What all replicas are configured with."""
+        """The configuration that all replicas share."""
         raise NotImplementedError
 
 
@@ -58,7 +58,7 @@ AnyScenario = TypeVar("AnyScenario", bound=AgreementScenario)
 def attack_scenario(
     kind: type[AnyScenario], attack: Attack, replicas: int = 4, faulty: int | None = None
 ) -> AnyScenario:
-    """`attack` by `faulty` replicas, by default as many as are tolerated."""
+    """Return the scenario in which `faulty` replicas mount `attack`; by default, as many as are tolerated."""
     if faulty is None:
         faulty = 0 if attack is Attack.NONE else (replicas - 1) // 3
     return kind(
@@ -79,10 +79,10 @@ def attack_scenario(
 
 
 def attacks_of(kind: type[AnyScenario]) -> dict[str, AnyScenario]:
-    """Every attack, by name."""
+    """Return a scenario for every attack, by name."""
     return {attack.value: attack_scenario(kind, attack) for attack in Attack}
 
 
 def calm_scenario(kind: type[AnyScenario]) -> AnyScenario:
-    """Nobody is faulty, and nothing is lost."""
+    """Return a scenario without faulty replicas or lost messages."""
     return kind(name="calm", safety_phase_ms=400, liveness_phase_ms=20_000, disk_write_ms=(0, 0))

@@ -1,4 +1,4 @@
-"""The ways to attack that are HotStuff's own, one class each."""
+"""The attacks that are specific to HotStuff, one class each."""
 
 from __future__ import annotations
 
@@ -32,18 +32,18 @@ from ..byzantine import Arsenal, Behaviour, Unicast
 
 @dataclass
 class Collusion(byzantine.Collusion):
-    """What all faulty replicas of a run know."""
+    """The knowledge that all faulty replicas of a run share."""
 
-    # The last blocks that were proposed, and the last certificates.
+    # The most recently proposed blocks, and their certificates.
     blocks: deque[Block] = field(default_factory=lambda: deque(maxlen=12))
     certificates: deque[QuorumCertificate] = field(default_factory=lambda: deque(maxlen=12))
     # The signatures on each vote, by signer.
     votes: defaultdict[Vote, dict[str, bytes]] = field(default_factory=lambda: defaultdict(dict))
-    # Which block each correct replica was told in a view.
+    # The block that each correct replica was sent, by view.
     forks: dict[int, dict[str, Digest]] = field(default_factory=dict)
 
     def learn(self, message: Any) -> None:
-        """Remember what may be of use."""
+        """Record the block, certificate or vote in a message."""
         super().learn(message)
         if isinstance(message, Proposal):
             self.blocks.append(message.block)
@@ -54,7 +54,7 @@ class Collusion(byzantine.Collusion):
 
 
 class Equivocation(Behaviour):
-    """As leader, proposes different blocks to different replicas; votes, with its accomplices, for each of them."""
+    """As leader, proposes different blocks to different replicas. All faulty replicas vote for each of them."""
 
     def __init__(self, arsenal: Arsenal) -> None:
         super().__init__(arsenal)
@@ -76,7 +76,7 @@ class Equivocation(Behaviour):
                     yield core.collector(view), self.arsenal.sign(Vote(view, phase, digest))
 
     def fork(self, dest: str, proposal: Proposal) -> Proposal:
-        """One of two proposals, always the same to `dest`."""
+        """Return one of two conflicting proposals, always the same one for `dest`."""
         header = proposal.header.content
         other = f"{self.arsenal.me}.{header.view}".encode()
         fork = replace(header, payload=digest_of(other))
@@ -89,14 +89,14 @@ class Equivocation(Behaviour):
 
 
 class Withholding(agreement.Withholding):
-    """Shows each proposal and vote to some of the others only, or late."""
+    """Sends each proposal and vote to only some of the other replicas, or sends it late."""
 
     def is_shown(self, message: Any) -> bool:
         return isinstance(message, Signed) and isinstance(message.content, Fetch)
 
 
 class BadProofs(Equivocation):
-    """Proposes what comes after an old block, with its certificate, or after any block with one that it has made up."""
+    """Proposes a child of an old block, with that block's real certificate or a forged one."""
 
     def fork(self, dest: str, proposal: Proposal) -> Proposal:
         arsenal, chance, seen = self.arsenal, self.arsenal.random, self.arsenal.collusion
@@ -113,7 +113,7 @@ class BadProofs(Equivocation):
         return Proposal(arsenal.sign(fork), proposal.value, justify, entry)
 
     def _certificate(self, vote: Vote) -> QuorumCertificate:
-        """The certificate of `vote` if there is one, or else the best there can be."""
+        """Return the real certificate of `vote` if one is known, or else the best possible forgery."""
         arsenal = self.arsenal
         for certificate in arsenal.collusion.certificates:
             if certificate.vote == vote:
@@ -126,7 +126,7 @@ class BadProofs(Equivocation):
 
 
 class Forgery(Equivocation):
-    """Votes in the names of others, proposes what is not valid or not its turn, and sends rubbish."""
+    """Votes in the names of others, proposes invalid values or out of turn, and sends malformed messages."""
 
     def __init__(self, arsenal: Arsenal) -> None:
         super().__init__(arsenal)
@@ -150,13 +150,13 @@ class Forgery(Equivocation):
             yield from ((dest, message) for message in self._out_of_turn(position.view, position.high))
         if chance.random() < 0.2:
             yield dest, chance.choice((None, b"", Signed, Chain((None,)), Signed(arsenal.me, None, Signature(b""))))  # pyright: ignore[reportArgumentType]
-            # From far away in time: nothing of it may be stored without bounds.
+            # Messages for a distant view, to check that replicas store only a bounded number of them.
             far = position.view + chance.randint(2, 99)
             yield dest, arsenal.sign(Vote(far, PREPARE, position.high.vote.block))
             yield dest, NewView(arsenal.sign(Timeout(far)), position.high, None, None)
 
     def _out_of_turn(self, view: int, high: QuorumCertificate) -> Iterable[Any]:
-        """A proposal of its own, all votes for it, and what a quorum would make of them."""
+        """Yield a proposal out of turn, forged votes and timeouts of all replicas, and forged certificates."""
         arsenal = self.arsenal
         value = f"{arsenal.me}.{view}.forged".encode()
         header = Header(view, arsenal.core().position.committed_height + 1, high.vote.block, digest_of(value))
@@ -172,14 +172,14 @@ class Forgery(Equivocation):
         yield self._certificate(timeout)
 
     def _certificate(self, claim: Signed[Any]) -> Certificate[Any]:
-        """All replicas have signed it, with the same signature."""
+        """Forge a certificate by using this replica's signature for every signer."""
         own: bytes = claim.proof.value  # pyright: ignore[reportAttributeAccessIssue]
         votes = make_votes(self.arsenal.config, dict.fromkeys(self.arsenal.config.replicas, own))
         return Certificate(claim.content, votes)
 
 
 class Mutation(agreement.Mutation):
-    """Changes one small thing in some of its messages, to some receivers."""
+    """Changes one field in some of its messages, for some receivers."""
 
     signed_parts: ClassVar = {Proposal: "header", NewView: "timeout"}
 

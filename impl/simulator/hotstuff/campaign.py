@@ -1,4 +1,4 @@
-"""Many runs under attack, one seed each, every attack in turn."""
+"""Runs many HotStuff simulations, each with its own seed, and cycles through the attacks."""
 
 from __future__ import annotations
 
@@ -11,4 +11,4 @@ from .scenarios import ATTACKS, BASIC_ATTACKS
 run_campaign = partial(agreement.run_campaign, simulate, ATTACKS)
 """`run_campaign(runs, first_seed, attack, finished)`: see `comitia.impl.simulator.agreement.run_campaign`."""
 run_basic_campaign = partial(agreement.run_campaign, simulate, BASIC_ATTACKS)
-"""The same for basic HotStuff."""
+"""Like `run_campaign`, for basic HotStuff."""

@@ -1,4 +1,4 @@
-"""What the oracles of `comitia.impl.simulator.agreement` have to know of HotStuff."""
+"""The HotStuff-specific part of the checks in `comitia.impl.simulator.agreement`."""
 
 from __future__ import annotations
 
@@ -14,11 +14,11 @@ from ...signing import Signed
 from .. import agreement
 
 BRANCHES = 4 + VOTES_KEPT
-"""How many blocks a replica may hold on to, with all that lead to them: see `HotStuffCore._forget`."""
+"""The most branches that a replica keeps: see `HotStuffCore._prune`."""
 
 
 class Oracles(agreement.Oracles):
-    """Judges HotStuff replicas."""
+    """Checks replicas of chained HotStuff."""
 
     is_basic: ClassVar[bool] = False
 
@@ -50,6 +50,6 @@ class Oracles(agreement.Oracles):
 
 
 class BasicOracles(Oracles):
-    """Judges replicas of basic HotStuff, where one certificate commits a block."""
+    """Checks replicas of basic HotStuff, where one certificate commits a block."""
 
     is_basic = True

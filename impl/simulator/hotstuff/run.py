@@ -23,12 +23,12 @@ def simulate(
     make_core: CoreFactory | None = None,
     judge: bool = True,
 ) -> Run:
-    """Run a cluster through `scenario` (or the one of that name), all chance coming from `seed`.
+    """Simulate `scenario`, given as an object or by name. `seed` determines all random choices.
 
-    `make_core` makes the correct replicas, by default those of the protocol.
+    `make_core` creates the correct replicas, and defaults to the protocol's core.
 
-    Raises OracleViolation as soon as a guarantee is broken, unless `judge` is false: then the run goes on to its end,
-    for the sake of its trace. Raises KeyError if there is no scenario of the name.
+    Raises OracleViolation at the first violation, unless `judge` is false: then the run continues to its end, so that
+    its trace is complete. Raises KeyError if there is no scenario of that name.
     """
     if isinstance(scenario, str):
         scenario = SCENARIOS[scenario]

@@ -1,4 +1,4 @@
-"""The HotStuff clusters that are simulated."""
+"""Scenarios for simulated HotStuff clusters."""
 
 from __future__ import annotations
 
@@ -11,7 +11,7 @@ from ..agreement import AgreementScenario, Attack, attacks_of, calm_scenario
 
 @dataclass(frozen=True, slots=True)
 class HotStuffScenario(AgreementScenario):
-    """One kind of run, of chained HotStuff or of basic, whose views take longer."""
+    """The parameters of a HotStuff run. With `is_basic` it runs basic HotStuff, with a longer view timeout."""
 
     is_basic: bool = False
 
@@ -28,7 +28,7 @@ class HotStuffScenario(AgreementScenario):
 
 
 def attack_scenario(attack: Attack, replicas: int = 4, faulty: int | None = None) -> HotStuffScenario:
-    """`attack` by `faulty` replicas, by default as many as are tolerated."""
+    """Return the scenario in which `faulty` replicas mount `attack`; by default, as many as are tolerated."""
     return agreement.attack_scenario(HotStuffScenario, attack, replicas, faulty)
 
 

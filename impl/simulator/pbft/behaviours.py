@@ -1,4 +1,4 @@
-"""The ways to attack, one class each."""
+"""The attacks on PBFT, one class each."""
 
 from __future__ import annotations
 
@@ -34,7 +34,7 @@ from .scenarios import Attack
 
 
 class Equivocation(Behaviour):
-    """As primary, proposes different batches to different replicas; votes, with its accomplices, for each of them."""
+    """As primary, proposes different batches to different replicas. All faulty replicas vote for each of them."""
 
     def __init__(self, arsenal: Arsenal) -> None:
         super().__init__(arsenal)
@@ -58,7 +58,7 @@ class Equivocation(Behaviour):
                 yield from self.votes(place, told)
 
     def votes(self, place: tuple[int, int], told: dict[str, Digest]) -> Iterable[Unicast]:
-        """A vote for each side, to that side."""
+        """Send each correct replica votes for the batch that was proposed to it."""
         for dest, digest in told.items():
             if self.arsenal.config.primary(place[0]) != self.arsenal.me:
                 yield dest, self.arsenal.seal(Prepare(*place, digest), dest)
@@ -84,7 +84,7 @@ class Equivocation(Behaviour):
 
 
 class Forgery(Equivocation):
-    """Votes and asks in the names of others, with signatures of its own or copied ones, and sends rubbish."""
+    """Sends votes and requests in the names of others, with its own or copied signatures, and malformed messages."""
 
     def transform(self, dest: str, message: Message) -> Iterable[Unicast]:
         own = super().transform(dest, message)
@@ -119,7 +119,7 @@ class Forgery(Equivocation):
 
 
 class WrongDigests(Behaviour):
-    """Votes for other digests than the right ones, and hands out wrong batches, states and results."""
+    """Votes for wrong digests, and sends wrong batches, states and results."""
 
     def transform(self, dest: str, message: Message) -> Iterable[Unicast]:
         if self.arsenal.random.random() < 0.4:
@@ -157,7 +157,7 @@ class WrongDigests(Behaviour):
 
 
 class BadViewChanges(Equivocation):
-    """Asks for other views, and reports what it never prepared, less than it prepared, or badly proven."""
+    """Asks for other views, with prepared certificates that are invented, incomplete or invalid."""
 
     def transform(self, dest: str, message: Message) -> Iterable[Unicast]:
         if isinstance(message, Signed) and isinstance(message.content, ViewChange):
@@ -173,7 +173,7 @@ class BadViewChanges(Equivocation):
                 yield dest, self.arsenal.sign(self.bad(honest))
 
     def bad(self, content: ViewChange) -> ViewChange:
-        """A view change with something wrong about it."""
+        """Return a view change with a randomly chosen defect."""
         arsenal, chance = self.arsenal, self.arsenal.random
         old = [one for one in arsenal.collusion.certificates if one.sequence > content.stable.sequence]
         choice = chance.randrange(7)
@@ -194,7 +194,7 @@ class BadViewChanges(Equivocation):
         return replace(content, prepared=self.invented(content))
 
     def invented(self, content: ViewChange) -> tuple[PreparedCertificate, ...]:
-        """Certificates for requests of its choice, signed by itself alone, in the latest view there can be."""
+        """Forge prepared certificates of the latest possible view, signed only by this replica."""
         arsenal = self.arsenal
         low = content.stable.sequence
         made: list[PreparedCertificate] = []
@@ -208,7 +208,7 @@ class BadViewChanges(Equivocation):
 
 
 class BadNewViews(BadViewChanges):
-    """Begins its views with too few view changes, the same one often, or proposals that do not follow from them."""
+    """Sends NEW-VIEWs with too few or repeated view changes, or with proposals that do not follow from them."""
 
     def transform(self, dest: str, message: Message) -> Iterable[Unicast]:
         if isinstance(message, Signed) and isinstance(message.content, NewView) and message.sender == self.arsenal.me:
@@ -228,7 +228,7 @@ class BadNewViews(BadViewChanges):
                     yield dest, arsenal.sign(self._of_few(view))
 
     def _of_few(self, view: int) -> NewView:
-        """A new view of what there is: its own view change, and what it has seen, which may be too little."""
+        """Build a NEW-VIEW from its own view change and those it has seen, even if they are too few."""
         arsenal, chance = self.arsenal, self.arsenal.random
         own: Signed[ViewChange] = arsenal.sign(ViewChange(view, arsenal.core().stable, ()))
         seen = [message for (of, _), message in arsenal.collusion.view_changes.items() if of == view]
@@ -264,7 +264,7 @@ class BadNewViews(BadViewChanges):
 
 
 class Mutation(Behaviour):
-    """Changes one small thing in some of its messages, to some receivers, in some views (after ByzzFuzz)."""
+    """Changes one field in some of its messages, for some receivers and views, as the ByzzFuzz fuzzer does."""
 
     def __init__(self, arsenal: Arsenal) -> None:
         super().__init__(arsenal)
@@ -289,14 +289,14 @@ def _any_batch(arsenal: Arsenal) -> Batch:
 
 
 def _other_digest(arsenal: Arsenal) -> Digest:
-    """One that some batch has, or none."""
+    """Return the digest of a known batch or of the null request."""
     told = [digest for fork in arsenal.collusion.forks.values() for digest in fork.values()]
     others = [NULL_DIGEST, digest_of(_any_batch(arsenal)), *told[-3:]]
     return arsenal.random.choice(others)
 
 
 def _mangled(chance: Any, message: Message) -> Any:
-    """`message` with another sender, another proof or another part, or no message at all."""
+    """Return `message` with a wrong sender, proof or other part, or a value that is not a message."""
     choice = chance.randrange(5)
     if choice == 0 or not isinstance(message, Signed):
         return chance.choice((None, "rubbish", b"", 7, Signed, StableCheckpoint(GENESIS), Proposal))
@@ -348,4 +348,4 @@ BEHAVIOURS: dict[Attack, list[type[Behaviour]]] = {
         Mutation,
     ],
 }
-"""What a faulty replica draws from, anew every now and then."""
+"""The behaviours of each attack. A faulty replica picks one of them at random intervals."""

@@ -15,16 +15,16 @@ from .node import PbftNode
 
 @dataclass
 class Collusion(byzantine.Collusion):
-    """What all faulty replicas of a run know."""
+    """The knowledge that all faulty replicas of a run share."""
 
     requests: dict[bytes, Signed[Request]] = field(default_factory=dict)
     certificates: list[PreparedCertificate] = field(default_factory=list)
     view_changes: dict[tuple[int, str], Signed[ViewChange]] = field(default_factory=dict)
-    # Which digest each correct replica was told at a view and sequence number.
+    # The digest that each correct replica was sent, by view and sequence number.
     forks: dict[tuple[int, int], dict[str, Digest]] = field(default_factory=dict)
 
     def learn(self, message: Message) -> None:
-        """Remember what may be of use."""
+        """Record the parts of a message that later attacks can use."""
         super().learn(message)
         if isinstance(message, Proposal):
             for request in message.batch:
@@ -40,6 +40,6 @@ class Collusion(byzantine.Collusion):
 
 
 class FaultyNode(Tampering, PbftNode):
-    """A replica whose messages pass through a behaviour."""
+    """A replica whose outgoing messages an attack `Behaviour` may change."""
 
     receipts = Receipt

@@ -1,4 +1,4 @@
-"""Many runs under attack, one seed each, every attack in turn."""
+"""Runs many PBFT simulations, each with its own seed, and cycles through the attacks."""
 
 from __future__ import annotations
 
@@ -12,7 +12,7 @@ from .scenarios import ATTACKS
 
 @dataclass
 class Campaign(campaign.Campaign):
-    """What came of it."""
+    """The totals of a campaign of PBFT runs."""
 
     served: int = 0
     views: int = 0
@@ -33,7 +33,7 @@ def run_campaign(
     attack: str | None = None,
     finished: Callable[[Run], None] = lambda run: None,
 ) -> Campaign:
-    """Attack `runs` times, with at most f faulty replicas; `finished` is shown each run that kept every guarantee.
+    """Simulate `runs` runs with at most f faulty replicas, and call `finished` with each run that passes.
 
     Raises KeyError if there is no attack of that name.
     """

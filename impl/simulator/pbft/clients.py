@@ -16,7 +16,7 @@ FAULTY_OPERATIONS = (b"x", b"y")
 
 
 class Client:
-    """Has commands executed one after the other; `served` holds each with its result."""
+    """A correct client that submits its commands one at a time. `served` has each command with its result."""
 
     def __init__(
         self,
@@ -47,11 +47,11 @@ class Client:
 
     @property
     def is_done(self) -> bool:
-        """Whether every command has its result."""
+        """True once every command has its result."""
         return not self._commands and not self.core.is_waiting
 
     def add_commands(self, commands: Iterable[bytes]) -> None:
-        """Have `commands` executed after those there are; `asked` counts all."""
+        """Queue `commands` after the pending ones, and add them to the count in `asked`."""
         for command in commands:
             self.asked += 1
             self._commands.append(command)
@@ -87,7 +87,7 @@ class Client:
 
 
 class FaultyClient:
-    """Uses one timestamp for several requests, goes back, sends to some replicas only, signs badly, asks too much."""
+    """A client that reuses or lowers timestamps, skips replicas, signs wrongly and sends oversized requests."""
 
     def __init__(
         self,
@@ -112,11 +112,11 @@ class FaultyClient:
         self._later()
 
     def stop(self) -> None:
-        """Send nothing more."""
+        """Stop sending requests."""
         self._stopped = True
 
     def receive(self, envelope: Envelope[Message]) -> None:
-        """It does not listen."""
+        """Ignore the message."""
 
     def _later(self) -> None:
         def attack() -> None:

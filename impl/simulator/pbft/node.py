@@ -16,7 +16,7 @@ from .service import ChainService
 
 
 class CoreFactory(Protocol):
-    """What makes a core: `PbftCore` itself, or a variant of it."""
+    """Creates a core: `PbftCore`, or a variant with a seeded bug."""
 
     def __call__(
         self, replica_id: str, config: Config, authentication: Authentication, durable: DurableState
@@ -24,7 +24,7 @@ class CoreFactory(Protocol):
 
 
 class PbftNode(Node[PbftCore, Input, Effects, Snapshot, Message, DurableState]):
-    """A replica that follows the protocol as `make_core` has it."""
+    """A correct replica that runs the core from `make_core`."""
 
     def __init__(
         self,

@@ -1,13 +1,13 @@
-"""Judges every step of the correct members of a simulated PBFT cluster.
+"""Checks these properties after every step of a correct member in a simulated PBFT cluster.
 
-agreement      no two correct replicas execute different batches at one sequence number, or have different states at
-               one checkpoint
-validity       what is executed was asked for by the client in whose name it is
-exactly once   no replica executes a client's request twice, or a client's requests out of order
-order          sequence numbers are executed one after the other, but for a state transfer to a stable checkpoint
-replies        a client accepts only the result that correct replicas have for its request
-bounds         what a replica stores stays between its water marks
-progress       once the network is live, correct clients are served and correct replicas catch up
+agreement     correct replicas execute the same batch at each sequence number, and agree on each checkpoint's state
+validity      every executed request was sent by the client that it names
+exactly once  no replica executes a request twice, or a client's requests out of order
+order         sequence numbers are executed consecutively, except after a state transfer
+replies       a client accepts only the result that correct replicas computed for its request
+bounds        a replica stores data only for sequence numbers between its water marks
+progress      once the network has healed, correct clients are served and correct replicas catch up (checked at the
+              end of the run)
 """
 
 from __future__ import annotations
@@ -20,7 +20,7 @@ from ..violations import Finding
 
 
 class Oracles:
-    """Watches one run. Each method takes a fact about it and returns the first objection, if any."""
+    """Checks one run. Each method takes an event of the run and returns the first violation, if any."""
 
     def __init__(self) -> None:
         self._batches: dict[int, tuple[str, Digest]] = {}
@@ -31,17 +31,17 @@ class Oracles:
 
     @property
     def decided(self) -> int:
-        """How many sequence numbers some correct replica has executed."""
+        """The number of sequence numbers that at least one correct replica has executed."""
         return len(self._batches)
 
     def asked(self, request: Request) -> None:
-        """A client has signed `request`."""
+        """Record that a client has signed `request`."""
         self._asked.add(request)
 
     def stepped(
         self, node: str, core: PbftCore, cause: Input, before: Snapshot, effects: Effects, after: Snapshot
     ) -> Finding | None:
-        """A correct replica has completed a step."""
+        """Check a step of a correct replica."""
         if effects.restore is not None:
             self._timestamps[node] = dict(after.timestamps)
         if isinstance(cause, Executed):
@@ -49,7 +49,7 @@ class Oracles:
         return self._check_execution(node, effects, before) or self._check_bounds(node, core)
 
     def accepted(self, request: Request, result: bytes) -> Finding | None:
-        """A correct client has accepted `result` for its request."""
+        """Check the `result` that a correct client has accepted for its request."""
         results = self._results.get((request.client, request.timestamp), set())
         if results != {result}:
             return Finding(

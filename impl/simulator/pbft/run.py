@@ -1,6 +1,6 @@
-"""One simulated run of a PBFT cluster under attack: a safety phase with network faults, then a liveness phase without.
+"""Simulates one PBFT run under attack: a safety phase with network faults, then a liveness phase without.
 
-The faulty members attack in both. Only correct replicas leave a trace, and only they are judged.
+The faulty members attack in both phases. Only correct members are traced and checked.
 """
 
 from __future__ import annotations
@@ -36,7 +36,7 @@ ClientFactory = Callable[..., ClientCore]
 
 @dataclass(frozen=True)
 class Run(simulation.Run):
-    """What a run left behind, and how much of what there was at its end."""
+    """The trace and the statistics of a finished run."""
 
     faulty: tuple[str, ...]
     views: int
@@ -55,10 +55,11 @@ def simulate(
     scheme: Scheme = Scheme.SIGNATURES,
     judge: bool = True,
 ) -> Run:
-    """Run a cluster of `make_core` through `scenario` (or the one of that name), all chance coming from `seed`.
+    """Simulate `scenario`, given as an object or by name. `seed` determines all random choices.
 
-    Raises OracleViolation as soon as a guarantee is broken, unless `judge` is false: then the run goes on to its end,
-    for the sake of its trace. Raises KeyError if there is no scenario of the name.
+    `make_core` creates the correct replicas. Raises OracleViolation at the first violation, unless `judge` is false:
+    then the run continues to its end, so that its trace is complete. Raises KeyError if there is no scenario of that
+    name.
     """
     if isinstance(scenario, str):
         scenario = SCENARIOS[scenario]
@@ -66,7 +67,7 @@ def simulate(
 
 
 class _Unobserved:
-    """Faulty members are neither traced nor judged."""
+    """An observer that does nothing, for faulty members, which are neither traced nor checked."""
 
     def crashed(self, node: str) -> None: ...
     def restarted(self, node: str, after: Snapshot) -> None: ...
@@ -130,7 +131,7 @@ class _PbftSimulation(Simulation[Message]):
             findings=tuple(self.findings),
         )
 
-    # What nodes report -----------------------------------------------------------------------------------------------
+    # Callbacks from the nodes ----------------------------------------------------------------------------------------
 
     def stepped(self, node: str, cause: Input, before: Snapshot, effects: Effects, after: Snapshot) -> None:
         core = self._correct[node].core
@@ -139,7 +140,7 @@ class _PbftSimulation(Simulation[Message]):
         self.object(self._oracles.stepped(node, core, cause, before, effects, after))
 
     def applied(self, node: str, effects: Effects, after: Snapshot) -> None:
-        """What was handed to the service was judged with the step."""
+        """Do nothing: `stepped` has already checked the execution."""
 
     def crashed(self, node: str) -> None:
         raise AssertionError("correct replicas do not crash here")
@@ -147,7 +148,7 @@ class _PbftSimulation(Simulation[Message]):
     def restarted(self, node: str, after: Snapshot) -> None:
         raise AssertionError("correct replicas do not crash here")
 
-    # The members -----------------------------------------------------------------------------------------------------
+    # Creating members and delivering messages ------------------------------------------------------------------------
 
     def _keys(self, member: str) -> Authentication:
         return Authentication(self._make_keyring(member, self._secrets), self._scheme)
@@ -216,7 +217,7 @@ class _PbftSimulation(Simulation[Message]):
         self.recorder.record([self._tracer.accept_reply(request.client, request, entries_of(result))])
         self.object(self._oracles.accepted(request, result))
 
-    # The course of a run ---------------------------------------------------------------------------------------------
+    # Running ---------------------------------------------------------------------------------------------------------
 
     def _deliver(self, envelope: Envelope[Message]) -> None:
         copies = self._copies.get(envelope.dest)
@@ -251,9 +252,10 @@ class _PbftSimulation(Simulation[Message]):
         self.object(self._progress())
 
     def _has_converged(self) -> bool:
-        """Every correct client has all its results, and every correct replica has at least what is stable somewhere.
+        """Return True if all correct clients are served and all correct replicas have reached the stable checkpoint.
 
-        A replica that asked for another view alone stays between views until others follow; checkpoints reach it there.
+        A replica that alone has asked for a new view stays inactive until others follow, and catches up only through
+        checkpoints.
         """
         if not all(client.is_done for client in self._clients.values()):
             return False

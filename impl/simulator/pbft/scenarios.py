@@ -1,4 +1,4 @@
-"""The PBFT clusters that are simulated: sizes and timing, and how the faulty members attack."""
+"""Scenarios for simulated PBFT clusters: cluster size, timing and attack."""
 
 from __future__ import annotations
 
@@ -10,7 +10,7 @@ from ..scenarios import LinkConditions, Range, Scenario
 
 
 class Attack(Enum):
-    """What a faulty member does, apart from following the protocol."""
+    """A way in which faulty members deviate from the protocol."""
 
     NONE = "none"
     SILENCE = "silence"
@@ -30,9 +30,11 @@ class Attack(Enum):
 
 @dataclass(frozen=True, slots=True)
 class PbftScenario(Scenario):
-    """One kind of run: `faulty` of the `replicas`, the first primary among them, mount `attack`; each of `clients`
-    correct clients has `commands` executed one after the other in the safety phase, and `last_commands` afterwards.
-    With Attack.CLIENTS and Attack.MIXED there is a faulty client too. `has_round_faults`: see `..rounds`.
+    """The parameters of a run in which `faulty` of the `replicas`, including the first primary, mount `attack`.
+
+    Each of the `clients` correct clients submits `commands` commands in the safety phase, one at a time, and
+    `last_commands` more afterwards. Attack.CLIENTS and Attack.MIXED add a faulty client. For `has_round_faults` see
+    `comitia.impl.simulator.rounds`.
     """
 
     attack: Attack = Attack.NONE
@@ -63,7 +65,7 @@ class PbftScenario(Scenario):
 
     @property
     def config(self) -> Config:
-        """What all members are configured with; the faulty client is one of the clients."""
+        """The configuration that all members share. Its clients include the faulty one."""
         faulty_clients = (FAULTY_CLIENT,) if self.has_faulty_client else ()
         return Config(
             self.replica_ids,
@@ -93,7 +95,7 @@ _UNDER_ATTACK = PbftScenario(
 
 
 def attack_scenario(attack: Attack, replicas: int = 4, faulty: int | None = None) -> PbftScenario:
-    """`attack` by `faulty` replicas, by default as many as are tolerated; none where only clients or nobody attacks."""
+    """Return the scenario in which `faulty` replicas mount `attack`. The default is f, or 0 if no replica attacks."""
     scenario = replace(_UNDER_ATTACK, name=attack.value, attack=attack, replicas=replicas)
     if faulty is None:
         faulty = 0 if attack in (Attack.NONE, Attack.CLIENTS) else scenario.config.faults

@@ -1,4 +1,4 @@
-"""The service that simulated replicas execute: its state tells the whole order of what was executed."""
+"""The service that simulated PBFT replicas run. Its state depends on the order of all executed operations."""
 
 from __future__ import annotations
 
@@ -6,7 +6,7 @@ import hashlib
 
 
 class ChainService:
-    """Each operation's result is how many there have been, and a digest of them all, so that another order shows."""
+    """Answers each operation with the count and a digest of all operations so far, so a wrong order shows."""
 
     def __init__(self, state: bytes = b"0:") -> None:
         self.state = state
@@ -18,6 +18,6 @@ class ChainService:
 
 
 def entries_of(result: bytes) -> int:
-    """How many operations had been executed after that one; 0 if this is no result of the service."""
+    """Return the operation count in a result, or 0 if it is not a result of this service."""
     count = result.partition(b":")[0]
     return int(count) if count.isdigit() and len(count) < 10 else 0

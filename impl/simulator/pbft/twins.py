@@ -12,24 +12,24 @@ __all__ = ["VIEWS", "TwinsScenario", "count_scenarios", "twin_of", "twins_scenar
 
 
 class TwinsScenario(Sides):
-    """Who hears whom in which view."""
+    """The partitions of a twins run: which copies of the replicas can reach each other in each view."""
 
     def passes(self, source: str, dest: str, message: Message) -> bool:
-        """Whether what the copy at `source` says reaches the one at `dest`."""
+        """Return True if a message from the copy at `source` reaches the copy at `dest`."""
         if isinstance(message, Signed) and isinstance(message.content, Request) and self.has_twin(dest):
-            # Each client talks to one copy only, so that twins that lead have different things to propose.
+            # Each client reaches only one twin, so that twin primaries propose different batches.
             return (sum(message.sender.encode()) % 2 == 0) == dest.endswith(TWIN_MARK)
         return self.are_together(source, dest, view_of(message))
 
 
 def twins_scenario(number: int, replicas: Sequence[str], faulty: int) -> TwinsScenario:
-    """The scenario of that number, from 0; numbers beyond the last begin anew."""
+    """Return the scenario with that number, counted from 0. Numbers beyond the last wrap around."""
     sides = sides_of(number, replicas, faulty)
     return TwinsScenario(sides.faulty, sides.sides)
 
 
 def view_of(message: Message) -> int | None:
-    """The view that a message belongs to, a view change to the one that it ends; None if to none."""
+    """Return the view of a message, or None if it has none. A view change belongs to the view that it ends."""
     if isinstance(message, Proposal):
         return message.pre_prepare.content.view
     if not isinstance(message, Signed):

@@ -1,4 +1,4 @@
-"""The ways to attack that are Tendermint's own, one class each."""
+"""The attacks that are specific to Tendermint, one class each."""
 
 from __future__ import annotations
 
@@ -30,16 +30,16 @@ Place = tuple[int, int]
 
 @dataclass
 class Collusion(byzantine.Collusion):
-    """What all faulty replicas of a run know."""
+    """The knowledge that all faulty replicas of a run share."""
 
     values: dict[Digest, bytes] = field(default_factory=dict)
     # The signatures on each prevote, by signer.
     prevotes: defaultdict[Prevote, dict[str, bytes]] = field(default_factory=lambda: defaultdict(dict))
-    # Which digest each correct replica was told in a round.
+    # The digest that each correct replica was sent, by round.
     forks: dict[Place, dict[str, Digest]] = field(default_factory=dict)
 
     def learn(self, message: Any) -> None:
-        """Remember what may be of use."""
+        """Record the parts of a message that later attacks can use."""
         super().learn(message)
         if isinstance(message, Proposal):
             self.values[digest_of(message.value)] = message.value
@@ -49,7 +49,7 @@ class Collusion(byzantine.Collusion):
 
 
 class Equivocation(Behaviour):
-    """As proposer, proposes different values to different replicas; votes, with its accomplices, for each of them."""
+    """As proposer, proposes different values to different replicas. All faulty replicas vote for each of them."""
 
     def __init__(self, arsenal: Arsenal) -> None:
         super().__init__(arsenal)
@@ -74,7 +74,7 @@ class Equivocation(Behaviour):
                     yield dest, self.arsenal.sign(Precommit(height, round_, digest))
 
     def fork(self, dest: str, proposal: Proposal) -> Proposal:
-        """One of two proposals, always the same to `dest`."""
+        """Return one of two conflicting proposals, always the same one for `dest`."""
         content = proposal.propose.content
         other = f"{self.arsenal.me}.{content.height}.{content.round}".encode()
         told = self.arsenal.collusion.forks.setdefault(content.place, {})
@@ -86,14 +86,14 @@ class Equivocation(Behaviour):
 
 
 class Withholding(agreement.Withholding):
-    """Shows each vote to some of the others only, or late."""
+    """Sends each vote to only some of the other replicas, or sends it late."""
 
     def is_shown(self, message: Any) -> bool:
         return not isinstance(message, Signed) or isinstance(message.content, Status)
 
 
 class BadProofs(Equivocation):
-    """Proposes what suits it, with an old polka, one for another value, or one that it has made up."""
+    """Proposes a value of its choice with an old polka, a polka for another value, or a forged one."""
 
     def transform(self, dest: str, message: Any) -> Iterable[Unicast]:
         if isinstance(message, Proposal) and message.propose.sender == self.arsenal.me:
@@ -121,7 +121,7 @@ class BadProofs(Equivocation):
 
 
 class Forgery(Equivocation):
-    """Votes in the names of others, proposes what is not valid or not its turn, and sends rubbish."""
+    """Votes in the names of others, proposes invalid values or out of turn, and sends malformed messages."""
 
     def fork(self, dest: str, proposal: Proposal) -> Proposal:
         if self.arsenal.random.random() < 0.4:
@@ -147,12 +147,12 @@ class Forgery(Equivocation):
                 yield dest, Certified(Certificate(vote.content, votes), value)
         if chance.random() < 0.2:
             yield dest, chance.choice((None, b"", Signed, Missed((None,)), Signed(arsenal.me, None, Signature(b""))))  # pyright: ignore[reportArgumentType]
-            # From far away in time: nothing of it may be stored without bounds.
+            # A vote for a distant round, to check that replicas store only a bounded number of them.
             yield dest, arsenal.sign(Prevote(position.height, position.round + chance.randint(2, 99), None))
 
 
 class Mutation(agreement.Mutation):
-    """Changes one small thing in some of its messages, to some receivers."""
+    """Changes one field in some of its messages, for some receivers."""
 
     signed_parts: ClassVar = {Proposal: "propose"}
 
@@ -161,7 +161,7 @@ class Mutation(agreement.Mutation):
 
 
 def make_proposal(arsenal: Arsenal, place: Place, value: bytes) -> Proposal:
-    """A proposal of something new."""
+    """Return a signed proposal of a new value, without a polka."""
     return Proposal(arsenal.sign(Propose(*place, digest_of(value), NEW)), value, None)
 
 

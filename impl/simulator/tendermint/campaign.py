@@ -1,4 +1,4 @@
-"""Many runs under attack, one seed each, every attack in turn."""
+"""Runs many Tendermint simulations, each with its own seed, and cycles through the attacks."""
 
 from __future__ import annotations
 

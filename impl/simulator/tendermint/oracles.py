@@ -1,4 +1,4 @@
-"""What the oracles of `comitia.impl.simulator.agreement` have to know of Tendermint."""
+"""The Tendermint-specific part of the checks in `comitia.impl.simulator.agreement`."""
 
 from __future__ import annotations
 
@@ -14,7 +14,7 @@ from .. import agreement
 
 
 class Oracles(agreement.Oracles):
-    """Judges Tendermint replicas."""
+    """Checks Tendermint replicas."""
 
     def signed_by(self, node: str, message: Any) -> Iterable[Statement]:
         signed = message.propose if isinstance(message, Proposal) else message

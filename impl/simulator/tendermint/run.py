@@ -25,10 +25,11 @@ def simulate(
     make_core: CoreFactory = TendermintCore,
     judge: bool = True,
 ) -> Run:
-    """Run a cluster of `make_core` through `scenario` (or the one of that name), all chance coming from `seed`.
+    """Simulate `scenario`, given as an object or by name. `seed` determines all random choices.
 
-    Raises OracleViolation as soon as a guarantee is broken, unless `judge` is false: then the run goes on to its end,
-    for the sake of its trace. Raises KeyError if there is no scenario of the name.
+    `make_core` creates the correct replicas. Raises OracleViolation at the first violation, unless `judge` is false:
+    then the run continues to its end, so that its trace is complete. Raises KeyError if there is no scenario of that
+    name.
     """
     if isinstance(scenario, str):
         scenario = SCENARIOS[scenario]

@@ -1,4 +1,4 @@
-"""The Tendermint clusters that are simulated."""
+"""Scenarios for simulated Tendermint clusters."""
 
 from __future__ import annotations
 
@@ -11,7 +11,7 @@ from ..agreement import AgreementScenario, Attack, attacks_of, calm_scenario
 
 @dataclass(frozen=True, slots=True)
 class TendermintScenario(AgreementScenario):
-    """One kind of run; the replicas' votes may have weights."""
+    """The parameters of a Tendermint run, including the voting weights of the replicas."""
 
     weights: tuple[int, ...] = ()
 
@@ -23,7 +23,7 @@ class TendermintScenario(AgreementScenario):
 
 
 def attack_scenario(attack: Attack, replicas: int = 4, faulty: int | None = None) -> TendermintScenario:
-    """`attack` by `faulty` replicas of the same weight, by default as many as are tolerated."""
+    """Return the scenario in which `faulty` replicas of equal weight mount `attack`; by default, f of them."""
     return agreement.attack_scenario(TendermintScenario, attack, replicas, faulty)
 
 

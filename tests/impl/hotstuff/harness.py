@@ -1,4 +1,4 @@
-"""HotStuff replicas in one process."""
+"""A cluster of HotStuff replicas in one process, and helpers that build blocks and certificates."""
 
 from __future__ import annotations
 
@@ -14,11 +14,11 @@ from .. import replicas
 from ..replicas import REPLICAS, keys
 
 QUICK = Config(REPLICAS, view_ticks=4, growth_ticks=1, pause_ticks=1, status_ticks=2)
-"""A view takes a tick: the network of these tests is quicker than that. In view v the leader is REPLICAS[v % 4]."""
+"""Each view takes one tick, because messages arrive within a tick. The leader of view v is REPLICAS[v % 4]."""
 
 
 class Ledger(replicas.Ledger):
-    """Values before the next one may not be decided yet."""
+    """A ledger that allows proposals while earlier heights are still undecided."""
 
     def is_next(self, height: int) -> bool:
         return height > len(self.decided)
@@ -31,7 +31,7 @@ class Cluster(replicas.Cluster):
 
 
 def certified(statement: Any, voters: str = "bcd") -> Certificate[Any]:
-    """The certificate of these voters."""
+    """Return a certificate for `statement`, signed by `voters`."""
     return Certificate(statement, make_votes(QUICK, {name: keys(name).sign(statement).proof.value for name in voters}))
 
 
@@ -40,7 +40,7 @@ def vote_for(block: Block) -> Vote:
 
 
 def child(view: int, value: bytes, parent: Block | None = None, voters: str = "bcd") -> Block:
-    """A block of that view, with the certificate of its parent, by these voters."""
+    """Return a child of `parent` in `view`, with the parent's certificate signed by `voters`."""
     if parent is None:
         return Block(Header(view, 1, GENESIS, digest_of(value)), value, GENESIS_CERTIFICATE)
     header = Header(view, parent.height + 1, parent.digest, digest_of(value))

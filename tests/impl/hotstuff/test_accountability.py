@@ -1,4 +1,4 @@
-"""Who is to blame for a fork whose blocks are of different views."""
+"""Tests that the culprits of a HotStuff fork across views are identified."""
 
 from __future__ import annotations
 
@@ -16,7 +16,7 @@ from .harness import QUICK, Cluster, Ledger, certified, child, vote_for
 
 
 def commitment(views: Iterable[int], voters: str, before: Block | None = None) -> Commitment:
-    """Blocks of these views, the first after `before`; the last three follow each other."""
+    """Return a commitment of blocks in these views that extends `before`. The last three views are consecutive."""
     blocks: list[Block] = []
     for view in views:
         parent = blocks[-1] if blocks else before
@@ -34,7 +34,7 @@ def commitment(views: Iterable[int], voters: str, before: Block | None = None) -
         ((6, 7, 8), (2, 9, 10, 11)),
     ],
 )
-def test_who_votes_against_its_lock_is_convicted(first: Iterable[int], second: Iterable[int]) -> None:
+def test_a_replica_that_votes_against_its_lock_is_convicted(first: Iterable[int], second: Iterable[int]) -> None:
     for before in (None, child(1, b"common")):
         one, other = commitment(first, "abc", before), commitment(second, "bcd", before)
         assert is_committed(keys("a"), QUICK, one)
@@ -63,7 +63,7 @@ def test_there_is_no_evidence_without_a_fork() -> None:
 def test_what_correct_replicas_sign_convicts_nobody() -> None:
     (proof, _) = evidence_of(QUICK, commitment((2, 3, 4), "abc"), commitment((5, 6, 7), "bcd"))
     assert isinstance(proof, Amnesia)
-    later = child(5, b"later", child(4, b"parent"))  # The parent is newer than the lock, so that any may vote for this.
+    later = child(5, b"later", child(4, b"parent"))  # The parent is newer than the lock, so this vote is allowed.
     vote = keys("b").sign(vote_for(later))
     parent = child(4, b"parent").header
     assert digest_of(parent) == later.header.parent
@@ -73,7 +73,7 @@ def test_what_correct_replicas_sign_convicts_nobody() -> None:
     assert not is_convincing(keys("d", "another cluster"), proof)
 
 
-def test_a_commitment_needs_three_views_that_follow_each_other() -> None:
+def test_a_commitment_needs_three_consecutive_views() -> None:
     one = commitment((2, 3, 4), "abc")
     assert not is_committed(keys("a"), QUICK, replace(one, blocks=one.blocks[:2]))
     assert not is_committed(keys("a"), QUICK, replace(one, certificate=certified(one.certificate.vote, "ab")))

@@ -1,4 +1,4 @@
-"""Basic HotStuff: what differs from the chained protocol."""
+"""Tests the behaviour in which basic HotStuff differs from chained HotStuff."""
 
 from __future__ import annotations
 
@@ -37,7 +37,7 @@ def test_one_of_four_may_be_silent_and_two_may_not() -> None:
     assert cluster.decided() == [[], []]
 
 
-def test_who_is_behind_catches_up() -> None:
+def test_a_lagging_replica_catches_up() -> None:
     cluster = BasicCluster(QUICK)
     cluster.passes = lambda source, dest, message: "d" not in (source, dest)
     cluster.run(80)

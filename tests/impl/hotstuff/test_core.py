@@ -1,4 +1,4 @@
-"""The rules of the protocol, one scenario each."""
+"""Tests each rule of chained HotStuff with one scenario."""
 
 from __future__ import annotations
 
@@ -29,7 +29,7 @@ from .harness import QUICK, Cluster, Ledger, certified, child, vote_for
 
 
 def propose(block: Block, sender: str | None = None) -> Proposal:
-    """What the leader says, with proof that the view before was given up if it has to have that."""
+    """Return the leader's proposal of `block`, with a timeout certificate for the previous view if it needs one."""
     view = block.header.view
     entry = None if block.justify.vote.view == view - 1 else certified(Timeout(view - 1))
     header = keys(sender or QUICK.leader(view)).sign(block.header)
@@ -73,7 +73,7 @@ def test_one_of_four_may_be_silent() -> None:
         assert len({tuple(values[:shortest]) for values in decided}) == 1
 
 
-def test_two_of_four_may_not() -> None:
+def test_two_silent_replicas_of_four_stop_all_decisions() -> None:
     cluster = Cluster(QUICK, faulty=["b", "c"])
     cluster.run(60)
     assert cluster.decided() == [[], []]
@@ -110,7 +110,7 @@ def test_all_decide_although_one_is_silent_and_whoever_decides_first_is_idle() -
         assert min(map(len, cluster.decided())) >= wanted, (silent, wanted)
 
 
-def test_three_views_that_follow_each_other_commit() -> None:
+def test_three_consecutive_views_commit() -> None:
     one = child(1, b"x")
     two = child(2, b"y", one)
     three = child(5, b"z", two)
@@ -188,7 +188,7 @@ def test_a_leader_that_restarts_proposes_nothing_else() -> None:
     assert not cluster.queue
 
 
-def test_a_view_that_is_given_up_gets_no_vote() -> None:
+def test_a_replica_does_not_vote_after_its_timeout() -> None:
     core = alone()
     for _ in range(QUICK.view_ticks):
         core.tick()
@@ -196,11 +196,11 @@ def test_a_view_that_is_given_up_gets_no_vote() -> None:
     assert not voted(core.step(propose(child(1, b"x"))))
 
 
-def test_a_view_ends_when_a_quorum_gives_it_up() -> None:
+def test_a_view_ends_when_a_quorum_times_out() -> None:
     core = alone()
     core.step(new_view("b", 1))
     assert (core.position.view, core.position.voted) == (1, 0)
-    core.step(new_view("c", 1))  # One of the two is correct: so this replica gives the view up too.
+    core.step(new_view("c", 1))  # One of the two is correct, so this replica times out too.
     assert (core.position.view, core.position.voted) == (2, 1)
 
 
@@ -212,14 +212,14 @@ def test_a_later_view_is_entered_with_proof_only() -> None:
     assert core.position.view == 7
 
 
-def test_proof_that_is_not_needed_is_not_believed() -> None:
+def test_an_unneeded_entry_certificate_is_ignored() -> None:
     core = alone()
     block = child(2, b"y", child(1, b"x"))
     core.step(replace(propose(block), entry=certified(Timeout(99), "b")))
     assert core.position.view == 2
 
 
-def test_who_is_behind_catches_up() -> None:
+def test_a_lagging_replica_catches_up() -> None:
     cluster = Cluster(QUICK)
     cluster.passes = lambda source, dest, message: "d" not in (source, dest)
     cluster.run(250)
@@ -320,7 +320,7 @@ def test_refusals_change_nothing(message: Any, refusal: Refusal) -> None:
     assert core.refusals[refusal] == 1
 
 
-def test_what_the_application_refuses_gets_no_vote() -> None:
+def test_an_invalid_value_gets_no_vote() -> None:
     assert not voted(alone().step(propose(child(1, BAD))))
 
 

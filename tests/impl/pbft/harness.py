@@ -25,18 +25,18 @@ Filter = Callable[[str, str, Message], bool]
 
 
 def make_config(replicas: int = 4, **settings: int) -> Config:
-    """A cluster of r1, r2, … with the clients c1 and c2."""
+    """Return a configuration with the replicas r1, r2, … and the clients c1 and c2."""
     return Config(tuple(f"r{number}" for number in range(1, replicas + 1)), ("c1", "c2"), **settings)
 
 
 def keys(config: Config, member: str, scheme: Scheme = Scheme.SIGNATURES) -> Authentication:
-    """Everybody's keys follow from the names, so that a test can sign as anybody."""
+    """Return a member's keys. They are derived from the names, so a test can sign as any member."""
     secrets = {name: name.encode() for name in (*config.replicas, *config.clients)}
     return Authentication(SymmetricKeyring(member, secrets), scheme)
 
 
 class Counter:
-    """A service: it appends operations, and its state is all of them."""
+    """A service whose state is the concatenation of all executed operations."""
 
     def __init__(self, state: bytes = b"") -> None:
         self.state = state
@@ -77,7 +77,7 @@ class Cluster:
         return self.keys(client).sign(Request(timestamp, client, operation))
 
     def tick(self, count: int = 1) -> None:
-        """Time passes for everybody, and everything that follows is delivered."""
+        """Tick every member `count` times, and deliver all resulting messages after each tick."""
         for _ in range(count):
             for replica, core in self.cores.items():
                 self.carry_out(replica, core.tick())
@@ -86,7 +86,7 @@ class Cluster:
             self.deliver()
 
     def deliver(self) -> None:
-        """Deliver until nothing is under way."""
+        """Deliver messages until the queue is empty."""
         while self.queue:
             source, dest, message = self.queue.popleft()
             if not self.passes(source, dest, message):
@@ -99,7 +99,7 @@ class Cluster:
                     self.results[dest].append(effects.result)
 
     def carry_out(self, replica: str, effects: Effects) -> None:
-        """Do what a replica's driver does."""
+        """Carry out a replica's effects, as its driver would."""
         core, service = self.cores[replica], self.services[replica]
         while True:
             if effects.persist is not None:
@@ -116,7 +116,7 @@ class Cluster:
             effects = core.executed_batch(Outcome(results, state))
 
     def restart(self, replica: str) -> None:
-        """A crash, and a start from what was durable."""
+        """Crash a replica and restart it from its durable state."""
         durable = self.durable[replica]
         self.cores[replica] = PbftCore(replica, self.config, self.keys(replica), durable)
         self.services[replica] = Counter(b"" if durable.state is None else durable.state.service)

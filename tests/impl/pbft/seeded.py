@@ -1,7 +1,7 @@
-"""Variants of the PBFT cores that each lack one guard, to prove that a missing guard is noticed.
+"""Variants of the PBFT cores that each lack one guard, to check that a missing guard is detected.
 
-Each is named as the guard is in the specification where it has it (specs/pbft/PBFTCore.tla, CoreGuards), and comes with
-the attack of the simulator in which the lack shows within few seeds.
+A variant has the name of its guard in `CoreGuards` of specs/pbft/PBFTCore.tla, if there is one. Each is paired with a
+simulator attack that exposes it within a few seeds.
 """
 
 from __future__ import annotations
@@ -233,19 +233,19 @@ class WithoutQuorumOfAll(PbftCore):
 
 @dataclass(frozen=True, slots=True)
 class SeededBug:
-    """A guard's name, the core without it, and the attack that shows the lack, with how many replicas."""
+    """A guard's name, the core that lacks it, and the attack and cluster size that expose the bug."""
 
     guard: str
     attack: str
     make_core: type[PbftCore] = PbftCore
     make_client: type[ClientCore] = ClientCore
     replicas: int = 4
-    # Worse than usual, so that views follow each other while requests are half agreed on: "storm", "rounds".
+    # "storm" and "rounds" are worse than "usual": views change while requests are only partly agreed.
     network: str = "usual"
 
     @property
     def text(self) -> str:
-        """What the variant does."""
+        """The description of the bug, from the variant's docstring."""
         made = self.make_core if self.make_client is ClientCore else self.make_client
         assert made.__doc__ is not None
         return " ".join(made.__doc__.split()).rstrip(".")

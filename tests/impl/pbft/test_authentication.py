@@ -1,4 +1,4 @@
-"""Canonical bytes, signatures and codes: known vectors, and that nothing passes for what it is not."""
+"""Tests the canonical encoding, signatures and MACs against known vectors and forgeries."""
 
 from __future__ import annotations
 
@@ -83,8 +83,8 @@ def test_the_vectors_of_rfc_8032(private: str, public: str, message: str, signat
     assert not keyring.verifies("a", bytes.fromhex(message), b"short")
 
 
-def test_the_code_is_hmac_sha_256_of_the_ends_and_the_content() -> None:
-    # RFC 4231, test case 2, holds the function that the code is made with.
+def test_the_mac_is_hmac_sha_256_of_both_names_and_the_content() -> None:
+    # Check the underlying HMAC against RFC 4231, test case 2.
     vector = "5bdcc146bf60754e6a042426089575c75a003f089d2739839dec58b964ec3843"
     assert hmac.digest(b"Jefe", b"what do ya want for nothing?", "sha256").hex() == vector
     expected = hmac.digest(b"Jefe", encode(("r1", "r2", b"x")), "sha256")
@@ -93,7 +93,7 @@ def test_the_code_is_hmac_sha_256_of_the_ends_and_the_content() -> None:
 
 @given(VALUES, VALUES)
 def test_different_values_have_different_bytes(one: object, other: object) -> None:
-    # 1 == True, but they are not the same value.
+    # 1 == True in Python, but their encodings must differ.
     assert (encode(one) == encode(other)) == (repr(one) == repr(other))
     assert (digest_of(one) == digest_of(other)) == (repr(one) == repr(other))
 
@@ -112,7 +112,7 @@ def test_what_is_sealed_is_authentic_for_its_receivers_and_nothing_else_is(keyri
         assert not receiver.is_authentic(replace(sealed, sender="c1"))
         assert not receiver.is_authentic(replace(sealed, sender="nobody"))
         assert not receiver.is_authentic(replace(sealed, content=replace(content, sequence=2)))
-        # A PREPARE is no COMMIT, though it has the same fields.
+        # The signature of a PREPARE must not pass for a COMMIT with the same fields.
         assert not receiver.is_authentic(replace(sealed, content=Request(0, "1", b"d")))
         assert isinstance(sealed.proof, Authenticator) == (
             scheme is Scheme.AUTHENTICATORS and type(content) in NEVER_SHOWN
@@ -120,11 +120,11 @@ def test_what_is_sealed_is_authentic_for_its_receivers_and_nothing_else_is(keyri
 
 
 @KEYRINGS
-def test_a_code_convinces_nobody_but_its_receiver(keyring: type) -> None:
+def test_a_mac_convinces_nobody_but_its_receiver(keyring: type) -> None:
     sealed = Authentication(keyring("r1"), Scheme.AUTHENTICATORS).seal(Commit(0, 1, b"d"), ("r2",))
     assert isinstance(sealed.proof, Authenticator)
     assert not Authentication(keyring("c1"), Scheme.AUTHENTICATORS).is_authentic(sealed)
-    # Nor does it pass for one in the other direction, though the secret is the same.
+    # A MAC must not pass in the opposite direction, although both directions share the secret.
     reflected = Signed("r2", sealed.content, Authenticator((("r1", sealed.proof.tags[0][1]),)))
     assert not Authentication(keyring("r1"), Scheme.AUTHENTICATORS).is_authentic(reflected)
 
@@ -139,7 +139,7 @@ def test_the_scheme_decides_which_kind_of_proof_counts(keyring: type) -> None:
     assert not Authentication(keyring("r2"), Scheme.SIGNATURES).is_authentic(tagged)
 
 
-def test_a_public_key_that_is_not_the_members_is_told() -> None:
+def test_a_wrong_public_key_is_reported() -> None:
     with pytest.raises(ValueError, match="not that of its private key"):
         Ed25519Keyring("r1", PRIVATE["r1"], {"r1": PUBLIC["r2"]}, {})
 

@@ -1,4 +1,4 @@
-"""The client: f + 1 matching replies of different replicas, whatever else arrives."""
+"""Tests that a client accepts a result only on f + 1 matching replies from different replicas."""
 
 from __future__ import annotations
 
@@ -39,7 +39,7 @@ def test_it_sends_to_the_primary_first_and_then_to_all_less_and_less_often() -> 
     assert ClientCore("c1", CONFIG, keys(CONFIG, "c1")).tick().send == ()
 
 
-def test_a_replica_that_comes_late_gets_what_has_no_result() -> None:
+def test_the_pending_request_is_resent_to_a_late_replica() -> None:
     client = waiting_client()
     (send,) = client.send_again("r3").send
     assert (send.message.content.operation, send.dests) == (b"x", ("r3",))
@@ -66,7 +66,7 @@ def test_it_may_ask_all_at_once() -> None:
         (reply("r4", b"y"), Refusal.CONFLICTING),
     ],
 )
-def test_what_it_refuses(message: object, reason: Refusal) -> None:
+def test_invalid_replies_are_refused(message: object, reason: Refusal) -> None:
     client = waiting_client()
     client.step(reply("r4", b"x"))
     effects = client.step(message)

@@ -1,4 +1,4 @@
-"""Sentences of sections 4.1 to 4.3 of the paper, each held by a test."""
+"""Tests the statements of sections 4.1 to 4.3 of the PBFT paper."""
 
 from __future__ import annotations
 
@@ -23,7 +23,7 @@ def content_type(message: Message) -> type:
 
 
 def counted(cluster: Cluster, kind: type) -> int:
-    """Unicasts of that kind so far."""
+    """Return the number of unicasts of that kind so far."""
     return sum(len(send.dests) for _, send in cluster.sent if content_type(send.message) is kind)
 
 
@@ -51,7 +51,7 @@ def test_requests_that_wait_go_into_one_batch() -> None:
     cluster = Cluster(make_config(max_in_flight=1))
     cluster.invoke("c1", b"x")
     cluster.invoke("c2", b"y")
-    # The request of c1 is in flight when that of c2 comes, and another of c1 may not come before its result.
+    # The request of c2 arrives while that of c1 is in flight. c1 must wait for its result before it sends another.
     cluster.deliver()
     assert [core.executed for core in cluster.cores.values()] == [2] * 4
     cluster = Cluster(make_config(max_in_flight=1))
@@ -66,7 +66,7 @@ def test_requests_that_wait_go_into_one_batch() -> None:
     assert [request.operation for request in cluster.executed["r3"]] == [b"w", b"x", b"y"]
 
 
-def test_a_replica_that_has_missed_the_request_gets_it_when_it_tells_where_it_is() -> None:
+def test_a_replica_that_has_missed_the_request_gets_it_after_its_status() -> None:
     cluster = Cluster()
     cluster.passes = lambda source, dest, message: dest != "r4"
     cluster.invoke("c1", b"x")
@@ -124,7 +124,7 @@ def test_a_replica_that_is_behind_the_low_water_mark_fetches_the_certified_state
     assert counted(cluster, StateBody) >= 1
     assert (cluster.cores["r4"].low, cluster.cores["r4"].executed) == (8, 9)
     assert cluster.services["r4"].state == b"012345678"
-    # What the clients were told came along: a request executed before is answered, not executed again.
+    # The state transfer includes the reply cache, so an old request is answered and not executed again.
     again = cluster.cores["r4"].step(cluster.request("c1", 9, b"8"))
     assert isinstance(again.send[0].message, Signed)
     assert isinstance(again.send[0].message.content, Reply)
@@ -162,7 +162,7 @@ def test_a_restart_forgets_no_vote_and_regains_the_rest() -> None:
     assert {core.view for core in cluster.cores.values()} == {0}
 
 
-def test_replicas_and_clients_that_could_not_work_are_not_made() -> None:
+def test_invalid_replicas_and_clients_are_refused() -> None:
     config = make_config()
     cluster = Cluster(config)
     with pytest.raises(ValueError, match="none of the replicas"):
@@ -175,7 +175,7 @@ def test_replicas_and_clients_that_could_not_work_are_not_made() -> None:
         make_config(checkpoint_interval=4, window=4)
 
 
-def test_a_driver_that_forgets_the_outcome_is_told() -> None:
+def test_an_input_before_the_execution_outcome_raises() -> None:
     core = Cluster(make_config(1)).cores["r1"]
     effects = core.step(Cluster(make_config(1)).request("c1", 1, b"x"))
     assert effects.apply is not None

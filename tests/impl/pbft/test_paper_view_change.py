@@ -1,4 +1,4 @@
-"""Section 4.4: what a new view begins with, who asks for one, and that what was committed survives."""
+"""Tests view changes (section 4.4): when they start, what a new view proposes, and that commits survive them."""
 
 from __future__ import annotations
 
@@ -29,7 +29,7 @@ A, B = b"a" * 32, b"b" * 32
 
 
 def report(stable: int, *prepared_at: tuple[int, int, bytes]) -> ViewChange:
-    """A view change that reports `view, sequence, digest`, without proofs: a plan is made of what has been verified."""
+    """Return a view change with these `(view, sequence, digest)` triples and no proofs, which `make_plan` ignores."""
     certificate = GENESIS if stable == 0 else CheckpointCertificate(stable, A, Votes(0, ()))
     return ViewChange(9, certificate, tuple(PreparedCertificate(*place, b"", Votes(0, ())) for place in prepared_at))
 
@@ -39,12 +39,12 @@ def report(stable: int, *prepared_at: tuple[int, int, bytes]) -> ViewChange:
     [
         ([report(0), report(0), report(0)], []),
         ([report(0, (0, 1, A)), report(0), report(0)], [(1, A)]),
-        # The digest of the highest view, wherever it is reported.
+        # The digest of the highest view wins, whichever replica reports it.
         ([report(0, (2, 1, A)), report(0, (0, 1, B)), report(0, (1, 1, B))], [(1, A)]),
         ([report(0, (0, 1, B)), report(0, (0, 1, B)), report(0, (2, 1, A))], [(1, A)]),
-        # The null request in the gaps.
+        # The null request fills the gaps.
         ([report(0, (0, 3, A)), report(0, (0, 1, B)), report(0)], [(1, B), (2, NULL_DIGEST), (3, A)]),
-        # Nothing at or below the latest stable checkpoint.
+        # Nothing is proposed at or below the latest stable checkpoint.
         ([report(0, (0, 1, A), (0, 5, B)), report(4), report(0)], [(5, B)]),
         ([report(0, (0, 1, A)), report(4), report(0)], []),
         ([report(0, (0, 6, A)), report(4), report(0)], [(5, NULL_DIGEST), (6, A)]),

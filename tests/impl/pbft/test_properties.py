@@ -1,7 +1,6 @@
-"""Properties of one replica under any input whatever: it does not raise, nothing grows beyond its bounds, and it never
-votes twice, over restarts too.
+"""Fuzzes one PBFT replica: it never raises, stays within its memory bounds and never votes twice, across restarts.
 
-All other replicas are faulty here, and sign whatever they like.
+All other replicas are faulty here, and sign arbitrary messages.
 """
 
 from __future__ import annotations
@@ -82,7 +81,7 @@ VIEW_CHANGES = st.builds(
 
 
 def honest_new_view(view: int, contents: list[ViewChange]) -> Any:
-    """A NEW-VIEW of these view changes, each of another sender, with the proposals that follow."""
+    """Return a valid NEW-VIEW for these view changes, each from a different sender."""
     contents = [replace(content, view=view) for content in contents]
     primary = CONFIG.primary(view)
     signed = tuple(sign(sender, content) for sender, content in zip(("r1", "r3", "r4"), contents, strict=False))
@@ -124,7 +123,7 @@ MESSAGES = st.one_of(
 
 @dataclass(frozen=True)
 class Agreement:
-    """All that it takes to have a batch executed at one number of one view, in the order of the protocol."""
+    """All messages needed to execute one batch at one view and sequence number, in protocol order."""
 
     view: int
     sequence: int
@@ -152,7 +151,7 @@ RUNS = st.lists(STEPS, max_size=25)
 
 
 class Replica:
-    """r2 with its driver."""
+    """The replica r2 with its driver."""
 
     def __init__(self) -> None:
         self.durable = DurableState()
@@ -178,7 +177,7 @@ class Replica:
 
 
 def run(steps: list[Step], check: Callable[[Replica], None] = lambda replica: None) -> list[Effects]:
-    """The effects of all inputs; `check` looks after each."""
+    """Give all inputs to the replica, call `check` after each, and return the effects."""
     replica = Replica()
     for kind, argument in steps:
         if kind == "restart":
@@ -270,7 +269,7 @@ def test_numbers_are_executed_in_order_and_no_request_twice(steps: list[Step]) -
 
 
 def mangled(value: Any, path: list[int], junk: Any) -> Any:
-    """`value` with one part, somewhere inside, replaced by `junk`."""
+    """Return `value` with one nested part replaced by `junk`."""
     if not path:
         return junk
     index, rest = path[0], path[1:]
@@ -294,7 +293,7 @@ def test_a_mangled_message_is_refused_and_never_raises(
 
 
 def test_the_fuzzing_reaches_what_it_should() -> None:
-    """Executions, checkpoints, views and refusals do happen in such runs: here is one that is known."""
+    """A fixed run shows that such inputs can reach executions, checkpoints, view changes and refusals."""
     steps: list[Step] = [("agree", Agreement(0, sequence, BATCHES[sequence])) for sequence in (1, 2)]
     content = ViewChange(4, GENESIS, ())
     steps += [("step", sign(name, content)) for name in ("r1", "r3", "r4")]

@@ -1,4 +1,4 @@
-"""What a replica refuses: each reason, that it is counted, and that nothing has changed."""
+"""Tests each reason for which a replica refuses a message, and that a refusal is counted and changes nothing."""
 
 from __future__ import annotations
 
@@ -68,7 +68,7 @@ def prepared(view: int, sequence: int, *backups: str, digest: bytes = D, primary
 
 
 def core() -> PbftCore:
-    """r2 in view 0, with one request proposed, of which r3 has voted, and nothing executed."""
+    """Return r2 in view 0, with one proposed request that r3 has voted for, and nothing executed."""
     made = Cluster(CONFIG).cores["r2"]
     assert made.step(proposal(1, request(3))).refused is None
     assert made.step(sign("r3", Commit(0, 1, D))).refused is None
@@ -80,7 +80,7 @@ def core() -> PbftCore:
 
 
 def changing() -> PbftCore:
-    """r2, which has asked for view 1."""
+    """Return r2 after it has asked for view 1."""
     made = core()
     while made.view == 0:
         made.tick()
@@ -88,7 +88,7 @@ def changing() -> PbftCore:
 
 
 def collected() -> PbftCore:
-    """r2, for which 4 is stable."""
+    """Return r2 with a stable checkpoint at sequence number 4."""
     cluster = Cluster(CONFIG)
     for number in range(4):
         cluster.invoke("c1", b"%d" % number)
@@ -97,21 +97,21 @@ def collected() -> PbftCore:
 
 
 def missing() -> PbftCore:
-    """r2, which knows of a stable checkpoint and lacks the state."""
+    """Return r2 when it knows of a stable checkpoint but lacks its state."""
     made = core()
     assert made.step(StableCheckpoint(checkpoint_certificate(4, "r1", "r3", "r4"))).refused is None
     return made
 
 
 def new_view_of(view: int, view_changes: list[Any], *pre_prepares: tuple[int, bytes], sender: str | None = None) -> Any:
-    """The NEW-VIEW of `sender`, by default the primary, whose pre-prepares are signed by the primary."""
+    """Return a NEW-VIEW from `sender`, by default the primary, with pre-prepares signed by the primary."""
     primary = CONFIG.primary(view)
     proposed = tuple(sign(primary, PrePrepare(view, *place)) for place in pre_prepares)
     return sign(sender or primary, NewView(view, tuple(view_changes), proposed))
 
 
 def new_view(view: int, senders: str, *pre_prepares: tuple[int, bytes], sender: str | None = None) -> Any:
-    """One of view changes with nothing prepared, each digit a sender."""
+    """Return a NEW-VIEW of view changes with nothing prepared. Each digit names one sender."""
     view_changes = [sign(f"r{number}", ViewChange(view, GENESIS, ())) for number in senders]
     return new_view_of(view, view_changes, *pre_prepares, sender=sender)
 
@@ -259,7 +259,7 @@ def test_it_is_refused_and_counted_and_nothing_has_changed(reason: Refusal, make
     assert replica.step(message) == Effects(refused=reason)
     assert replica.snapshot() == before
     assert replica.refusals[reason] == count + 1
-    # Refused again, for whatever reason, and still nothing has changed.
+    # A repeat is refused too, possibly for another reason, and also changes nothing.
     assert replica.step(message).refused is not None
     assert replica.snapshot() == before
 
@@ -282,14 +282,14 @@ def test_a_client_that_reuses_timestamps_after_the_execution() -> None:
 
 
 def test_an_invalid_view_change_does_not_mask_a_valid_one() -> None:
-    """concord-bft#50: the invalid one came first, and the valid one of the same sender was never looked at."""
+    """In concord-bft#50, an invalid view change made the replica ignore a later valid one from the same sender."""
     replica = core()
     for content in BAD_PREPARED_SETS.values():
         assert replica.step(sign("r3", content)).refused is Refusal.BAD_PREPARED_SET
     assert replica.step(sign("r3", ViewChange(1, GENESIS, (prepared(0, 1, "r3", "r4"),)))).refused is None
 
 
-def test_a_state_is_handed_out_once_in_a_while() -> None:
+def test_state_requests_are_rate_limited() -> None:
     cluster = Cluster(CONFIG)
     for number in range(4):
         cluster.invoke("c1", b"%d" % number)

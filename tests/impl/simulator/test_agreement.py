@@ -67,7 +67,7 @@ def test_forgeries_are_refused(protocol: ModuleType) -> None:
 
 
 def judge(scenario: AgreementScenario) -> Authentication:
-    """Anybody who knows the keys."""
+    """Return keys with which a third party can verify the signatures of all replicas."""
     secrets = {name: name.encode() * 4 for name in scenario.names}
     return Authentication(SymmetricKeyring("r1", secrets), Scheme.SIGNATURES, CLUSTER)
 
@@ -129,7 +129,7 @@ def test_a_fork_across_rounds_names_the_faulty_replicas(protocol: ModuleType, se
 
 
 def is_split(sides: Sides, replicas: tuple[str, ...]) -> bool:
-    """Whether each of the two sides always has one correct replica and a copy of each faulty one."""
+    """Return True if each side always has one correct replica and one copy of each faulty replica."""
     (side, *others) = sides.sides
     correct = [replica for replica in replicas if replica not in sides.faulty]
     return (

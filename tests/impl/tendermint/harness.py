@@ -1,4 +1,4 @@
-"""Tendermint replicas in one process."""
+"""A cluster of Tendermint replicas in one process."""
 
 from __future__ import annotations
 

@@ -1,6 +1,6 @@
-"""Variants of the Tendermint core that each lack one rule, to prove that a missing rule is noticed.
+"""Variants of the Tendermint core that each lack one rule, to check that a missing rule is detected.
 
-Each comes with the attack of the simulator in which the lack shows within few seeds.
+Each is paired with a simulator attack that exposes it within a few seeds.
 """
 
 from __future__ import annotations

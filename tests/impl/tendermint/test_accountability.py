@@ -1,4 +1,4 @@
-"""Forks across rounds: a and d are correct, b and c are faulty."""
+"""Tests that the culprits of a Tendermint fork across rounds are identified. a and d are correct, b and c faulty."""
 
 from dataclasses import replace
 

@@ -1,4 +1,4 @@
-"""The rules of the protocol, one scenario each."""
+"""Tests each rule of Tendermint with one scenario."""
 
 from __future__ import annotations
 
@@ -42,7 +42,7 @@ def certified(kind: type, round_: int, value: bytes) -> Certificate:
 
 
 def sent(effects: Any, kind: type) -> list[Any]:
-    """What was signed of that kind."""
+    """Return the signed statements of that kind in the effects."""
     contents = [send.message.content for send in effects.send if isinstance(send.message, Signed)]
     return [content for content in contents if isinstance(content, kind)]
 
@@ -78,12 +78,12 @@ def test_a_height_begins_when_one_replica_has_work() -> None:
     cluster.carry_out("b", cluster.cores["b"].got_work())
     cluster.deliver()
     assert cluster.decided() == [[b"b.1"]] * 4
-    # It is the turn of c, which has nothing to decide on until b votes, because it has waited for too long.
+    # c is the next proposer but has no work. It proposes once b has timed out and voted.
     cluster.run(20)
     assert cluster.decided()[0][:2] == [b"b.1", b"c.2"]
 
 
-def test_two_of_four_may_not() -> None:
+def test_two_silent_replicas_of_four_stop_all_decisions() -> None:
     cluster = Cluster(QUICK, faulty=["b", "c"])
     cluster.run(25)
     assert cluster.decided() == [[], []]
@@ -146,7 +146,7 @@ def test_exactly_two_thirds_are_no_quorum(config: Config, silent: str) -> None:
     assert not any(cluster.decided())
 
 
-def test_what_the_application_refuses_gets_no_vote() -> None:
+def test_an_invalid_value_gets_no_vote() -> None:
     assert sent(alone().step(propose("b", 0, BAD)), Prevote) == [Prevote(1, 0, None)]
 
 
@@ -188,7 +188,7 @@ def test_two_proposals_for_a_round_leave_evidence() -> None:
     assert is_convincing(keys("c"), evidence)
 
 
-def test_who_is_behind_catches_up() -> None:
+def test_a_lagging_replica_catches_up() -> None:
     cluster = Cluster(QUICK)
     cluster.passes = lambda source, dest, message: "d" not in (source, dest)
     cluster.run(40)

@@ -1,4 +1,4 @@
-"""Each oracle objects to what it is there for, and Twins scenarios are all different."""
+"""Tests that each PBFT oracle detects its violation, and that all twins scenarios differ."""
 
 from __future__ import annotations
 
@@ -88,7 +88,7 @@ def test_bounds() -> None:
 
 
 def test_twins_scenarios_enumerate_leaders_and_sides() -> None:
-    """A small cluster: every number gives another scenario, and with all numbers every one comes."""
+    """In a small cluster, the scenario numbers enumerate every scenario exactly once."""
     total = count_scenarios(2, 1)
     assert total == 2 * (1 << 2) ** VIEWS
     scenarios = {twins_scenario(number, ("r1", "r2"), 1) for number in range(total)}

@@ -1,4 +1,4 @@
-"""Whole runs under attack: the same seed gives the same bytes, what is tolerated does no harm, and what is not does."""
+"""Tests whole PBFT runs under attack: they are deterministic, safe up to f faulty replicas and unsafe beyond."""
 
 from __future__ import annotations
 
@@ -50,7 +50,7 @@ def test_every_attack_has_behaviours_and_a_scenario() -> None:
 
 
 SEEDS = 120
-"""Runs in which each refusal must be seen: a run is short, and some refusals need a coincidence."""
+"""The number of runs in which each refusal must occur. Runs are short, and some refusals are rare."""
 
 EXPECTED_REFUSALS = {
     Attack.EQUIVOCATION: {Refusal.CONFLICTING},
@@ -92,7 +92,7 @@ def test_runs_reach_every_step_of_the_protocol() -> None:
 
 @pytest.mark.parametrize("scheme", Scheme)
 def test_with_real_keys_the_run_is_the_same(scheme: Scheme) -> None:
-    """Signatures and codes decide who is believed, nothing else: the trace is that of the symmetric keys."""
+    """Real keys give the same trace as symmetric keys, because keys affect only which messages are accepted."""
     scenario = replace(attack_scenario(Attack.EQUIVOCATION), commands=2, safety_phase_ms=200)
 
     def make_keyring(member: str, secrets: dict[str, bytes]) -> Ed25519Keyring:
