@@ -1,30 +1,26 @@
-"""The pure core of a chained HotStuff replica: a tick or a message in, one frozen `Effects` out.
+"""The pure core of a chained HotStuff replica: it takes a tick or a message and returns one frozen `Effects`.
 
-Theory of operation
-===================
+Less than a third of the replicas may be faulty, in arbitrary ways. The core does no I/O, reads no clock and draws no
+random numbers. Its driver carries out the effects of each call before the next; see `comitia.impl.agreement`.
 
-A `HotStuffCore` is one of several replicas, of which less than a third are faulty, whatever these do. It does no I/O,
-reads no clock and draws no random numbers: its driver calls it and carries out the effects of each call before the next
-(the contract is in `comitia.impl.agreement`).
+Replicas agree on a chain of blocks, each with a value. The protocol follows section 5 of Yin et al., "HotStuff: BFT
+consensus with linearity and responsiveness" (2019).
 
-Replicas agree on a chain of blocks, each with a value. The protocol is that of Yin et al., "HotStuff: BFT consensus
-with linearity and responsiveness" (2019), section 5.
+  propose   The leader changes with each view. It proposes a child of the highest certified block that it knows.
+  vote      A replica votes at most once per view, and sends its vote only to the leader of the next view.
+  certify   The votes of a quorum form a certificate. It starts the next view, whose block carries it.
+  lock      A replica is locked on the parent of the highest certified block that it knows.
+  commit    When a block, its child and its grandchild are certified in three consecutive views, the block and its
+            ancestors are committed. The application receives their values in order.
+  time out  When a view takes too long, a replica sends a timeout to all. A quorum of timeouts ends the view. The
+            replica's last vote also goes to all, because the leader that should collect it may be faulty.
+  fetch     A replica that has a certificate but not its block requests the block and its ancestors.
 
-  propose   Each view has another leader. It proposes a block after the last one that it knows to be certified.
-  vote      Each replica votes at most once in a view, and sends its vote to the leader of the next view alone.
-  certify   The votes of a quorum are a certificate, which the next block carries. With it, the next view begins.
-  lock      A replica is locked on the parent of the last block that it knows to be certified.
-  commit    A block is committed, with all before it, when it is certified and so are two blocks after it, in three
-            views that follow each other. The application gets the values one after the other.
-  give up   When a view takes too long, replicas say so to all. A quorum of them ends the view. They send their last
-            vote along: the leader who should have it may be faulty.
-  fetch     A replica that knows a certificate, but not the block, asks the others for it, and for those before it.
+The safety rules are in `safety`, and view synchronisation is in `pacemaker`. Safety depends only on `position`, which
+is persisted before any signed message is sent and is restored after a crash.
 
-`safety` has the rules that make all replicas agree, `pacemaker` those that bring them on. `position` is all that
-matters for safety. It is persisted before anything that was signed leaves, and a replica that starts again has it.
-
-No view begins until a replica has work. A replica proposes its own when it leads, so that a service should tell all
-replicas of its work. Blocks that are there only to commit those before them have the value b"".
+A view begins only when some replica has work. A leader proposes only its own work, so a service should give its work to
+all replicas. Blocks that serve only to commit their ancestors have the value b"".
 """
 
 from __future__ import annotations
@@ -37,7 +33,7 @@ from typing import ClassVar, cast
 
 from ..agreement import Application
 from ..certificates import Certificate
-from ..encoding import digest_of
+from ..encoding import Digest, digest_of
 from ..signing import Authentication, Signature, Signed, make_votes
 from .accountability import Commitment
 from .config import Config
@@ -59,18 +55,22 @@ from .messages import (
 )
 from .pacemaker import Pacemaker
 
+VOTES_KEPT = 2
+"""Votes stored per replica. With only one, a faulty leader could displace a vote that still has to be counted, by
+showing its own block to the voter."""
+
 
 class HotStuffCore(Pacemaker):
     """One replica of chained HotStuff.
 
-    `authentication` holds the keys of `replica_id` and the name of the cluster. `durable` is what was persisted before
-    the last crash; the default is a replica that has never run. The application must have applied all its decisions.
+    `authentication` holds the keys of `replica_id` and the name of the cluster. `durable` is the state persisted before
+    the last crash; omit it on the first start. The application must have applied all decisions in it.
 
-    Raises ValueError if `replica_id` is not a replica of the configuration, or the cluster has no name.
+    Raises ValueError if `replica_id` is not in the configuration, or if the cluster has no name.
     """
 
     last_phase: ClassVar = PREPARE
-    """How far the votes of a view go."""
+    """The last voting phase of a view."""
 
     def __init__(
         self,
@@ -81,31 +81,39 @@ class HotStuffCore(Pacemaker):
         durable: DurableState | None = None,
     ) -> None:
         super().__init__(replica_id, config, authentication, application, durable or DurableState())
-        # The last vote of each replica.
-        self._votes: dict[str, Signed[Vote]] = {}
+        # The latest votes of each replica, by view and phase.
+        self._votes: dict[str, dict[tuple[int, ...], Signed[Vote]]] = {name: {} for name in config.replicas}
         if self.position.vote is not None:
-            self._votes[replica_id] = self.position.vote
-        # The proposal of this view, and whether it still has to be judged.
+            self._keep_vote(self.position.vote)
+        # The latest proposal, and whether this replica has already decided whether to vote for it.
         self._proposal: Proposal | None = None
-        self._is_judged = False
-        # The highest certificate whose block was not here, since when, and how far the chain to it is here.
+        self._is_proposal_checked = False
+        # The highest certificate whose block was missing, and the ticks since fetching it last made progress.
         self._missing: QuorumCertificate | None = None
         self._missing_ticks = 0
+        entry = self.position.entry
+        if isinstance(entry.vote, Vote) and entry.vote.block not in self._tree:
+            self._missing = Certificate(entry.vote, entry.votes)
+        # The number of attempts to fetch, which selects the peer; the last block received in this attempt, and the
+        # greatest height that the attempt has reached.
+        self._attempts = 0
         self._fetched = self._tree.root
-        self._answered: dict[str, tuple[int, int]] = {}
+        self._fetched_height = self._tree.height
+        # The tick and the height of each recently answered `Fetch`, by sender and block.
+        self._answered: dict[tuple[str, Digest], tuple[int, int]] = {}
 
     @property
     def blocks_stored(self) -> int:
-        """How many blocks it has that are not decided."""
+        """The number of undecided blocks that the replica stores."""
         return len(self._tree)
 
     @property
     def last_view(self) -> int:
-        """The view of its last decision."""
+        """The view of the last decided block."""
         return self._tree.root_view
 
     def commitment(self, height: int) -> Commitment:
-        """Proof of its decision at that height: see `comitia.impl.hotstuff.accountability`."""
+        """Return the proof of the decision at `height`; see `comitia.impl.hotstuff.accountability`."""
         before = self.decisions[height - 2].header if height > 1 else None
         proof = self.position.proof
         return Commitment(before, (*self.decisions[height - 1 :], *self._tree.branch(proof.vote.block)), proof)
@@ -136,17 +144,24 @@ class HotStuffCore(Pacemaker):
             return Refusal.UNKNOWN_REPLICA
         if vote.content.phase > self.last_phase:
             return Refusal.MALFORMED
-        known = self._votes.get(vote.sender)
+        kept = self._votes[vote.sender]
+        known = kept.get(vote.content.place)
         if known is not None and known.content == vote.content:
             return Refusal.DUPLICATE
-        if known is not None and vote.content.place < known.content.place:
+        if len(kept) == VOTES_KEPT and vote.content.place < min(kept):
             return Refusal.STALE
         if not self._is_authentic(vote):
             return Refusal.BAD_SIGNATURE
-        if known is not None and vote.content.place == known.content.place:
+        if known is not None:
             return self._accuse(known, vote)
-        self._votes[vote.sender] = vote
+        self._keep_vote(vote)
         return None
+
+    def _keep_vote(self, vote: Signed[Vote]) -> None:
+        kept = self._votes[vote.sender]
+        kept[vote.content.place] = vote
+        if len(kept) > VOTES_KEPT:
+            del kept[min(kept)]
 
     def _on_proposal(self, proposal: Proposal) -> Refusal | None:
         header, block = proposal.header, proposal.block
@@ -172,18 +187,28 @@ class HotStuffCore(Pacemaker):
         if not self._proves_entry(view, proposal.justify, proposal.entry):
             return Refusal.BAD_PROOF
         self._follow(view, proposal.justify, proposal.entry)
-        self._proposal, self._is_judged = proposal, False
+        self._proposal, self._is_proposal_checked = proposal, False
         return None
 
     def _on_new_view(self, message: NewView) -> Refusal | None:
+        """Handle the timeout, and count the vote even if the timeout is late or already known.
+
+        A faulty replica can cause both: it can end the view early, or forward the timeout without the vote.
+        """
+        refusal, vote = self._on_timeout(message), message.vote
+        if refusal not in (None, Refusal.DUPLICATE) or vote is None or vote.sender != message.timeout.sender:
+            return refusal
+        return None if self._on_vote(vote) is None else refusal
+
+    def _on_timeout(self, message: NewView) -> Refusal | None:
         timeout, high = message.timeout, message.high
         if timeout.sender not in self.others:
             return Refusal.UNKNOWN_REPLICA
         view = timeout.content.view
-        is_news = high.vote.place > self.position.high.vote.place
-        if not is_news and view < self.position.view:
-            return self._help(timeout)
-        if not is_news and self._has_given_up(timeout.sender, view):
+        is_higher = high.vote.place > self.position.high.vote.place
+        if not is_higher and view < self.position.view:
+            return self._send_certificates(timeout)
+        if not is_higher and self._has_timed_out(timeout.sender, view):
             return Refusal.DUPLICATE
         if not self._is_authentic(timeout):
             return Refusal.BAD_SIGNATURE
@@ -192,18 +217,16 @@ class HotStuffCore(Pacemaker):
         if view > self.position.view and not self._proves_entry(view, high, message.entry):
             return Refusal.BAD_PROOF
         self._follow(view, high, message.entry)
-        if not self._has_given_up(timeout.sender, view):
+        if not self._has_timed_out(timeout.sender, view):
             self._timeouts[timeout.sender] = timeout
-        if message.vote is not None and message.vote.sender == timeout.sender:
-            self._on_vote(message.vote)
         return None
 
-    def _help(self, timeout: Signed[Timeout]) -> Refusal | None:
-        """Tell a replica in an earlier view what it has missed: this one may have nothing else to say any more."""
+    def _send_certificates(self, timeout: Signed[Timeout]) -> Refusal | None:
+        """Send the latest certificates to a replica in an earlier view. An idle cluster sends it nothing else."""
         if not self._is_authentic(timeout):
             return Refusal.BAD_SIGNATURE
         high = self.position.high
-        for certificate in (high, self._entry_beside(high)):
+        for certificate in (high, self._entry_proof(high)):
             if certificate is not None and certificate != GENESIS_CERTIFICATE:
                 self._send(certificate, timeout.sender)
         return None
@@ -223,23 +246,34 @@ class HotStuffCore(Pacemaker):
 
     @property
     def _wanted(self) -> QuorumCertificate | None:
-        """The highest certificate, if its block is missing here."""
+        """The highest known certificate if its block is missing, otherwise None."""
         known = max(self.position.high.vote.view, self._tree.root_view)
         return None if self._missing is None or self._missing.vote.view <= known else self._missing
 
     @property
     def _known_place(self) -> tuple[int, ...]:
-        """That of the highest certificate, whether its block is here or not."""
+        """The view and phase of the highest known certificate, even if its block is missing."""
         return (self._wanted or self.position.high).vote.place
 
+    def _enter_view(self, certificate: ViewCertificate) -> None:
+        """Send this replica's vote to all if the others time out of the view before it does.
+
+        The collector may be faulty, and no `NewView` of this replica has carried the vote.
+        """
+        before = self.position
+        super()._enter_view(certificate)
+        has_timed_out = self.position.view > before.view and isinstance(certificate.vote, Timeout)
+        if has_timed_out and before.vote is not None and before.given_up < before.vote.content.view == before.view:
+            self._send(before.vote, *self.others)
+
     def _follow(self, view: int, certified: QuorumCertificate, entry: ViewCertificate | None) -> None:
-        """Go on to a view because one of these certificates, as `_proves_entry` has it, ends the one before."""
+        """Enter `view` on certificates that `_proves_entry` has accepted, unless the replica is already there."""
         self._take_certificate(certified)
         if entry is not None and self.position.view < view:
             self._enter_view(entry)
 
     def _take_certificate(self, certificate: QuorumCertificate) -> None:
-        """Learn what is certified; if the block is not here, the replica wants it."""
+        """Apply a verified certificate, or mark its block for fetching if the block is missing."""
         self._enter_view(certificate)
         vote = certificate.vote
         if vote.block in self._tree:
@@ -248,12 +282,13 @@ class HotStuffCore(Pacemaker):
             self._missing, self._missing_ticks = certificate, 0
 
     def _count_votes(self) -> bool:
-        """Make a certificate of the votes of a quorum."""
+        """Form a certificate if a quorum has cast the same vote. Return True if that raised the highest certificate."""
         known = self._known_place
         signatures: defaultdict[Vote, dict[str, bytes]] = defaultdict(dict)
-        for sender, vote in self._votes.items():
-            if vote.content.place > known and isinstance(vote.proof, Signature):
-                signatures[vote.content][sender] = vote.proof.value
+        for sender, kept in self._votes.items():
+            for place, signed in kept.items():
+                if place > known and isinstance(signed.proof, Signature):
+                    signatures[signed.content][sender] = signed.proof.value
         for vote, voters in signatures.items():
             if self._is_enough(voters):
                 certificate = Certificate(vote, make_votes(self.config, voters))
@@ -263,43 +298,51 @@ class HotStuffCore(Pacemaker):
         return False
 
     def _announce(self, certificate: QuorumCertificate) -> None:
-        """This replica has made a certificate; others get it with the next block."""
+        """Publish a certificate that this replica has formed. Chained HotStuff sends it with the next block instead."""
 
-    # Blocks that are missing -----------------------------------------------------------------------------------------
+    # Fetching missing blocks -----------------------------------------------------------------------------------------
 
     def _ask(self) -> None:
-        """Ask another replica every time; a correct one among them has the block."""
+        """Request the missing block when an attempt is due. Peers are asked in turn, so a correct one is reached."""
         if self._wanted is not None:
             self._missing_ticks += 1
             if self._missing_ticks % self.config.status_ticks == 1 % self.config.status_ticks:
-                self._fetched = self._tree.root  # What came after it may be another branch.
+                self._attempts += 1
+                # Start again from the root: the blocks fetched so far may be on another branch.
+                self._fetched, self._fetched_height = self._tree.root, self._tree.height
                 self._fetch(self._wanted)
 
     def _fetch(self, wanted: QuorumCertificate) -> None:
         if self._fetched not in self._tree:
             self._fetched = self._tree.root
         fetch = Fetch(self._tree.height_of(self._fetched), wanted.vote.block)
-        turn = self._missing_ticks // self.config.status_ticks + wanted.vote.view
-        self._send(self.authentication.sign(fetch), self.others[turn % len(self.others)])
+        self._send(self.authentication.sign(fetch), self.others[self._attempts % len(self.others)])
 
     def _on_fetch(self, message: Signed[object], fetch: Fetch) -> Refusal | None:
+        """Send the requested blocks, at a limited rate.
+
+        The limit is per block. Otherwise a faulty replica could replay an old `Fetch` to use up the answers that the
+        sender needs.
+        """
         if message.sender not in self.others:
             return Refusal.UNKNOWN_REPLICA
-        ticks, height = self._answered.get(message.sender, (-self.config.status_ticks, 0))
-        if self._ticks - ticks < max(1, self.config.status_ticks // 2) and fetch.height <= height:
+        tip = fetch.block if fetch.block in self._tree else self.position.high.vote.block
+        expired = self._ticks - max(1, self.config.status_ticks // 2)
+        ticks, height = self._answered.get((message.sender, tip), (expired, 0))
+        if ticks > expired and fetch.height <= height:
             return Refusal.TOO_OFTEN
         if not self._is_authentic(message):
             return Refusal.BAD_SIGNATURE
-        self._answered[message.sender] = self._ticks, fetch.height
-        tip = fetch.block if fetch.block in self._tree else self.position.high.vote.block
+        self._answered = {key: answer for key, answer in self._answered.items() if answer[0] > expired}
+        self._answered[message.sender, tip] = self._ticks, fetch.height
         blocks = self.decisions[fetch.height : fetch.height + MAX_BLOCKS_SENT]
         blocks += self._tree.branch(tip)[max(0, fetch.height - len(self.decisions)) :]
         if blocks:
-            self._send(Chain(self._first(blocks)), message.sender)
+            self._send(Chain(self._first_part(blocks)), message.sender)
         return None
 
-    def _first(self, blocks: list[Block]) -> tuple[Block, ...]:
-        """As many as a message may hold, but two at least: the last one proves those before it."""
+    def _first_part(self, blocks: list[Block]) -> tuple[Block, ...]:
+        """Return the leading blocks that fit into one message, but at least two: a block certifies its parent."""
         size, found = 0, 0
         for block in blocks[:MAX_BLOCKS_SENT]:
             size += len(block.value)
@@ -309,7 +352,7 @@ class HotStuffCore(Pacemaker):
         return tuple(blocks[:found])
 
     def _on_chain(self, blocks: tuple[Block, ...]) -> Refusal | None:
-        """Each block is certified by the next, and the last one if it is missing here."""
+        """Store fetched blocks. Each needs a certificate: from its child, or the wanted one for the last block."""
         wanted = self._wanted
         if wanted is None:
             return Refusal.NOT_WANTED
@@ -332,7 +375,10 @@ class HotStuffCore(Pacemaker):
         for block in certified:
             self._tree.add(block)
             self._learn(block.justify)
-        self._fetched, self._missing_ticks = certified[-1].digest, 1
+        self._fetched = certified[-1].digest
+        # Only progress postpones the next attempt, or a faulty peer could repeat one answer to keep its turn.
+        if certified[-1].height > self._fetched_height:
+            self._fetched_height, self._missing_ticks = certified[-1].height, 1
         if is_complete:
             self._learn(wanted)
         else:
@@ -343,46 +389,49 @@ class HotStuffCore(Pacemaker):
     # Rules that apply as soon as they can ----------------------------------------------------------------------------
 
     def _advance(self) -> None:
-        """Take every step that is possible."""
         while self._decided is None and any(step() for step in self._rules()):
             pass
-        self._forget()
+        self._prune()
 
     def _rules(self) -> tuple[Callable[[], bool], ...]:
-        """The steps, the first ones first; each tells whether it was taken."""
+        """Return the rules in order of priority. Each rule returns True if it took a step."""
         return self._count_votes, self._count_timeouts, self._propose, self._vote, self._decide
 
     def _propose(self) -> bool:
-        """Propose once in a view, and vote for that."""
+        """Propose a block and vote for it, if this replica leads the view and has not voted in it."""
         view = self.position.view
         if not self._may_propose(self.replica_id, view) or not self._may_vote(view) or not self._has_begun():
             return False
         if self._view_ticks < self.config.pause_ticks:
             return False
-        if self._wanted is not None and 2 * self._view_ticks < self._patience:
+        if self._wanted is not None and 2 * self._view_ticks < self._timeout_ticks:
             return False
         parent, high = self.position.high.vote.block, self.position.high
         if high.vote.view >= view:
             return False  # In basic HotStuff, a replica can learn of a later view's votes before it gets there.
         if parent not in self._tree:
-            return False  # More replicas are faulty than may be, and what was decided contradicts the certificate.
+            return False  # A decision contradicts the certificate: more replicas are faulty than tolerated.
         has_work = self.application.has_work()
         value = self.application.propose(self._tree.height_of(parent) + 1) if has_work else b""
         header, block = self._sign_block(value)
-        self._proposal = Proposal(header, value, high, self._entry_beside(high))
-        self._is_judged = True
+        self._proposal = Proposal(header, value, high, self._entry_proof(high))
+        self._is_proposal_checked = True
         self._send(self._proposal, *self.others)
         self._cast(block)
         return True
 
     def _vote(self) -> bool:
-        """Vote for what the leader proposes, once all blocks before it are here."""
-        if self._proposal is None or self._is_judged or not self._may_vote(self._proposal.header.content.view):
+        """Vote for the leader's proposal if it is acceptable, once all its ancestors are stored."""
+        if (
+            self._proposal is None
+            or self._is_proposal_checked
+            or not self._may_vote(self._proposal.header.content.view)
+        ):
             return False
         block = self._proposal.block
         if block.header.parent not in self._tree:
             return False
-        self._is_judged = True
+        self._is_proposal_checked = True
         self._learn(block.justify)
         if not self._tree.is_next(block) or not self._lock_allows(block.justify) or not self._is_valid(block):
             return False
@@ -390,7 +439,7 @@ class HotStuffCore(Pacemaker):
         return True
 
     def _is_valid(self, block: Block) -> bool:
-        """Whether the application accepts the value; it is not asked about blocks that nobody has asked for."""
+        """Return True if the application accepts the block's value. Empty filler blocks are always valid."""
         return not block.value or self.application.validate(block.height, block.value)
 
     def _cast(self, block: Block) -> None:
@@ -398,17 +447,18 @@ class HotStuffCore(Pacemaker):
         self._send_vote(Vote(block.header.view, PREPARE, block.digest))
 
     def _send_vote(self, vote: Vote) -> None:
-        signed = self._votes[self.replica_id] = self._sign_vote(vote)
+        signed = self._sign_vote(vote)
+        self._keep_vote(signed)
         collector = self.collector(vote.view)
         if collector != self.replica_id:
             self._send(signed, collector)
 
     def collector(self, view: int) -> str:
-        """Who gets the votes of that view."""
+        """Return the replica that collects the votes of `view`."""
         return self.config.leader(view + 1)
 
     def _decide(self) -> bool:
-        """Hand on the next committed block."""
+        """Hand the next committed block to the application."""
         if self.position.committed == self._tree.root:
             return False
         block = self._tree.branch(self.position.committed)[0]
@@ -418,13 +468,12 @@ class HotStuffCore(Pacemaker):
         self._is_applying = True
         return True
 
-    def _forget(self) -> None:
-        """Keep the blocks that may still matter, and no others."""
+    def _prune(self) -> None:
+        """Drop the blocks that no certificate, recent vote or running fetch needs, and put the rest in the position."""
         position = self.position
         certificates = (position.proof, position.high, position.locked)
         tips = [self._fetched, *(certificate.vote.block for certificate in certificates)]
-        if position.vote is not None:
-            tips.append(position.vote.content.block)
+        tips += [vote.content.block for vote in self._votes[self.replica_id].values()]
         blocks = self._tree.keep(tips)
         if blocks != position.blocks:
             self.position = replace(position, blocks=blocks)

@@ -1,4 +1,4 @@
-"""The ways to attack that are HotStuff's own, one class each."""
+"""The attacks that are specific to HotStuff, one class each."""
 
 from __future__ import annotations
 
@@ -12,6 +12,7 @@ from ...certificates import Certificate
 from ...encoding import Digest, digest_of
 from ...hotstuff import Signed
 from ...hotstuff.messages import (
+    GENESIS_CERTIFICATE,
     PREPARE,
     Block,
     Chain,
@@ -31,18 +32,18 @@ from ..byzantine import Arsenal, Behaviour, Unicast
 
 @dataclass
 class Collusion(byzantine.Collusion):
-    """What all faulty replicas of a run know."""
+    """The knowledge that all faulty replicas of a run share."""
 
-    # The last blocks that were proposed, and the last certificates.
+    # The most recently proposed blocks, and their certificates.
     blocks: deque[Block] = field(default_factory=lambda: deque(maxlen=12))
     certificates: deque[QuorumCertificate] = field(default_factory=lambda: deque(maxlen=12))
     # The signatures on each vote, by signer.
     votes: defaultdict[Vote, dict[str, bytes]] = field(default_factory=lambda: defaultdict(dict))
-    # Which block each correct replica was told in a view.
+    # The block that each correct replica was sent, by view.
     forks: dict[int, dict[str, Digest]] = field(default_factory=dict)
 
     def learn(self, message: Any) -> None:
-        """Remember what may be of use."""
+        """Record the block, certificate or vote in a message."""
         super().learn(message)
         if isinstance(message, Proposal):
             self.blocks.append(message.block)
@@ -53,7 +54,7 @@ class Collusion(byzantine.Collusion):
 
 
 class Equivocation(Behaviour):
-    """As leader, proposes different blocks to different replicas; votes, with its accomplices, for each of them."""
+    """As leader, proposes different blocks to different replicas. All faulty replicas vote for each of them."""
 
     def __init__(self, arsenal: Arsenal) -> None:
         super().__init__(arsenal)
@@ -75,7 +76,7 @@ class Equivocation(Behaviour):
                     yield core.collector(view), self.arsenal.sign(Vote(view, phase, digest))
 
     def fork(self, dest: str, proposal: Proposal) -> Proposal:
-        """One of two proposals, always the same to `dest`."""
+        """Return one of two conflicting proposals, always the same one for `dest`."""
         header = proposal.header.content
         other = f"{self.arsenal.me}.{header.view}".encode()
         fork = replace(header, payload=digest_of(other))
@@ -88,14 +89,14 @@ class Equivocation(Behaviour):
 
 
 class Withholding(agreement.Withholding):
-    """Shows each proposal and vote to some of the others only, or late."""
+    """Sends each proposal and vote to only some of the other replicas, or sends it late."""
 
     def is_shown(self, message: Any) -> bool:
         return isinstance(message, Signed) and isinstance(message.content, Fetch)
 
 
 class BadProofs(Equivocation):
-    """Proposes what comes after an old block, with its certificate, or after any block with one that it has made up."""
+    """Proposes a child of an old block, with that block's real certificate or a forged one."""
 
     def fork(self, dest: str, proposal: Proposal) -> Proposal:
         arsenal, chance, seen = self.arsenal, self.arsenal.random, self.arsenal.collusion
@@ -112,7 +113,7 @@ class BadProofs(Equivocation):
         return Proposal(arsenal.sign(fork), proposal.value, justify, entry)
 
     def _certificate(self, vote: Vote) -> QuorumCertificate:
-        """The certificate of `vote` if there is one, or else the best there can be."""
+        """Return the real certificate of `vote` if one is known, or else the best possible forgery."""
         arsenal = self.arsenal
         for certificate in arsenal.collusion.certificates:
             if certificate.vote == vote:
@@ -125,7 +126,7 @@ class BadProofs(Equivocation):
 
 
 class Forgery(Equivocation):
-    """Votes in the names of others, proposes what is not valid or not its turn, and sends rubbish."""
+    """Votes in the names of others, proposes invalid values or out of turn, and sends malformed messages."""
 
     def __init__(self, arsenal: Arsenal) -> None:
         super().__init__(arsenal)
@@ -149,13 +150,13 @@ class Forgery(Equivocation):
             yield from ((dest, message) for message in self._out_of_turn(position.view, position.high))
         if chance.random() < 0.2:
             yield dest, chance.choice((None, b"", Signed, Chain((None,)), Signed(arsenal.me, None, Signature(b""))))  # pyright: ignore[reportArgumentType]
-            # From far away in time: nothing of it may be stored without bounds.
+            # Messages for a distant view, to check that replicas store only a bounded number of them.
             far = position.view + chance.randint(2, 99)
             yield dest, arsenal.sign(Vote(far, PREPARE, position.high.vote.block))
             yield dest, NewView(arsenal.sign(Timeout(far)), position.high, None, None)
 
     def _out_of_turn(self, view: int, high: QuorumCertificate) -> Iterable[Any]:
-        """A proposal of its own, all votes for it, and what a quorum would make of them."""
+        """Yield a proposal out of turn, forged votes and timeouts of all replicas, and forged certificates."""
         arsenal = self.arsenal
         value = f"{arsenal.me}.{view}.forged".encode()
         header = Header(view, arsenal.core().position.committed_height + 1, high.vote.block, digest_of(value))
@@ -171,14 +172,14 @@ class Forgery(Equivocation):
         yield self._certificate(timeout)
 
     def _certificate(self, claim: Signed[Any]) -> Certificate[Any]:
-        """All replicas have signed it, with the same signature."""
+        """Forge a certificate by using this replica's signature for every signer."""
         own: bytes = claim.proof.value  # pyright: ignore[reportAttributeAccessIssue]
         votes = make_votes(self.arsenal.config, dict.fromkeys(self.arsenal.config.replicas, own))
         return Certificate(claim.content, votes)
 
 
 class Mutation(agreement.Mutation):
-    """Changes one small thing in some of its messages, to some receivers."""
+    """Changes one field in some of its messages, for some receivers."""
 
     signed_parts: ClassVar = {Proposal: "header", NewView: "timeout"}
 
@@ -187,4 +188,38 @@ class Mutation(agreement.Mutation):
         return self.arsenal.random.choice(blocks).digest if blocks else digest_of(b"")
 
 
-BEHAVIOURS = behaviours(Withholding, Equivocation, Forgery, BadProofs, Mutation)
+class EarlyTimeouts(Behaviour):
+    """Times out of every view at once and never votes, so views end before all correct replicas have timed out.
+
+    As leader it shows a block to too few replicas to certify it. Their next timeouts then carry that vote, instead of
+    the vote that it failed to collect.
+    """
+
+    def transform(self, dest: str, message: Any) -> Iterable[Unicast]:
+        return []
+
+    def spontaneous(self) -> Iterable[Unicast]:
+        # The attacker is one view ahead after it has collected a certificate, which it keeps to itself.
+        view = self.arsenal.core().position.view
+        for early in range(max(1, view - 1), view + 1):
+            message = NewView(self.arsenal.sign(Timeout(early)), GENESIS_CERTIFICATE, None, None)
+            yield from ((victim, message) for victim in self.arsenal.victims)
+        if self.arsenal.config.leader(view) == self.arsenal.me and (proposal := self._decoy(view)) is not None:
+            yield from ((victim, proposal) for victim in self.arsenal.victims[1:])
+
+    def _decoy(self, view: int) -> Proposal | None:
+        """Return a proposal that rests on timeouts alone, or None if too few of them have arrived."""
+        arsenal, timeout = self.arsenal, Timeout(view - 1)
+        seen = [one for one in arsenal.collusion.seen if isinstance(one, NewView) and one.timeout.content == timeout]
+        timeouts = (arsenal.sign(timeout), *(one.timeout for one in seen))
+        signatures = {one.sender: one.proof.value for one in timeouts if isinstance(one.proof, Signature)}
+        highs = [one.high for one in seen if one.timeout.sender in arsenal.victims]
+        if not highs or not arsenal.config.is_quorum(signatures):
+            return None
+        parent = highs[0].vote.block
+        height = next((block.height for block in arsenal.collusion.blocks if block.digest == parent), 0)
+        header = arsenal.sign(Header(view, height + 1, parent, digest_of(b"")))
+        return Proposal(header, b"", highs[0], Certificate(timeout, make_votes(arsenal.config, signatures)))
+
+
+BEHAVIOURS = behaviours(Withholding, Equivocation, Forgery, BadProofs, Mutation, EarlyTimeouts)

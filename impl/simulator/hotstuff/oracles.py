@@ -1,4 +1,4 @@
-"""What the oracles of `comitia.impl.simulator.agreement` have to know of HotStuff."""
+"""The HotStuff-specific part of the checks in `comitia.impl.simulator.agreement`."""
 
 from __future__ import annotations
 
@@ -8,16 +8,17 @@ from typing import Any, ClassVar
 from ...evidence import Statement
 from ...hotstuff import Block, HotStuffCore
 from ...hotstuff.accountability import Commitment, evidence_of, is_committed, is_convincing
+from ...hotstuff.core import VOTES_KEPT
 from ...hotstuff.messages import NewView, Proposal, Vote
 from ...signing import Signed
 from .. import agreement
 
-BRANCHES = 5
-"""How many blocks a replica may hold on to, with all that lead to them: see `HotStuffCore._forget`."""
+BRANCHES = 4 + VOTES_KEPT
+"""The most branches that a replica keeps: see `HotStuffCore._prune`."""
 
 
 class Oracles(agreement.Oracles):
-    """Judges HotStuff replicas."""
+    """Checks replicas of chained HotStuff."""
 
     is_basic: ClassVar[bool] = False
 
@@ -49,6 +50,6 @@ class Oracles(agreement.Oracles):
 
 
 class BasicOracles(Oracles):
-    """Judges replicas of basic HotStuff, where one certificate commits a block."""
+    """Checks replicas of basic HotStuff, where one certificate commits a block."""
 
     is_basic = True
