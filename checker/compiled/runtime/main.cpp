@@ -39,8 +39,9 @@ void write_step(Text& text, u64 ordinal, const V* state) {
     text.add("\"]");
 }
 
-// Write the path to a state from the stored states. States are stored only if evaluation order matters (`is_ordered`).
-// Each step is identified by its action label, instead of its position among the successors.
+// Write the path from an initial state to state `number`, using the states kept in memory. States are kept only if
+// evaluation order matters (`is_ordered`). Each step is identified by its action label, instead of its position among
+// the successors.
 static void write_kept_path(Text& text, u64 number) {
     std::vector<u64> way;
     for (u64 at = number; at != NO_STATE; at = links[at].parent) way.push_back(at);
@@ -267,12 +268,14 @@ static bool set_identity(const char* name) {
 }
 
 // Run a search. The arguments are: the number of workers; the state limit and the depth limit (0 for none); whether to
-// check for deadlock; whether to record the behaviour graph (2: with all steps); whether to continue after a violation;
-// whether to end once the initial states are found; the number of states at which to pause (0 for never);
-// `fingerprint=…`; and the queue's memory limit in bytes.
+// check for deadlock; whether to record the behaviour graph (the value 2 also records duplicate steps and self-loops);
+// whether to continue after a violation; whether to end once the initial states are found; the number of states at
+// which to pause (0 for never); `fingerprint=…`; and the queue's memory limit in bytes.
 //
-// With checkpoints, four more follow: their folder; the interval in milliseconds; the file to resume, or ""; and the
-// length of the header line. That line comes first on standard input. When resuming, the `Renumbering` follows it.
+// With checkpoints, four more arguments follow: the checkpoint folder; the interval in milliseconds; the file to
+// resume, or ""; and the length of the checkpoint's header line. That line comes first on standard input. When
+// resuming, it is followed by the mapping from the checkpoint's action labels and coverage counters to the current ones
+// (`Renumbering`).
 int main(int count, char** arguments) {
     if (count > 1 && std::strcmp(arguments[1], "simulate") == 0) return simulation_main(count, arguments);
     if ((count != 11 && count != 15) || !set_identity(arguments[9])) return 2;

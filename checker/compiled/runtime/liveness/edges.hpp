@@ -15,10 +15,12 @@ struct EdgeFacts {
     std::vector<u32> sources;     // the source state of every 64th edge
     std::vector<u32> components;  // the strongly connected component of each state
     BitArray lasts;               // marks the last edge of each state
-    BitArray cyclic;              // marks the edges within a component; only these can be taken infinitely often
+    // Marks the edges within a strongly connected component; only these edges can be taken infinitely often.
+    BitArray cyclic;
     BitArray on_cycle;            // marks the states on a cycle that is not just a self-loop
 };
 
-// Return the facts about the graph's edges. The first call adds the missing stuttering edges and computes the facts.
+// Return each edge's source state, and which edges lie on cycles. The first call adds the missing stuttering edges to
+// the behaviour graph and computes these facts.
 const EdgeFacts& edge_facts();
-void clear_edge_facts();  // Discard the cached facts. Call this before the graph grows.
+void clear_edge_facts();  // Discard the cached result of `edge_facts`. Call this before the graph grows.

@@ -22,7 +22,7 @@
 struct Pair {
     const PredicateBits* request;
     const PredicateBits* response;
-    bool negated;  // if true, the pair's request edges are those on which the predicate `request` is false
+    bool negated;  // if true, the Streett pair's request edges are the edges on which `request` is false
 };
 
 struct TableauNode {
@@ -150,8 +150,9 @@ enum class Mark : u8 { NONE, REACHED, FAIR };
 
 // --- the product -----------------------------------------------------------------------------------------------------
 
-// The numbers that say which subgraph a product node belongs to (`part_of`). Subgraphs that must be searched again
-// count up from FIRST_PART. Components that contain a fair cycle count down from FAIR.
+// Each node of the product graph is tagged with the number of the subgraph that it belongs to (`part_of`). Subgraphs
+// that must be searched again are numbered upwards from FIRST_PART. Components that contain a fair cycle are numbered
+// downwards from FAIR.
 enum : u32 { WHOLE = 0, EXAMINED = 1, DONE = 2, FIRST_PART = 3, FAIR = ~u32(0) };
 
 // A strongly connected component that must be searched again, without the request edges of some Streett pairs.
@@ -166,7 +167,7 @@ struct Frame {
     u32 state;
     u32 node;            // the tableau node that is paired with `state`
     u32 edge;            // the index of the current edge among the state's edges
-    u32 next_node : 31;  // the index of the current successor among the tableau node's successors
+    u32 next_node : 31;  // which of the tableau node's successors is being visited, as an index
     u32 is_root : 1;
 };
 
@@ -199,9 +200,9 @@ public:
     // Return true if a fair cycle is reachable from an initial node of the product graph.
     bool finds() { return finds_from(entries()); }
 
-    // Restrict later searches to the edges that a fair cycle can take: those that lie on a cycle of the state graph,
-    // and that the formula allows infinitely often. For example, a counterexample to `[]<>P` can repeat only edges on
-    // which P is false.
+    // Restrict later searches to the edges that a fair cycle can take. Such an edge lies on a cycle of the state graph,
+    // and the negated property allows taking it infinitely often. For example, a counterexample to `[]<>P` can repeat
+    // only edges on which P is false.
     FairSearch& on_cycles() {
         stays_on_cycles = true;
         for (u32 i = 0; i < branch.pairs.size(); i++)
@@ -209,7 +210,8 @@ public:
         return *this;
     }
 
-    // Call `take` with each product node that belongs to `state` and may lie on a fair cycle. Call `on_cycles` first.
+    // Call `take` with each product node (`state` paired with a tableau node) that may lie on a fair cycle. Call
+    // `on_cycles` first.
     template <class Take>
     void for_candidates(u64 state, Take take) const {
         if (!facts.on_cycle[state] && !may_recur(state)) return;
@@ -229,8 +231,9 @@ public:
         return last_fair != FAIR;
     }
 
-    // Return true if a marked fair component is reachable from the initial states numbered `first` to `end - 1`. Nodes
-    // that any worker has visited are skipped. Two workers may visit a node at once, which is harmless.
+    // Return true if a component that is known to contain a fair cycle is reachable from the initial states numbered
+    // `first` to `end - 1`. Skip the nodes that any worker has visited. Two workers may visit a node at once, which is
+    // harmless.
     bool reaches_marked(u64 first, u64 end) {
         bool is_found = false;
         auto visit = [&](u32 node, u64 at) {
@@ -264,11 +267,12 @@ private:
     NodeNumbers &index, &part_of;
     ByNode<Mark>& marks;
     std::vector<Frame> frames;
-    std::vector<u64> path;  // finished nodes whose component is not complete yet
+    std::vector<u64> path;  // Tarjan's stack: finished nodes whose strongly connected component is incomplete
     std::vector<Part> parts;
     Part part{WHOLE, {}, {}};
     u32 visited = 0;
-    u32 last_part = FIRST_PART, last_fair = FAIR;  // the counters that number new subgraphs and new fair components
+    // Counters for numbering the subgraphs to search again, and the components that contain a fair cycle.
+    u32 last_part = FIRST_PART, last_fair = FAIR;
 
     // For each fair component, the Streett pairs whose request edges a fair cycle in it must avoid.
     std::unordered_map<u32, std::vector<u32>> avoided_in;
@@ -300,7 +304,8 @@ private:
         return from.leaves == nullptr || from.leaves->hold(state, edge);
     }
 
-    // Return true if the subgraph being searched may take this edge from the tableau node `from`.
+    // Return true if the search for fair cycles may follow this edge of the state graph while it is at the tableau node
+    // `from`.
     bool is_taken(const TableauNode& from, u64 state, u64 edge) const {
         if ((stays_on_cycles && !facts.cyclic[edge]) || !leaves(from, state, edge)) return false;
         for (u32 avoided : part.avoided)
@@ -487,9 +492,9 @@ private:
 
     // --- building the counterexample ---------------------------------------------------------------------------------
 
-    // Search breadth first from the nodes in `order` until `is_goal` accepts an edge. Append the nodes of the path to
-    // `way`. The goal comes last, and the others are in no particular order. With `is_within`, stay inside the current
-    // fair component.
+    // Search the product graph breadth first, starting from the nodes in `order`, until `is_goal` accepts an edge.
+    // Append the nodes of the path found to `way`: the goal node last, and the others in no particular order. If
+    // `is_within` is true, stay inside the current fair component.
     template <class Goal>
     void follow(std::vector<u64> order, bool is_within, Goal is_goal, std::vector<u64>& way) {
         std::vector<u64> before(order.size(), NO_PLACE);
@@ -549,7 +554,8 @@ private:
         scan_component(part.members.data(), part.members.size());
     }
 
-    // Remove the conditions that this edge meets from the lists of conditions that the cycle must still meet.
+    // Account for one edge of the counterexample cycle that is being built. Remove each fairness condition or
+    // eventuality that the edge satisfies from the lists of those still unsatisfied.
     void meet(u64 node, u64 edge) {
         u64 state = state_of(node);
         auto holds = [&](u32 condition) { return branch.recurrent[condition]->hold(state, edge); };
@@ -608,16 +614,16 @@ public:
 
 // --- the parallel emptiness test -------------------------------------------------------------------------------------
 
-// A fair cycle lies within a strongly connected component of the state graph, and in many models few states are on any
-// cycle. So the workers first share out those components and mark all fair cycles in them. Then they search for a path
-// from an initial node to a marked cycle.
+// A parallel test for the absence of fair behaviours. A fair cycle lies within a strongly connected component of the
+// state graph, and in many models few states are on any cycle. So the workers first divide those components among
+// themselves and mark all fair cycles in them. Then they search for a path from an initial node to a marked cycle.
 class EmptinessTest {
 public:
     EmptinessTest(const FairBranch& branch, u32 workers)
         : product(branch), workers(workers), candidates(u64(workers) * GROUPS) {}
 
-    // Return true only if there is no fair behaviour. Give up and return false if so many nodes lie on cycles that it
-    // is cheaper to search from the initial nodes, which skips the unreachable ones.
+    // Return true if there is certainly no fair behaviour; false is inconclusive. Give up early if very many product
+    // nodes lie on cycles. A search from the initial nodes is then cheaper, because it skips the unreachable nodes.
     bool is_surely_empty() {
         if (any_worker(&EmptinessTest::collects_too_many)) return false;
         if (!any_worker(&EmptinessTest::marks_cycles)) return true;

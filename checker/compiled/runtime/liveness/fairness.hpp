@@ -7,6 +7,7 @@
 
 #include "predicate_bits.hpp"
 
-// Answer the Python process's query `fair 0 COUNT`. `asked` encodes one disjunct of the negated property. Reply with
-// the states of a fair behaviour that satisfies it, in no particular order. If there is none, reply with no states.
+// Answer the Python process's query `fair 0 COUNT`, which asks for a liveness counterexample. `asked` encodes one
+// disjunct of the negated property. Reply with the states of a fair behaviour that satisfies this disjunct, in no
+// particular order. If there is no such behaviour, reply with no states.
 bool serve_fairness(u32 workers, const std::vector<u32>& asked);

@@ -28,8 +28,9 @@ static void add_successors(const V* state, std::vector<u32>& steps) {
     try {
         enumerate(state);
     } catch (const Fault& fault) {
-        // Exit if memory runs out. Other errors recur when the search expands this state, but this one may not.
-        // Treating the unknown steps as possible could then hide a violation.
+        // If evaluating Next fails, the state's steps are unknown and are all treated as possible. That is safe for
+        // errors that recur, because the search reports them when it expands the state. Running out of memory may not
+        // recur, so the assumed steps could hide a violation. Exit in that case.
         if (fault.kind == FaultKind::MEMORY) exit_with_fault(fault);
         steps.insert(steps.end(), step_width(), ANY_LABEL);
     }

@@ -4,12 +4,13 @@
 #include "edges.hpp"
 
 struct LabelSet {
-    std::vector<u8> has;      // for each action label, whether it is in the set
-    u64 bits = OTHER_LABELS;  // a bit mask (see `bit_of_label`) that covers all labels in the set, and perhaps others
+    std::vector<u8> has;      // indexed by action label: true if the label belongs to this set of labels
+    // A quick filter: each label in the set has its bit (`bit_of_label`) set here, but other labels may match too.
+    u64 bits = OTHER_LABELS;
 };
 
-// States whose steps are missing from the graph are expanded again in blocks of this size. Only one worker at a time
-// may query a block.
+// Liveness checking regenerates the steps that are missing from the graph, for this many states (one block) at a time.
+// Only one worker at a time may query the steps of a block.
 constexpr u64 LABEL_BLOCK = 4096;
 
 void expect_label_questions();  // Prepare for queries about step labels. Call this before the workers start querying.
@@ -17,7 +18,7 @@ void expect_label_questions();  // Prepare for queries about step labels. Call t
 // Discard the cached steps that label queries had to regenerate. Call this before the graph grows.
 void clear_regenerated_steps();
 
-// Return true if a step whose action label is in `wanted` leads from `state` to the state `end`. `end` is a number that
-// `Edges::end_of` returned.
+// Return true if some step from `state` to the successor `end` has an action label in `wanted`. `end` is the
+// successor's number, as returned by `Edges::end_of`.
 bool has_step_to(u64 state, u64 end, const LabelSet& wanted);
 bool has_changing_step(u64 state, const LabelSet& wanted, const std::vector<u32>& words);

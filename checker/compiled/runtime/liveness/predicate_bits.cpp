@@ -35,7 +35,9 @@ enum class PredicateForm : u32 {
 
 struct Predicate {
     PredicateForm form;
-    u32 number;  // which earlier predicate (form STORED) or compiled predicate (form TEST) this one refers to
+    // The number of the referenced predicate: one that was evaluated earlier (if `form` is STORED), or a compiled one
+    // (if `form` is TEST).
+    u32 number;
     bool reads_next_state;
     std::vector<u32> words;  // the positions of the words in a state that the predicate reads
     LabelSet labels;
@@ -236,8 +238,8 @@ private:
     bool knows_sources;
     std::vector<TestMemo> memos;
     std::vector<V> before, after;
-    // The number of the state that is in the buffer `before`. The buffer holds only the words that the predicate
-    // `loaded_for` reads.
+    // The number of the state that was last loaded into the buffer `before`. Only part of that state was loaded: the
+    // words that are read by the predicate in `loaded_for`.
     u64 loaded = NO_STATE;
     const Predicate* loaded_for = nullptr;
     std::vector<u64> key;

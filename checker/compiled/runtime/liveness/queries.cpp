@@ -14,8 +14,8 @@
 #include "fairness.hpp"
 
 bool answer_bytes(const void* bytes, u64 size) {
-    // Send any strings that were created at run time first. The interpreter needs them, in the same order, to check
-    // this answer.
+    // Before the reply, send any strings that were created at run time. The Python interpreter checks this answer, and
+    // needs the same strings in the same order to do so.
     report_new_strings();
     std::printf("{\"bytes\":%llu}\n", (unsigned long long)size);
     std::fwrite(bytes, 1, size, stdout);

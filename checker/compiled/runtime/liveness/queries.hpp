@@ -11,4 +11,4 @@ bool answer_numbers(const std::vector<u32>& numbers);
 // Answer queries on standard input. Return 0 when the input ends. If the Python process tells a paused search to
 // continue, return the number of states at which to pause next.
 u64 serve_graph(u32 workers);
-void clear_query_caches();  // Drop everything computed for queries, because the graph is about to grow.
+void clear_query_caches();  // Drop the caches used by graph queries. Call this before the graph grows.

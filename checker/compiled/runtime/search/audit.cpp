@@ -46,9 +46,9 @@ public:
 
 private:
     const bool is_full;
-    std::vector<bool> is_chosen;  // indexed by state number
+    std::vector<bool> is_chosen;  // for each state number, true if the state was chosen for the audit
     Numbering visited;            // in a full audit, the set of states that were generated so far
-    std::deque<V> queue;          // the words of the audited states that wait to be expanded, one state after another
+    std::deque<V> queue;          // the audited states that wait to be expanded, stored as one flat sequence of words
     u64 next = 0;                 // the number of the next checkpointed state that the audit expects to generate
     u64 generated = 0;
     std::vector<StateId> targets;  // the targets of the current state's steps that satisfy the constraints
@@ -80,8 +80,9 @@ private:
         settle_violations(~u64(0), level_of_state, 0);
     }
 
-    // Check one regenerated successor. `rank` encodes its parent and its position among that parent's successors. If
-    // the checkpoint says that this step found a new state, `number` is that state's number. Otherwise it is NO_STATE.
+    // Check one regenerated successor against the checkpoint. `rank` encodes the successor's parent and its position
+    // among that parent's successors. `number` is the successor's state number if the checkpoint says that this step
+    // reached it first, and NO_STATE otherwise.
     void examine(const V* before, u64 rank, u64 number) {
         const V* state = successors.states + ordinal_of_rank(rank) * SPECIFICATION.words;
         const u32 label = successors.labels[ordinal_of_rank(rank)];
@@ -138,6 +139,7 @@ void audit_search(u64 generated, bool is_full) {
         u64 derived = Audit(is_full).run();
         confirm(is_full ? derived == generated : violation_count() == violations);
     } catch (const Fault&) {
-        reject_checkpoint();  // after an evaluation error, the search restarts from Init and reports the error itself
+        // Rejecting the checkpoint restarts the search from Init, and that search reports the evaluation error.
+        reject_checkpoint();
     }
 }

@@ -29,7 +29,7 @@ public:
 
     explicit Saver(int file);
     void put(u64 word);
-    void put_bytes(const void* bytes, u64 size);  // pads to whole words
+    void put_bytes(const void* bytes, u64 size);  // writes the bytes, padded to a whole number of 64-bit words
     void put_values(const V* values, u64 count);
     template <class Items>
     void put_items(const Items& items) {
@@ -89,7 +89,9 @@ struct Renumbering {
     // If true, ignore the checkpoint's action labels, coverage, violations and strings created at run time. They are
     // recomputed by generating all states again.
     bool recomputes;
-    bool has_hits;  // true if the checkpoint has usable coverage counts; `points` then maps their numbers
+    // True if the checkpoint has usable coverage counts; `points` then gives the current number of each stored coverage
+    // point.
+    bool has_hits;
     std::vector<u32> labels, points;
 };
 

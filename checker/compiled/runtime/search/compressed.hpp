@@ -60,7 +60,9 @@ private:
         u64 least;
         u32 offset;  // the offset of the column's data in the block
         u8 bytes;    // the number of bytes that each state takes in this column
-        u8 shift;    // entries are stored as `(word - least) >> shift`; the dropped low bits are always 0
+        // Each word is stored as `(word - least) >> shift`, where `least` is the column's minimum; the dropped low bits
+        // are always 0.
+        u8 shift;
     };
 
     std::vector<Column*> blocks;

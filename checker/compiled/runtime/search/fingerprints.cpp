@@ -219,18 +219,20 @@ static V view_of(const V* state) {
 
 // --- hash sums -------------------------------------------------------------------------------------------------------
 
-// The hashes of a state under each symmetry permutation. Each is a sum of one term per variable.
+// The hashes of a state under each symmetry permutation. Each hash is a sum of one term per variable.
 //
-// The fingerprint scrambles each of these sums and adds up the results, so all permutations of a state share it. The
-// least sum would have that property too, but minima cluster at the front of a hash table and have fewer effective
-// bits.
+// A state's fingerprint is computed by scrambling each of these hashes and adding up the results. All permutations of a
+// state therefore have the same fingerprint. Taking the least hash would achieve that too, but minima cluster at the
+// front of a hash table and have fewer effective bits.
 struct Sums {
     u64* of_state;      // the current state's hash under each permutation
     u64* terms;         // each variable's term in the state's hash, under each permutation
     u64* of_successor;  // the current successor's hash under each permutation
-    u64* known_terms;   // under SYMMETRY: a cache with rows of (variable, value, hash contributions)
-    u64* components;    // under SYMMETRY: a copy of the state whose hash terms are in `terms`
-    u64* recent;        // under SYMMETRY: a cache with rows of (fingerprint, state)
+    // Under SYMMETRY: caches what a variable's value adds to a state's hash; each row is (variable, value, one hash
+    // term per permutation).
+    u64* known_terms;
+    u64* components;    // under SYMMETRY: a copy of the state for which `terms` holds the per-variable hash terms
+    u64* recent;        // under SYMMETRY: caches the fingerprints of recent states; each row is (fingerprint, state)
     u64 known_rows;
 };
 
@@ -243,12 +245,13 @@ constexpr u64 KNOWN_TERMS = 1 << 17;
 // One assignment of a step to a word of the state. Assignments are collected for a batch of successors and hashed in
 // one loop, which hides the long latency of hashing.
 struct Change {
-    u64 seed;  // the assigned value's hash before its final mixing step
+    u64 seed;  // the hash of the value being assigned, before the final bit-mixing step
     u32 word, successor;
 };
 
 constexpr u32 MAX_CHANGES = 1024;
-// The assignments that wait to be hashed; there is room for MAX_CHANGES plus those of one step.
+// Assignments to state words that wait to be hashed in one batch. The array has room for MAX_CHANGES assignments plus
+// those of one more step.
 static __thread Change* changes;
 static __thread u32 change_count;
 
@@ -399,9 +402,9 @@ u32 extra_words() {
     return SPECIFICATION.words;
 }
 
-// Write the extra words that identify a state in 128-bit or exact comparison. They must be the same for all symmetry
-// permutations of the state. So consider only the permutations with the least hash, and among their extra words choose
-// the lexicographically least.
+// Write the words that identify a state besides its fingerprint, for 128-bit or exact comparison. These words must be
+// the same for all symmetry permutations of the state. So compute them for each permutation that has the least hash,
+// and keep the lexicographically least result.
 static void write_least_words(const V* state, u64* words) {
     u32 width = extra_words();
     u64 least = ~u64(0);
@@ -485,8 +488,8 @@ static const V* visible_part(const V* state) {
     return part;
 }
 
-// Return true if a variable that the VIEW omits could decide which permutation of the state is the least, and so affect
-// the view. Permutations are compared variable by variable.
+// Return true if the value of the VIEW could depend on a variable that the VIEW omits. This can happen under SYMMETRY:
+// the VIEW is applied to the state's least permutation, which is chosen by comparing all variables one by one.
 static bool depends_on_hidden(const V* state) {
     bool is_hidden_moved = false;
     for (u32 place = 0; place < SPECIFICATION.words; place++) {

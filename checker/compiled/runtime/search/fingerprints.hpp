@@ -20,9 +20,9 @@ u64 fingerprint(const V* state);  // Return a state's fingerprint. The model mus
 // produce unrelated fingerprints.
 extern bool hashes_orbits;
 
-// Start computing the fingerprint of successor number `index` from that of its parent, which is the state last passed
-// to `fingerprint`. The step assigns `values` to the state words whose indices are in `words`, and changes nothing
-// else. Do not use this under SYMMETRY.
+// Start computing the fingerprint of successor number `index` incrementally, from its parent's fingerprint. The parent
+// must be the state last passed to `fingerprint`. The step assigns `values` to the state words whose indices are in
+// `words`, and changes nothing else. Do not use this function under SYMMETRY.
 void begin_fingerprint(u64 index, const V* values, const u32* words, u32 count);
 void finish_fingerprints();  // Complete the fingerprints of all `successors`.
 

@@ -21,7 +21,8 @@ constexpr u64 BLOCK_BYTES = 256 << 10;
 
 constexpr u64 IN_MEMORY = ~u64(0);
 
-// A block of one worker's list of new states. It holds the states from index `first` on.
+// Each worker stores its newly found states in a list that is made of blocks. This is one such block. `first` is the
+// list index of the block's first state.
 struct Block {
     u64 first;
     u64 size;
@@ -29,7 +30,8 @@ struct Block {
     V* states;
     u32* origins;  // each state's `Origin` (how it was reached), packed by `put_origin`
 
-    // The file offset of the states if the block is on disk, otherwise IN_MEMORY. In the file, `origins` follows them.
+    // The file offset of this block's states if they were spilled to disk, otherwise IN_MEMORY. In the file, the states
+    // are followed by the block's `origins` array.
     u64 offset;
 };
 
@@ -40,10 +42,12 @@ struct Start {
 
 struct alignas(64) Log {  // one worker's list of new states; no other worker writes to it
     std::vector<Block> blocks;
-    std::vector<Start> starts;  // where each segment begins; a segment holds the states found from consecutive parents
+    // The start of each segment of this list; a segment is the states found from a run of consecutive parent states.
+    std::vector<Start> starts;
     bool is_at_start = true;
-    // The queue entries to drop, because the same state was also found earlier in the search order. Each entry is
-    // identified by its position in that order (its rank), and may be in any worker's list.
+    // The queue entries to drop, because the same state was also found earlier in the search order. An entry is
+    // identified by its position in the search order (its rank). The entry itself may be in another worker's part of
+    // the queue.
     std::vector<u64> superseded;
     u64 size = 0;
     int file = -1;
@@ -63,8 +67,8 @@ static u64 row_bytes() { return SPECIFICATION.words * sizeof(V); }
 
 void limit_queue(u64 bytes) { most_bytes = bytes; }
 
-// The size of a stored `Origin` in 32-bit words. The fields `rank` and `label` are always stored, and `id` only if
-// states have ids.
+// The number of 32-bit words that record how a queued state was reached (its `Origin`). The fields `rank` and `label`
+// are always stored. The field `id` is stored only if states have ids.
 static u32 origin_words;
 
 static u64 bytes_of_origins(u64 count) { return count * origin_words * sizeof(u32); }
@@ -104,7 +108,8 @@ static std::string folder_of_files() {
     std::string message = "the queue of states cannot be " + std::string(what) + " a file in " + folder_of_files() +
                           ": " + std::strerror(error);
     for (char& letter : message)
-        if (letter == '"' || letter == '\\' || u8(letter) < ' ') letter = '?';  // the message goes into JSON unescaped
+        // Replace the characters that would need escaping in JSON.
+        if (letter == '"' || letter == '\\' || u8(letter) < ' ') letter = '?';
     exit_with_fault(Fault{FaultKind::DISK, message.c_str()});
 }
 
@@ -112,7 +117,7 @@ static void open_file(Log& log) {
     std::string name = folder_of_files() + "/comitia-queue-XXXXXX";
     log.file = mkstemp(&name[0]);
     if (log.file < 0) exit_with_file_error("written to", errno);
-    unlink(name.c_str());  // so that the file disappears when the process exits
+    unlink(name.c_str());  // unlink the open file now, so that it disappears when the process exits
 }
 
 static void write_all(Log& log, const void* bytes, u64 size) {
@@ -216,7 +221,7 @@ static u64 block_of(const Log& log, u64 index) {
 
 // A run of states that are consecutive both in their breadth-first level and in one worker's list of states.
 struct Span {
-    u64 position;  // the position of the first state in the level
+    u64 position;  // the position of this run's first state within the breadth-first level
     u32 log;
     u64 start;
     u64 count;
@@ -230,12 +235,13 @@ static std::vector<Span> spans;
 static u64 logged_count;
 static u64 level_generation;
 
-// A worker's cached view of consecutive states within one block.
+// A range of consecutive queued states that this worker accessed last, cached for fast lookup. The range lies within
+// one storage block of the queue.
 struct Window {
     u64 generation;
     u64 first, end;
     const V* states;
-    u64 span;  // the index in `spans` of the run of states that this view belongs to
+    u64 span;  // the index in `spans` of the run of queued states that contains this cached range
 };
 
 static __thread Window window;
@@ -267,8 +273,8 @@ static const V* read_states(u32 log, u64 number) {
     return read.states;
 }
 
-// Return the index of the run of queued states (span) that contains a position of the level. Try the most recently used
-// run and the next one before a binary search.
+// Return the index in `spans` of the run of queued states that contains the level's state at `position`. Try the most
+// recently used run and the one after it first, then use binary search.
 static u64 span_of(u64 position) {
     if (window.generation == level_generation)
         for (u64 number = window.span; number < spans.size() && number <= window.span + 1; number++)
@@ -325,15 +331,16 @@ struct OriginReader {
     }
 };
 
-// A run of states in one worker's list, sorted by search order (rank). The rank ranges of different segments do not
-// overlap.
+// A segment of the queue: a run of states in one worker's list, sorted by their position in the search order (rank).
+// The rank ranges of different segments do not overlap.
 struct LogSegment {
     u32 log;
     u64 start, end;
     u64 rank;  // the position of the segment's first state in the search order (see states.hpp)
     u64 position;
     u64 count;
-    u64 superseded;  // where this segment's entries can begin in the sorted list of dropped duplicates
+    // The index of this segment's first entry, if any, in the sorted list of duplicate states to drop from the queue.
+    u64 superseded;
 };
 
 static std::vector<LogSegment> segments;
@@ -392,9 +399,10 @@ u64 begin_level(u64 last_rank) {
     return logged_count;
 }
 
-// Add a state to `found`, a list of runs of consecutive states. Extend the last run only if the state comes directly
-// after it both in the worker's list and in the level. Both tests are needed: another worker may handle the states that
-// lie between them in the level, and dropped duplicates leave gaps in a worker's list.
+// Add a queued state to `found`, a list of runs of consecutive states. Extend the last run only if the state directly
+// follows that run both in the breadth-first level and in the list of the worker that found it. Neither condition
+// implies the other: another worker may handle the states in between, and dropped duplicates leave gaps in a worker's
+// list.
 static void add_to_spans(std::vector<Span>& found, u64 position, u32 log, u64 index) {
     bool extends_last = !found.empty() && found.back().log == log && found.back().end() == position &&
                    found.back().start + found.back().count == index;

@@ -12,9 +12,9 @@
 
 #include "search.hpp"
 
-// The width of each of the two fields of a rank, which is a state's place in the search order (see states.hpp). The
-// fields are the parent's position in its level, and the state's position among the parent's successors. Together they
-// leave the top bit of a rank 0.
+// The width in bits of each of the two fields of a rank. A rank is a state's place in the search order (see
+// states.hpp). Its fields are the parent's position in its level, and the state's position among the parent's
+// successors. The top bit of a rank is always 0.
 constexpr int ORDINAL_BITS = 31;
 constexpr u64 ORDINALS = u64(1) << ORDINAL_BITS;
 inline u64 rank_of_state(u64 parent, u64 ordinal) { return (parent << ORDINAL_BITS) + ordinal; }
@@ -37,7 +37,8 @@ void limit_queue(u64 bytes);  // Set the memory limit, above which states are sp
 void begin_segment();         // Tell the queue that this worker's next states come from a new range of parent states.
 void log_state(const Origin& origin, const V* state);  // Append a state to the next level.
 
-// Drop the queue entry with this rank, because the same state was also found earlier in the search order.
+// Drop the queue entry at position `rank` in the search order, because the same state was also found at an earlier
+// position.
 void supersede_state(u64 rank);
 void end_logging();  // Call this when a worker has finished adding states.
 

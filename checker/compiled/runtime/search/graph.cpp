@@ -69,16 +69,18 @@ struct StepSegment {
     u64 position, states;
     u64 start, end;
     u64 first_image;
-    u64 edge_count;  // the number of graph edges that this run yields; steps that violate a constraint yield none
+    // The number of graph edges that these steps become; a step that violates a constraint gets no edge.
+    u64 edge_count;
     u64 first_edge;
 };
 
-// A small cache that detects most duplicate steps: those with the same source, target and action label as an earlier
-// step. A step must fit into one word, so its source and label are stored as a single number, `base + label`. Each
-// source state gets its own `base`.
+// A small cache that detects most duplicate steps. A duplicate has the same source, target and action label as an
+// earlier step. To fit a step into one word, each source state is given a number `base`, and the source and label are
+// stored together as `base + label`.
 class RecentSteps {
 public:
-    // Start on a new source state. Return a fresh base number, to which the labels of its steps are added.
+    // Begin the steps of a new source state, and return a fresh number `base` for it. The cache then identifies a
+    // step's source and action label by the single number `base + label`.
     u32 next_origin() {
         if (UNLIKELY(taken > ~u32(0) - SPECIFICATION.labels)) *this = RecentSteps{};
         return std::exchange(taken, taken + SPECIFICATION.labels);
@@ -150,7 +152,8 @@ void record_steps(u64 position, u64 count, const StateId* targets, const u32* la
 
 // The ranges of steps that workers recorded in the last level, in search order.
 static std::vector<StepSegment> segments;
-// Under SYMMETRY or VIEW, the state that each step of the level just explored actually reached.
+// The real successor of each step of the level just explored. Under SYMMETRY or VIEW, it may differ from the
+// representative state that the graph stores.
 static std::vector<const V*> level_images;
 static u64 next_segment;
 static bool has_lost_steps;  // true if a step of the level just explored violates a constraint
@@ -193,8 +196,9 @@ static void plan_lost_labels(u64 end) {
 
 // Sort the recorded steps that come before `rank` in the search order, and allocate graph edges for them.
 //
-// A violation or an error may end the search partway through one state's steps. That state counts as unexpanded. If
-// duplicate steps were dropped, it is unknown which of its recorded steps come before `rank`, so none is kept.
+// A violation or an error may end the search while a state is only partly expanded. That state counts as unexpanded. If
+// duplicate steps were dropped during recording, it is unknown which of that state's steps come before `rank`, so none
+// of them is kept.
 static void plan_edges(u64 rank) {
     const u64 cut = parent_of_rank(rank);
     segments.clear();
@@ -415,7 +419,7 @@ void restore_graph(Loader& loader) {
     restore_ids(loader);
     restore_states(loader);
     restore_edges(loader);
-    loaded_column(loader);  // skip the column of parent states, which was already restored into `links`
+    loaded_column(loader);  // skip the array of each state's parent; it was already restored into `links`
     const std::vector<u32> labels = loaded_labels(loader);
     parent_labels.resize(labels.size());
     for (u64 state = 0; state < labels.size(); state++) parent_labels.set(state, labels[state]);

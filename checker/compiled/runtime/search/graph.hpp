@@ -51,8 +51,9 @@ inline u32 no_label() { return SPECIFICATION.labels; }
 void record_steps(u64 position, u64 count, const StateId* targets, const u32* labels, const V* images);
 StateId id_at(u64 position);
 
-// Finish a level in three steps. First call `expect_states`. Then call `record_state` for each new state, from any
-// worker. Finally call `record_level`, which turns the steps up to `last_rank` in the search order into edges.
+// Add a completed breadth-first level to the behaviour graph, in three phases. First call `expect_states`. Then call
+// `record_state` for each new state, from any worker. Finally call `record_level`, which turns the steps up to
+// `last_rank` in the search order into edges.
 void expect_states(u64 count);
 void record_state(u64 position, const Origin& origin);
 void record_level(u64 last_rank, u32 workers);
@@ -75,8 +76,8 @@ struct Edges {
     u64 size() const { return targets.size(); }
     u64 stuttering(u64 state) const { return starts[state + 1] - 1; }
     bool is_step(u64 edge) const { return labels[edge] != no_label(); }
-    // Return where a scan for a state's self-loops must start. Unless all steps are kept, only the state's last edge
-    // can be a self-loop.
+    // Return the first edge of `state` that can be a self-loop. Unless the graph records all steps (`keeps_all_steps`),
+    // only the state's last edge can be one.
     u64 first_loop(u64 state) const { return keeps_all_steps ? starts[state] : stuttering(state); }
     u64 state_of(u64 edge) const;
     u64 end_of(u64 state, u64 edge) const;
@@ -97,14 +98,16 @@ void for_steps(Take take) {
             if (edge != edges.stuttering(state) || (!keeps_all_steps && edges.is_step(edge))) take(state, edge);
 }
 
-// Each function returns one array that describes the graph, with one entry per step or per state.
+// Export the behaviour graph as arrays. The `step_` functions return each step's source, target or action label. The
+// `state_` functions return each state's parent, or the label of the action that first reached the state.
 std::vector<u32> step_origins(), step_targets(), step_labels(), state_parents(), state_labels();
 
 // The top bit of a mask of action labels. Labels 0 to 62 have a bit each, and all higher labels share this one. It is
 // also set for an unexpanded state, whose labels are unknown.
 constexpr u64 OTHER_LABELS = u64(1) << 63;
 inline u64 bit_of_label(u32 label) { return label < 63 ? u64(1) << label : OTHER_LABELS; }
-u64 lost_labels(u64 state);  // Return a bit set of the labels of a state's steps that are missing from the graph.
+// Return a bit mask of the action labels of those steps from `state` that the graph does not record.
+u64 lost_labels(u64 state);
 
 // Return a number that identifies the successor state of an edge, for use with `word_at`. Normally this is the target's
 // state number. Under SYMMETRY or VIEW, the real successor may differ from the target, which is only its
@@ -117,8 +120,8 @@ inline V word_at(u64 end, u32 word) {
     return end < state_count ? recorded_states.at(end, word) : images.at(end - state_count, word);
 }
 
-// Return true if `state` and its successor `end` differ in any of the given state words. `end` is a number that
-// `Edges::end_of` returned.
+// Return true if `state` and its successor `end` differ in any of the given state words. `end` is the successor's
+// number, as returned by `Edges::end_of`.
 inline bool differs_at(u64 state, u64 end, const std::vector<u32>& words) {
     if (end == state) return false;
     if (!keeps_images && words.size() == SPECIFICATION.words) return true;

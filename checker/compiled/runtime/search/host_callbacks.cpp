@@ -104,6 +104,6 @@ V call_host(u32 site, const V* arguments, u32 count, bool sends_trace) {
     if (*answer == '!') failed(answer + 1);
     if (*answer == '*') is_exit_asked_for = true;
     const char* text = answer + 1;
-    read_value(text, false);  // the reply first lists the strings that the evaluation created
+    read_value(text, false);  // skip the reply's first value, which lists the strings that the evaluation created
     return read_value(text, is_permanent);
 }

@@ -9,7 +9,8 @@
 #include "../values/text.hpp"
 #include "search.hpp"
 
-// Send the strings created since the last call to the parent Python process, which must order them in the same way.
+// Send the newly created strings to the parent Python process. Strings are ordered by creation time, and both processes
+// must agree on that order.
 void report_new_strings();
 
 // The statistics that TLCGet reports. They are exact if one worker searches in the interpreter's order (`is_ordered`).
@@ -32,8 +33,8 @@ bool is_exiting();  // true once the specification has asked to end the run
 // The TLCSet registers, as serialised by the parent Python process. A checkpoint must save them along with the states.
 struct Registers {
     std::vector<char> kept;
-    std::string refusal;  // the reason why the registers cannot be saved, or ""
+    std::string refusal;  // why the TLCSet registers cannot be saved in a checkpoint, or "" if they can
 };
 
 Registers fetch_registers();
-void restore_registers(const std::vector<char>& kept);  // does nothing if no registers were saved
+void restore_registers(const std::vector<char>& kept);  // Restore the TLCSet registers. Do nothing if none were saved.

@@ -78,8 +78,8 @@ bool skips_state() {
         if (pass.items > pass.wanted) throw StopEnumeration{};
         return pass.items++ != pass.wanted;
     }
-    // Test the state limit even if the batch of initial states is not full. The limit may already have been reached
-    // when this worker finished an earlier share of Init with a partly filled batch.
+    // Initial states are checked in batches, but the state limit is tested even if the batch is not full. This worker
+    // may have reached the limit already, with the partly filled last batch of an earlier chunk of Init.
     if (pass.mode == InitialMode::SHARED && !is_ordered() &&
         (successors.size >= FOUND_TOGETHER || current_work->is_enough())) {
         check_generated();

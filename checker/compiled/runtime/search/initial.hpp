@@ -8,9 +8,10 @@ constexpr u64 NO_CHUNK = ~u64(0);
 // The callbacks through which a worker processes its share of Init. The work is divided into chunks, which are numbered
 // in the order in which Init enumerates them.
 struct InitialWork {
-    u64 (*claim)();  // returns the next unclaimed chunk, or NO_CHUNK
+    u64 (*claim)();  // returns the number of the next unclaimed chunk of Init, or NO_CHUNK
 
-    // Checks the states in `successors`. `ordinal` is the position of the first of them within the chunk.
+    // Checks a batch of initial states, held in the buffer `successors`. `ordinal` is the position of the batch's first
+    // state within its chunk of Init.
     void (*examine)(u64 chunk, u64 ordinal);
     void (*fail)(u64 chunk, u64 ordinal, const Fault& fault);  // records an error that ended the enumeration
     void (*finish)(u64 chunk, u64 found);

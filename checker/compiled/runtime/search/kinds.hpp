@@ -4,5 +4,5 @@
 #include "../values/value.hpp"
 
 // Return true if TLC can certainly compare an interned value with all its symmetry permutations. False means unknown.
-// Each worker keeps its own data for this test.
+// The test uses only thread-local data.
 bool compares_with_images(u32 variable, V value);

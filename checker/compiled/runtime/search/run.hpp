@@ -41,8 +41,8 @@ extern u64 current_position;
 // Convert an initial state's rank (see states.hpp) to its index in the order in which Init generates states.
 u32 initial_ordinal(u64 rank);
 
-// The counters that the progress thread reads. They hold the totals at the start of the level, and the work done before
-// the search resumed from a checkpoint. A report adds each worker's own counts (WorkerProgress) to these.
+// The base counts for progress reports: the totals at the start of the current level, and the work done before the
+// search resumed from a checkpoint. The progress thread adds each worker's own counts (WorkerProgress) to these.
 struct ProgressBase {
     u64 level, distinct;
     u64 generated_before, expanded_before;

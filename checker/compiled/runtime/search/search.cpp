@@ -1,8 +1,9 @@
 // Level-synchronous, parallel breadth-first search. For any number of workers, it reports the same counts as the
 // interpreter, which expands states one by one in the order in which they were found.
 //
-// Workers claim the states of a level in chunks, in order, and stop at a violation or an error. The earliest one is
-// reported. It is discarded if its state turns out to be a duplicate, and the workers then make another pass.
+// Workers claim the states of a level in chunks, in order, and stop at a violation or an error. The earliest violation
+// or error is reported, unless its state turns out to be a duplicate. In that case it is discarded, and the workers
+// make another pass over the level.
 #include "run.hpp"
 
 #include <algorithm>
@@ -65,7 +66,8 @@ static u64 taken_before;   // states before this position were already claimed i
 static u64 level_count;    // the number of states in the level being expanded
 static u64 generated_before;
 static Rows<u32> generated_from;  // the number of successors of each state of the level
-static Rows<u32> chunk_labels;    // the successor counts, per chunk of states and action label
+// How many successors each action generated, counted separately for each chunk of the level's states.
+static Rows<u32> chunk_labels;
 static u64 chunk_size;
 constexpr u32 NOT_EXPANDED = ~u32(0);
 
@@ -119,7 +121,8 @@ static void add_progress(u64 generated, u64 expanded) {
 static void expand_chunk(u64 start) {
     u64 end = std::min(start + chunk_size, level_count);
     u64 most = SPECIFICATION.counts_all ? 1 : BATCH;
-    static __thread u32* labels;  // the number of successors per action label in this chunk
+    // For each action label, the number of successors generated from the current chunk of states.
+    static __thread u32* labels;
     if (labels == nullptr) labels = static_cast<u32*>(new_rows(nullptr, SPECIFICATION.labels, sizeof(u32)));
     u64 generated = 0, expanded = 0;
     for (u64 position = start; position < end; position++) {
@@ -150,8 +153,8 @@ constexpr u64 MAX_TOGETHER = 1 << 14, MIN_TOGETHER = 32;
 constexpr u64 PARTS_OF_REST = 4;
 
 // Claim a range of the level's states for this worker. Ranges shrink towards the end of the level, so that workers
-// finish together. A second pass over the level yields the same ranges. Within each range, an earlier pass has
-// therefore expanded only a prefix, and has done so on a single worker.
+// finish together. If the workers stop early and make another pass over the level, they get the same ranges. So the
+// states of a range that are already expanded always form a prefix of it, and one worker expanded them all.
 static std::pair<u64, u64> claimed() {
     u64 start = __atomic_load_n(&next_position, __ATOMIC_RELAXED), end;
     do {
@@ -254,9 +257,8 @@ static bool are_expanded_before(u64 end) {
     return true;
 }
 
-// Return true if no state that matters is still unexpanded. Those are the level's states before the first violation or
-// error, and within the state limit. States can be left over if workers stopped at a violation that was later
-// discarded.
+// Return true if the level has been expanded far enough: up to its first violation or error, or up to the state limit,
+// or else completely. The result can be false if the workers stopped at a violation that was later discarded.
 static bool is_explored(const Finding& finding) {
     u64 end = is_limit_reached() ? std::min(limit_position(), level_count) : level_count;
     return are_expanded_before(finding.what == Found::NONE ? end : std::min(end, parent_of_rank(finding.rank)));
@@ -280,17 +282,20 @@ static Finding explore_level() {
 // The units of work (chunks) of Init that one worker enumerates.
 struct alignas(64) InitialShare {
     u64 next, end;                              // the chunks of Init that this worker has claimed but not started
-    std::vector<std::pair<u64, u64>> finished;  // pairs of a chunk number and its count of generated states
+    // For each finished chunk of Init: its number, and how many states it generated.
+    std::vector<std::pair<u64, u64>> finished;
 };
 
 static InitialShare initial_shares[MAX_WORKERS];
-static std::vector<u64> initial_before;  // for each chunk, the number of initial states generated before it
+static std::vector<u64> initial_before;  // for each chunk of Init, how many initial states the earlier chunks generated
 static bool was_cut;                     // true if a worker may have stopped before the end of Init
 
 constexpr u64 MAX_CHUNKS_TOGETHER = 256;
-// A worker claims 1 / (PARTS_OF_CLAIMED * workers) as many chunks of Init as were claimed before.
+// Limits how much of Init a worker claims at once. If n chunks of Init have been claimed so far, the next claim is for
+// about n / (PARTS_OF_CLAIMED * workers) chunks.
 constexpr u64 PARTS_OF_CLAIMED = 256;
-// An initial state's rank (states.hpp) stores its chunk of Init in place of a parent, so the chunk number must fit.
+// The maximum number of work chunks that Init can be split into. A state's rank (its place in the search order) has a
+// field for its parent's position. An initial state stores its chunk number in that field, so the number must fit.
 constexpr u64 MAX_CHUNKS = ~u32(0);
 static const Fault TOO_MANY_INITIAL{FaultKind::MEMORY, "too many initial states"};
 
@@ -318,8 +323,8 @@ static u64 claim_initial() {
     }
 }
 
-// Check a batch of initial states. Use a separate memory arena, because the enumeration of Init is still running and
-// needs the contents of the usual one.
+// Check a batch of initial states. Allocate from a separate memory arena, because the enumeration of Init is still
+// running and its values are in the usual arena.
 static void check_initial(u64 chunk, u64 ordinal) {
     if (ordinal + successors.size > ORDINALS) exit_with_fault(TOO_MANY_INITIAL);
     static __thread Arena scratch;
@@ -405,7 +410,8 @@ static void count_labels(u64 chunks) {
 static void count_labels_until(u64 rank, bool is_inclusive) {
     u64 position = parent_of_rank(rank), first = position / chunk_size * chunk_size;
     count_labels(position / chunk_size);
-    // If evaluation has side effects, Next must not run again. `successors` still holds the last state's successors.
+    // If evaluation has side effects, Next must not be evaluated again. Count from the buffer `successors` instead,
+    // which still holds the successors of the last expanded state.
     if (is_ordered()) {
         for (u64 i = 0; i < ordinal_of_rank(rank) + is_inclusive; i++) generated_by[successors.labels[i]]++;
         return;
@@ -505,7 +511,7 @@ static bool is_beyond_limit() {
     return options.max_depth != 0 && level_number + 1 >= options.max_depth;
 }
 
-// Return the result of a search that stops before expanding `position`.
+// Return the result of a search that stops just before expanding the state at `position` in the current level.
 static Result cut_short(const char* verdict, u64 position) {
     count_labels_until(rank_of_state(position, 0), false);
     u64 generated = generated_before + generated_before_position(position);
@@ -524,8 +530,9 @@ static bool is_initial_cut(const Finding& finding) {
 
 // --- checkpoints -----------------------------------------------------------------------------------------------------
 
-// A snapshot of the counters and registers, taken between two levels. A checkpoint needs it because these values change
-// while a level is explored. All other checkpoint data stays constant during a level.
+// A snapshot of the search's counters and TLCSet registers, taken between two breadth-first levels. A checkpoint saves
+// this snapshot, because the live values change while a level is explored. All other checkpoint data stays constant
+// during a level.
 struct Boundary {
     u64 level;
     std::vector<u64> hits;

@@ -26,9 +26,9 @@ extern __thread Successors successors;
 // The number of intermediate states of actions composed with `\cdot`. They count as generated states.
 extern __thread u32 composed;
 
-// Add a successor: a copy of `state` (null in Init) in which some words are replaced by `values`. `step` is the array
-// [action label, coverage counter, n, index 1, ..., index n]. The indices say which words to replace. The coverage
-// counter is set if the step changes anything.
+// Add a successor to the buffer `successors`. It is a copy of `state` (null in Init) in which n words are replaced by
+// `values`. `step` describes the action as the array [action label, coverage counter number, n, index of word 1, ...,
+// index of word n]. The coverage counter is set if the step changes the state.
 void found(const V* state, const u32* step, V* values);
 // Replace the action label of the most recent successor.
 inline void relabel(V label) { successors.labels[successors.size - 1] = u32(int_of(label)); }
@@ -73,11 +73,11 @@ struct InitialPass {
     u32 nesting;  // how many of Init's loops, such as the one for `x \in S`, are currently open
     u32 divided;  // the loop depth at which work is split among workers, or 0
     u64 items;
-    // When counting Init's work items (mode COUNTING), the count at which to stop. When looking for one initial state
-    // (mode SEEKING), that state's index.
+    // The meaning depends on the mode. While Init's loop iterations are counted (COUNTING), this is the count at which
+    // to stop. While one initial state is being looked for (SEEKING), this is that state's index.
     u64 wanted;
     u64 chunk;  // when workers share Init (mode SHARED), the number of the chunk of work being enumerated
-    u64 found;  // the number of initial states that were checked in the current chunk
+    u64 found;  // the number of initial states checked so far in the current chunk of Init
     u32 deepest;
 };
 extern __thread InitialPass initial_pass;
@@ -123,7 +123,8 @@ extern __thread u64 unchanged_words;
 
 // --- helpers for generated code --------------------------------------------------------------------------------------
 
-// Copy the given words into a new state in the memory arena, so that the state outlives the calling function.
+// Build a state from the given words. Allocate it in the scratch arena instead of on the stack, so that it outlives the
+// calling function.
 template <class... Components>
 inline const V* state_of(Components... components) {
     V* state = static_cast<V*>(allocate(sizeof...(components) * sizeof(V)));

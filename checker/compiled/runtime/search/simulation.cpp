@@ -103,8 +103,8 @@ static Verdict examine(const V* before, const V* state, bool& is_inside) {
     return {broken >= 0 ? Found::ACTION : Found::NONE, broken};
 }
 
-// End a behaviour with a violation or error. With `has_state`, first extend the behaviour by the successor with index
-// `ordinal`.
+// End a behaviour with a violation or error. If `has_state` is true, first append successor number `ordinal` of the
+// current state to the behaviour.
 static void end_with(Behaviour& behaviour, Verdict verdict, const Fault& fault, u64 ordinal, bool has_state) {
     behaviour.found = verdict.found;
     behaviour.index = verdict.index;

@@ -22,8 +22,8 @@ constexpr u64 FIRST_SLOTS = 64, SOME_SLOTS = 1 << 14;
 
 // A table slot starts with the 64-bit fingerprint. This many further words follow, for 128-bit or exact comparison.
 static u32 extra;
-// The number of words that follow the fingerprint in a table slot. They are the extra words for 128-bit or exact
-// comparison, and one word for the state's id if states have ids.
+// The number of words that follow the fingerprint in a slot of the seen set. These are any extra words for 128-bit or
+// exact comparison, plus one word for the state's id if states have ids.
 static u32 payload_words;
 
 static StateId id_in(const u64* slot) { return payload_words == extra ? RESERVED_ID : StateId(slot[payload_words]); }
@@ -187,8 +187,9 @@ void for_earlier_states(const std::function<void(const u64* known, StateId id)>&
     for_seen([&](const u64* known) { take(known, id_in(known)); });
 }
 
-// Save the seen set. The process that resumes the search may use a different number of hash table partitions, and needs
-// their sizes. So also save the state counts for the largest possible number of partitions.
+// Save the seen set, which is a hash table split into partitions. The resuming process needs the size of each
+// partition, but may use a different number of partitions. So also save the sizes for the finest possible split, from
+// which the sizes for any other split can be summed.
 void save_seen(Saver& saver) {
     if (saver.numbers_values && !are_extra_words_values()) return;
     std::vector<u64> counts(MAX_PARTS);
@@ -282,24 +283,25 @@ u64 table_bytes() {
 
 // --- the level being filled ------------------------------------------------------------------------------------------
 
-// A lock-free hash table for the newly found states of the next level, in one range of fingerprints.
+// One partition of the lock-free hash table that holds the newly found states of the next level.
 //
-// A slot has the same words as in the table of earlier levels, and then a rank word. That word holds the state's rank
-// (its place in the search order) plus one, or 0 if the slot is empty. A worker claims a slot by writing the rank word,
-// and writes the fingerprint last. The rank can only decrease afterwards.
+// A slot starts like a slot in the table of earlier levels, and ends with an additional rank word. The rank word holds
+// the state's rank (its place in the search order) plus one, or 0 if the slot is empty. A worker claims a slot by
+// writing the rank word, and writes the fingerprint last. The rank can only decrease afterwards.
 //
 // When a table is outgrown, its slots are marked MOVED one by one. A worker that meets such a slot retries in the
 // larger table. The old table stays allocated for threads that may still be reading it.
 struct LevelTable {
     u64 capacity;
-    // Differs for each table and level, so that a worker can tell if it reserved its free slots in an older one.
+    // A serial number that is unique to this hash table and level. Workers reserve free slots in advance, and use this
+    // number to detect that a reservation belongs to an older table.
     u64 serial;
     LevelTable* smaller;
     alignas(64) u64 reserved;  // the number of slots that workers have reserved, whether filled yet or not
     alignas(64) u64 slots[8];
 };
 
-constexpr u64 MOVED = u64(1) << 63;  // set in a slot's rank word once the slot has moved to a larger table
+constexpr u64 MOVED = u64(1) << 63;  // a flag set in a hash table slot once its entry has moved to a larger table
 
 // A per-worker counter on its own cache line.
 struct alignas(64) Added {
@@ -378,9 +380,9 @@ static bool is_almost_full(const LevelTable* table) {
     return table->capacity >= SOME_SLOTS && is_full(reserved + table->capacity / 32, table->capacity);
 }
 
-// Grow some nearly full partition of the hash table other than partition `than`. A worker does this instead of waiting
-// while another worker grows `than`, because all partitions fill up at about the same time. Return true if a partition
-// was grown.
+// Grow a nearly full partition of the hash table, other than partition number `than`. Return true if one was grown. A
+// worker calls this instead of waiting while another worker grows partition `than`. The work is not wasted, because all
+// partitions fill up at about the same time.
 static bool grow_another(u64 than) {
     for (u64 i = 1; i < part_count(); i++) {
         u64 part = (than + i) % part_count();
@@ -433,8 +435,8 @@ static bool has_allowance(LevelTable* table, u64 part) {
     return true;
 }
 
-// A state was found again: store `rank` as its position in the search order if that is earlier than the stored one. Set
-// `is_moved` if the slot has moved to a larger table.
+// Handle a state that was found again, at position `rank` in the search order. Keep the earlier of `rank` and the
+// position stored in the state's hash table slot. Set `is_moved` if the slot has moved to a larger table.
 static Novelty lower_rank(u64* slot, u64 rank, bool& is_moved) {
     u64 known = __atomic_load_n(rank_in(slot), __ATOMIC_RELAXED);
     do {

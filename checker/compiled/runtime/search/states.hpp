@@ -24,13 +24,14 @@ u64 id_limit();  // Return a number that is greater than every state id.
 
 void start_states(u32 workers, bool gives_ids);
 void prefetch_in_level(u64 fingerprint);
-// Return a state's id if the level being filled has found it at or before `rank` in the search order, else NO_ID.
+// Look up a state among the newly found states of the next level. Return its id if it was found at or before position
+// `rank` in the search order. Otherwise return NO_ID.
 StateId found_before(const StateKey& known, u64 rank);
 void prefetch_in_earlier_levels(u64 fingerprint);
 // Add a state to the level being filled, and store the state's id in `origin.id`. The state must not be in an earlier
 // level.
 Novelty add_state(const StateKey& known, Origin& origin, const V* state);
-// Return true if the earliest discovery of this state in the level being filled is at `rank` in the search order.
+// Return true if this newly found state of the next level was first discovered at position `rank` in the search order.
 bool is_found_at(u64 fingerprint, u64 rank);
 // Return the search-order position (rank) of the earliest discovery of a state in the level being filled.
 u64 rank_found(u64 fingerprint, const u64* words);
@@ -39,8 +40,9 @@ u64 level_size();  // the number of states found so far in the level being fille
 // Append the search-order positions (ranks) of all states of the level being filled.
 void collect_ranks(std::vector<u64>& found);
 
-// Move the states up to `last_rank` in the search order into the table of earlier levels, and empty the level being
-// filled. Call `begin_merging_level` once, then `merge_level` on any number of workers.
+// Move the newly found states, up to position `last_rank` in the search order, into the hash table of earlier levels.
+// Then empty the table of newly found states. Call `begin_merging_level` once, then `merge_level` on any number of
+// workers.
 void begin_merging_level(u64 last_rank);
 void merge_level();
 

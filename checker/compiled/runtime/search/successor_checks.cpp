@@ -26,7 +26,8 @@ InOrder in_order;
 // would take most of the time and memory. So each worker measures how many states are excluded. If there are many, it
 // tests the constraints before interning for a while.
 struct ConstraintTrial {
-    // For the current sample: the states tested, the states excluded, and `interned_count` at its start.
+    // Statistics for the current sampling period: how many states were tested against the constraints, how many of them
+    // were excluded, and how many objects this worker had interned when the period began.
     u64 tested, outside, interned_before;
     u64 tests_left;  // how many more states this worker tests against the constraints before interning them
 };
@@ -228,8 +229,8 @@ struct Recent {
     static constexpr u64 SIZE = 1 << 13;  // fits into the L2 cache
     u64 round;
     u64 known[SIZE];
-    // The id of each cached state, updated after each batch of successors. It is used only if the graph is recorded.
-    // The extra last entry is a dummy for successors that have no cache slot.
+    // The state id for each entry of the cache of recent fingerprints, updated after each batch of successors. It is
+    // used only if the graph is recorded. The extra last entry is a dummy for successors that have no cache slot.
     StateId ids[SIZE + 1];
 
     void start(u64 of_search) {
@@ -323,7 +324,7 @@ static void start_pending() {
 // is needed only when the graph is recorded.
 static void expect_ids() {
     const u64 count = successors.size;
-    // True if `filter_recent` will run every successor through the cache of recent fingerprints.
+    // True if every successor will be looked up in the cache of recent fingerprints (by `filter_recent`).
     const bool passes_recent = only_new_states_count && !is_ordered();
     std::fill_n(pending.ids, count, passes_recent ? AS_RECENT : NO_ID);
     if (passes_recent)
@@ -333,8 +334,9 @@ static void expect_ids() {
         std::fill_n(pending.recent_slots, count, Recent::SIZE);
 }
 
-// Record the batch's steps in the graph. Duplicates that were found in the cache of recent fingerprints still have the
-// placeholder id AS_RECENT. So first go through the batch in order, and give each the id of its earlier occurrence.
+// Record the steps of a batch of successors in the graph. A successor that hit the cache of recent fingerprints is a
+// duplicate, and still has the placeholder id AS_RECENT. So first go through the batch in order, and give each such
+// duplicate the id of its earlier occurrence.
 static void record_pending() {
     StateId *ids = pending.ids, *recent_ids = recent.ids;
     const u32* slots = pending.recent_slots;
@@ -355,8 +357,8 @@ INLINED static Candidate candidate_at(const Expanded& from, u64 i) {
     return Candidate{from.before, state, rank, successors.labels[i], false, false, 0, nullptr, i};
 }
 
-// Test a successor against the constraints and compute its fingerprint. The test is postponed if only new states need
-// it. Return false after an evaluation error.
+// Test a successor against the constraints and compute its fingerprint. If the constraints need testing only on new
+// states, postpone that test until duplicates have been dropped. Return false after an evaluation error.
 INLINED static bool identify_one(const Expanded& from, u64 i, Candidate& candidate) {
     candidate = candidate_at(from, i);
     try {
@@ -372,8 +374,9 @@ INLINED static bool identify_one(const Expanded& from, u64 i, Candidate& candida
     return true;
 }
 
-// Append the successors that are not in the cache of recent fingerprints to the candidate list. This fast path applies
-// if all fingerprints are already computed. To avoid mispredictions, no jump depends on a fingerprint.
+// Append each successor that is not in the cache of recent fingerprints to the list of possibly new states. This fast
+// path applies if all fingerprints are already computed. To avoid branch mispredictions, no branch depends on a
+// fingerprint.
 static Candidate* filter_recent(const Expanded& from, Candidate* end) {
     const Successors all = successors;
     u64 rank = rank_of_state(from.position, from.ordinal), words = SPECIFICATION.words;
@@ -404,8 +407,8 @@ INLINED static void check_step_once(const Candidate& candidate) {
         without_fault(candidate, 1, [&] { check_step(candidate); });
 }
 
-// Check the action properties on the steps from one state. Append each successor that may be new to the candidate list,
-// which ends at `end`, and return the list's new end. Stop at the first evaluation error.
+// Check the action properties on the steps from one state. Append each successor that may be new to an array, starting
+// at `end`, and return the array's new end. Stop at the first evaluation error.
 static Candidate* identify(const Expanded from, Candidate* end) {
     if (only_new_states_count && from.before != nullptr) {
         if (has_any(STEPS))
@@ -420,8 +423,8 @@ static Candidate* identify(const Expanded from, Candidate* end) {
     return end;
 }
 
-// Look up each candidate successor in a table of seen states, using `find`. Remove those that are found from the
-// candidate list, and return the list's new end.
+// Use `find` to look up each successor from `first` to `end` in a table of seen states. Remove the successors that are
+// found, and return the new end of the range.
 template <class Prefetch, class Find>
 INLINED static Candidate* look_up(Candidate* first, Candidate* end, Prefetch prefetch, Find find) {
     for (Candidate* candidate = first; candidate != end; candidate++)

@@ -11,11 +11,14 @@
 struct Finding {
     Found what;
     u64 rank;
-    u8 phase;   // 0 if found by a state predicate, 1 if by an action property; orders two errors of one successor
+    // 0 if the violation or error comes from a state predicate, 1 if from an action property. This breaks ties between
+    // two errors on the same successor.
+    u8 phase;
     int index;  // the index of the violated predicate
     u32 label;  // the action label; used only if evaluation order matters
 
-    // True if the state is in the seen set; the finding is then discarded if the state was also found before `rank`.
+    // True if the offending state was added to the seen set. In that case, this violation or error is discarded if the
+    // same state was also found earlier in the search order.
     bool is_stored;
     u64 fingerprint;
     V* state;
@@ -42,8 +45,8 @@ void note_enumeration(Found what, u64 position, u64 ordinal, const Fault& fault)
 void start_round();
 void join_round();  // each worker calls this at the start of a pass over a level
 
-// Return the level's earliest valid violation or error. Discard the earlier ones that have turned out to be invalid,
-// for example because their state is a duplicate.
+// Return the level's first violation or error in the search order. Skip and discard any that have turned out to be
+// spurious, for example because the offending state is a duplicate.
 Finding first_finding(bool is_initial);
 
 // `is_in_model` and `satisfies_predicates` check the states of a restored checkpoint (audit.hpp), outside the normal
@@ -57,7 +60,8 @@ bool satisfies_predicates(const V* before, const V* state, u64 rank, u32 label, 
 struct Expanded {
     const V* before;
     u64 position;
-    u64 ordinal;     // how many states the same parent (or chunk of Init) generated before this group
+    // How many states the same parent (or chunk of Init) generated before the first state of this group of successors.
+    u64 ordinal;
     u64 first, end;  // the index range of this group of states in the buffer `successors`
 };
 

@@ -12,7 +12,8 @@
 bool keeps_going;
 
 constexpr u64 NOWHERE = ~u64(0);
-// The first violation of each predicate, by kind and index. A predicate without one has the rank NOWHERE.
+// The first violation of each predicate, indexed by the predicate's kind and number. The entry of a predicate that has
+// not been violated has its `rank` set to NOWHERE.
 static std::vector<Violation> first[PREDICATE_KINDS];
 static std::vector<Violation> settled;
 static pthread_mutex_t first_lock = PTHREAD_MUTEX_INITIALIZER;

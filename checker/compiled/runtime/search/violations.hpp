@@ -25,7 +25,8 @@ void start_violations();
 u8* skipped_predicates(PredicateKind kind, u64 rank);
 void note_violation(PredicateKind kind, u32 index, u64 rank, u32 label, const V* state);
 
-// Finish a level: keep its violations up to `last_rank` in the search order for good, and discard the later ones.
+// Finish a breadth-first level. Permanently keep the violations found up to position `last_rank` in the search order,
+// and discard the later ones.
 void settle_violations(u64 last_rank, u64 level, u64 level_base);
 
 void save_violations(Saver& saver);  // saves only the violations of finished levels

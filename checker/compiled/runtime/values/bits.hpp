@@ -77,7 +77,8 @@ INLINED i64 count_of(const Bits<N>& a) {
     return count;
 }
 
-// Iterates over the set bits in ascending order: `for (CodesIn<2> c(mask); c.next();) … c.code`.
+// Iterates over the positions of the 1 bits of a bit set, in ascending order. In `for (CodesIn<2> c(mask); c.next();)`,
+// the current position is `c.code`.
 template <u32 N>
 struct CodesIn {
     Bits<N> mask;

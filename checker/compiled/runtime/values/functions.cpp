@@ -232,8 +232,8 @@ V updated(V function, V argument, V item, u32 hit) {
 
 V domain_set(V function) {
     if (is_kind(function, LAZY_FUNCTION)) {
-        // Intern the domain, because a function that is stored as an array has an interned domain. The result must not
-        // depend on whether this lazy function has been converted to an array yet.
+        // Return the domain in interned form. DOMAIN of a function stored as an array is always interned, and the
+        // result must be the same whether or not this lazy function has been converted to an array yet.
         V domain = static_cast<LazyFunction*>(object_of(function))->domain_set;
         return is_kind(domain, INTERVAL) || !is_finite(domain) ? domain : intern(domain);
     }

@@ -9,13 +9,15 @@ struct Domain {
     u32 number;   // a unique 32-bit identifier
     u8 lookup;    // how a key's position is found; a value of the enum Lookup
     u64 base;     // the 64-bit word of the least key, if the keys are scalars of one kind
-    u64 places;   // the size of `positions` if a key's offset from the least key indexes it (BY_PLACE), otherwise 0
+    // The size of the array `positions` if it is indexed by `key - least key` (lookup method BY_PLACE), otherwise 0.
+    u64 places;
     u64 span;     // the width of the key range or, if keys are looked up by hash, the number of hash slots
     Object* set;  // the keys as a set
     const V* keys;
     const u64* mixes;  // each key's hash, scrambled by `key_mix` for use in a function's hash
 
-    // Maps a key to its 1-based position. The index is the key's offset from the least key, or its hash slot.
+    // Maps each key of the domain to its 1-based position. This array is indexed either by the key's offset from the
+    // least key, or by the key's hash slot.
     const u16* positions;
     const u64** permuted;  // unused; always null
 };
@@ -28,9 +30,9 @@ const Domain* domain_of(V set);
 const Domain* domain_of_keys(const V* keys, u32 size);  // Return the Domain with these keys, which must be sorted.
 i64 search_domain(const Domain* domain, V key);
 
-// Return a key's offset from the least key of the domain. A key of another type gets a huge offset, which is out of
-// range. This works because the low bits of a value are its type tag, and they are rotated to the top of the
-// difference.
+// Return a key's offset from the least key of the domain. A key of another type gets a huge offset, so a range check
+// rejects it. The reason is that the low bits of a value hold its type tag, and the rotation moves any difference in
+// those bits to the top of the result.
 INLINED u64 offset_in(const Domain* domain, V key) {
     u64 difference = u64(key) - domain->base;
     return difference >> TAG_BITS | difference << (64 - TAG_BITS);

@@ -20,8 +20,9 @@ struct Slot {
     Object* object;
 };
 
-// The hash table of one shard. Readers take no lock: slots are never cleared, the hash is written before the object,
-// and an outgrown table stays allocated for threads that may still be reading it.
+// The hash table of one shard of the interned values. Readers need no lock, for three reasons: slots are never cleared,
+// a slot's hash is written before its object pointer, and an outgrown table stays allocated for threads that may still
+// be reading it.
 struct Slots {
     u64 capacity;
     Slot slots[1];
@@ -191,8 +192,8 @@ V intern_slow(V v) {
 __thread bool defers_interning;
 static __thread Arena waiting;
 
-// Copy a value out of scratch memory, so that it survives the next reset and can be interned later. A subvalue whose
-// interning could fail is interned at once.
+// Copy a value out of scratch memory, so that it survives the next reset of that memory and can be interned later. A
+// subvalue whose interning could fail is interned at once.
 V defer_interning(V v) {
     const Object* object = object_of(v);
     if (!defers_interning || object->kind > FUNCTION || (object->flags & UNORDERED)) return intern_slow(v);

@@ -9,11 +9,13 @@ V intern_slow(V v);
 V interned_like(V v);
 
 // Return true if a value contains no lazy set or function at any depth. Only such a value may be replaced by its
-// interned copy, because some operators distinguish `[a: {1}, b: {}]` from the equal `{}`.
+// interned copy, because interning expands lazy parts, and that can change results. For example, some operators treat
+// the lazy set `[a: {1}, b: {}]` differently from `{}`, although the two are equal.
 bool is_fully_explicit(V v);
 V written_out(V v);  // Expand all lazy parts of a value. Return `v` unchanged if that fails, as for an infinite part.
 
-// Intern a computed constant. Return it unchanged if operators could tell the interned copy from the original.
+// Intern a computed constant. Return it unchanged if interning could change the result of an operator, as expanding a
+// lazy set can.
 V shared_constant(V v);
 
 inline V interned_if_known(V v) {

@@ -11,7 +11,7 @@
 // --- construction ----------------------------------------------------------------------------------------------------
 
 static u64 made = 0;
-// A layout of up to this many bits has a table that caches every value that it has unpacked.
+// If a packed value takes at most this many bits, its unpacked form is cached in an array indexed by the packed value.
 constexpr u64 TABLE_BITS = 16;
 
 static u8 bits_for(u64 count) { return count <= 1 ? 0 : u8(64 - __builtin_clzll(count - 1)); }

@@ -21,7 +21,8 @@ struct Layout {
     Form form;
     u8 bits;  // the number of bits in a packed value
 
-    // The number of values (for ENUMERATION), of possible elements (for BIT_SET) or of fields (for ARRAY).
+    // The meaning depends on the layout's form: the number of possible values of an ENUMERATION, the number of possible
+    // elements of a BIT_SET, or the number of fields of an ARRAY.
     u32 size;
     i64 low;    // for an integer range, the lowest integer
     u64 count;  // for an integer range, the number of integers
@@ -64,7 +65,7 @@ INLINED u64 encode_number(i64 number, i64 low, u64 count) {
 
 // --- arrays ----------------------------------------------------------------------------------------------------------
 
-// Return the 0-based position of a key in an ARRAY layout, or -1.
+// Return the 0-based position of `key` in the domain of a packed function or tuple, or -1 if it is not in the domain.
 i64 place_of_key(const Layout& layout, V key);
 
 // Throw the error for applying a packed function to a key outside its domain.
@@ -83,8 +84,10 @@ INLINED u64 place_in_range_or_fault(const Layout& layout, u64 code, i64 key, i64
 
 // --- enumerations ----------------------------------------------------------------------------------------------------
 
-constexpr u8 NO_CODE = 255;                   // marks a missing entry in a table of enumeration indices
-constexpr i64 NO_NUMBER = i64(u64(1) << 63);  // marks a missing entry in a table of integers
+// In a lookup table whose results are indices into a list of values, marks an entry that has no result.
+constexpr u8 NO_CODE = 255;
+// In a lookup table whose results are integers, marks an entry that has no result.
+constexpr i64 NO_NUMBER = i64(u64(1) << 63);
 
 // Return a record's or tuple's index in an enumerated list of values, or NO_CODE if it is not in the list. `table` has
 // an entry for each combination of field values, and `place` is the number of the wanted combination.

@@ -86,8 +86,8 @@ static bool each_member(V function, const V* sets) {
     return true;
 }
 
-// Finish a membership test of a function that is known to have the wrong domain: return false. Like TLC, throw instead
-// if one of the function's keys does not have the type `tag`.
+// Return false, as the result of testing a function with the wrong domain for membership in a set of records or tuples.
+// Like TLC, throw instead if one of the function's keys does not have the type `tag`.
 static bool differs_in_domain(V function, u64 tag) {
     const Object* object = object_of(function);
     bool is_sequence = object->kind == SEQUENCE;
@@ -154,7 +154,7 @@ static bool member_of_united(V value, const Object* set) {
 static bool member_of_combined(V value, Object* set) {
     V a = set->items()[0], b = set->items()[1];
     switch (set->detail) {
-        case UNION:  // if the right operand is an explicit set or an interval, TLC tests it first
+        case UNION:  // for `x \in A \cup B`, TLC tests B first if B is an explicit set or an interval
             return is_reducible(b) ? member(value, b) || member(value, a) : member(value, a) || member(value, b);
         case INTERSECTION: return member(value, a) && member(value, b);
         default: return member(value, a) && !member(value, b);
@@ -325,7 +325,7 @@ struct ProductElements : Generator {
     u32* at;
     const Domain* domain;  // the domain of the enumerated functions; null if they are sequences
     bool is_started, is_over;
-    i64 more_lengths;  // for sequences of bounded length, how many greater lengths remain to be enumerated
+    i64 more_lengths;  // when enumerating the sequences up to some length: the maximum length minus the current length
 
     V element() const {
         Object* made = domain != nullptr ? new_function(domain) : new_object(SEQUENCE, count);

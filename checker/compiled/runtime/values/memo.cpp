@@ -51,9 +51,9 @@ INLINED static auto with_size(u32 size, F body) {
     return size == 1 ? body(1) : size == 2 ? body(2) : size == 3 ? body(3) : body(size);
 }
 
-// Look up a definition's result in a memo table. Each row is [lifetime, value, key]. The lifetime is 0 for an empty
-// row, and FOREVER for a row that never expires. Any other row is valid while its lifetime equals `epoch`, which
-// changes whenever scratch memory is reset.
+// Look up a definition's result in a memo table. Each row holds a lifetime, the result and the key. The lifetime is 0
+// for an empty row, and FOREVER for a row that never expires. Any other row is valid while its lifetime equals the
+// counter `epoch`, which changes whenever scratch memory is reset.
 FLATTENED V definition_lookup(Memo& memo, const V* key, u32 size) {
     if (is_bypassed(memo)) return UNSET;
     auto word = [key](u32 i) { return key[i]; };
@@ -91,7 +91,8 @@ INLINED static bool cached_test(Memo& memo, u32 size, Key key, Test test) {
         memo.misses++;
         count_miss(memo, TRIAL_LENGTH / 2);
         for (u32 i = 0; i < size; i++) are_words &= is_canonical(key(i));
-        // Do not store a key with a value that is not interned, because its address is soon reused.
+        // Do not memoise the result if the key contains a value that is not interned. Keys are compared by address, and
+        // that value's address will soon be reused.
         if (!are_words) return is_true;
         row[0] = boolean(is_true);
         for (u32 i = 0; i < size; i++) row[i + 1] = key(i);
@@ -113,8 +114,8 @@ bool holds(Memo& memo, const u32* reads, bool (*test)(const V*, const V*), const
 static V interned_or_unset(V value);
 
 // Evaluate the state functions of a refinement mapping, and write their interned values to the memo key `key`. Return
-// false if one of them cannot be evaluated or interned. Such a failure is not reported, because the action property may
-// not need that value.
+// false if one of them cannot be evaluated or interned. Such a failure is not reported, because the action property
+// being checked may never use that function's value.
 static bool write_mapped(void (*mapping)(const V*, V*), const V* state, V* key, u32 size) {
     try {
         mapping(state, key);
@@ -243,8 +244,8 @@ V memo_store(MemoSite& site, const V (&key)[N], V evaluated) {
 }
 
 // Return the elements of a small lazy set of functions, records, tuples or subsets as an interned sequence. Return
-// UNSET for any other set, or if enumerating it fails. The caller's loop over the set then raises that error itself,
-// unless it exits earlier.
+// UNSET for any other set, or if enumerating it fails. Such a failure is not reported here: the caller then loops over
+// the set itself, and meets the same error if it gets that far.
 static V enumerated_elements(V set) {
     constexpr i64 MAX_LISTED = 1 << 10;
     if (!is_kind(set, FUNCTION_SET) && !is_kind(set, RECORD_SET) && !is_kind(set, PRODUCT) && !is_kind(set, SUBSET))

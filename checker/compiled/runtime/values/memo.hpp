@@ -11,7 +11,8 @@
 #define TRIAL_MISSES 1024  // tests define a smaller number of misses
 #endif
 constexpr u32 TRIAL_LENGTH = TRIAL_MISSES, BYPASS_LOOKUPS = 32 * TRIAL_LENGTH;
-// A table that keeps missing is bypassed for twice as long each time, up to this many doublings.
+// A memo table with a very low hit rate is bypassed for a while. That period doubles each time the rate is still very
+// low, at most this many times.
 constexpr u32 MAX_DOUBLINGS = 8;
 
 constexpr u64 FIRST_ROWS = 1 << 9, MAX_ROWS = 1 << 15;
@@ -24,7 +25,7 @@ inline bool is_long_lived(V v) { return !is_pointer(v) || (object_of(v)->flags &
 // hits.
 struct Memo {
     V* rows;
-    u32 mask, misses;   // the number of rows minus one, and the number of misses since the table last grew
+    u32 mask, misses;   // the number of rows minus one; and the number of cache misses since the memo table last grew
     u32 hits, missed;   // the hits and misses since the hit rate was last checked
     u32 bypass_left;    // the number of lookups that still bypass the table
     u32 failed_trials;  // how many hit rate checks in a row found a very low rate
@@ -38,8 +39,9 @@ void definition_store(Memo& memo, const V* key, u32 size, V value);
 bool holds(Memo& memo, const u32* reads, bool (*test)(const V*), const V* state);
 bool holds(Memo& memo, const u32* reads, bool (*test)(const V*, const V*), const V* state, const V* next_state);
 
-// Evaluate an action predicate that sees both states only through `size` state functions, such as a refinement mapping.
-// It is memoised by the values of those functions, which `mapping` computes.
+// Evaluate an action predicate that depends on the current and next state only through `size` state functions, such as
+// those of a refinement mapping. `mapping` computes the values of these functions, and the predicate's result is
+// memoised by those values.
 constexpr u32 MAX_MAPPED = 16;
 bool holds_mapped(Memo& memo, u32 size, void (*mapping)(const V*, V*), bool (*test)(const V*, const V*), const V* state,
                   const V* next_state);
@@ -53,7 +55,7 @@ struct MemoSite {
     V* rows;  // each row is a value (0 if empty) followed by its key
     u64 mask;
     u32 hits, misses;   // the hits and misses since the hit rate was last checked
-    u32 bypass_left;    // while the table is bypassed, how many more results go unstored
+    u32 bypass_left;    // how many more results to discard before this bypassed memo table stores results again
     u32 failed_trials;  // how many hit rate checks in a row found a very low rate
 };
 

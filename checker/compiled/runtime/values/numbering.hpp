@@ -28,8 +28,9 @@ public:
 
     // Number a batch of one-word keys, and append the numbers to `numbers`.
     void number_all(const std::vector<u64>& wanted, std::vector<u32>& numbers) {
-        constexpr u64 TOGETHER = 1024;   // the table is not resized within a batch of this size
-        constexpr u64 CACHED = 1 << 14;  // a table with this few keys needs no prefetching
+        // Keys are numbered in batches of this size; the table grows only between batches.
+        constexpr u64 TOGETHER = 1024;
+        constexpr u64 CACHED = 1 << 14;  // a table with so few keys fits in the CPU cache, and needs no prefetching
         u64 total = wanted.size();
         reserve_more(numbers, total);
         numbers.resize(numbers.size() + total);
@@ -90,8 +91,9 @@ private:
         }
         INLINED u64 place(const u64* key) const { return place(key, start(key)); }
 
-        // Call `take` with each key and its slot. Keys are handled in groups: first their slots are prefetched, then
-        // the stored keys that those slots refer to, and only then are they looked up.
+        // Call `take` with each key in `wanted` and its hash table slot. To hide memory latency, keys are handled in
+        // groups, with three passes over each group: prefetch their slots, prefetch the stored keys that those slots
+        // refer to, and then do the lookups.
         template <class Take>
         INLINED void for_all(const u64* wanted, u64 total, Take take) const {
             constexpr u64 GROUP = 128;

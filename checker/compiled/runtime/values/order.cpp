@@ -86,8 +86,8 @@ static void functions_differ(Object* a, Object* b) {
     }
 }
 
-// Throw if the equality of two differently written sets cannot be decided. It can be decided only if both sets are
-// finite, or if both are built-in infinite sets such as Nat.
+// Throw if it cannot be decided whether two sets with different representations are equal. It can be decided only if
+// both sets are finite, or if both are built-in infinite sets such as Nat.
 static void require_decidable(const Object* a, const Object* b) {
     if (is_finite(value_of(a)) && is_finite(value_of(b))) return;
     if (a->kind != INFINITE || b->kind != INFINITE)
@@ -125,8 +125,8 @@ bool differ(V a, V b) {
 
 enum class QuickEquality { EQUAL, DIFFERENT, UNDECIDED };
 
-// Compare two values item by item up to the first difference. Return UNDECIDED if a part is lazy or TLC might reject
-// the comparison.
+// Try to decide quickly whether two values are equal, by comparing their items up to the first difference. Return
+// UNDECIDED if a subvalue is a lazy set or function, or if TLC might reject the comparison.
 static QuickEquality quick_equality(V a, V b) {
     if (!is_pointer(a) || !is_pointer(b)) {
         bool compare = (tag_of(a) == tag_of(b) && tag_of(a) != MODEL) || is_untyped_model(a) || is_untyped_model(b);

@@ -7,8 +7,8 @@
 
 #include "value.hpp"
 
-// Return the capacity to grow to. Reserved memory costs nothing until it is written, but each reallocation touches new
-// pages. So arrays of up to 64 MiB grow eightfold.
+// Return the new capacity for an array that must hold `wanted` items. Reserved memory costs nothing until it is
+// written, but each reallocation touches new pages. So an array grows eightfold until it reaches 64 MiB.
 template <class T>
 u64 next_capacity(u64 capacity, u64 wanted) {
     constexpr u64 MODERATE = (u64(64) << 20) / sizeof(T);

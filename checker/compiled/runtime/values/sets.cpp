@@ -215,7 +215,9 @@ struct MemberAnswer {
 struct SetIndex {
     static constexpr u32 SLOTS = 256, ASKED_BEFORE = 8, SHAPES = 16;
     const Object *set, *candidate;
-    u32 asked;  // how many queries in a row went to `candidate`, the set that may be indexed next
+    // How many consecutive membership tests were on the set `candidate`; after enough of them, that set gets a hash
+    // index.
+    u32 asked;
 
     // A cache of the type structures (shapes.hpp) of values that TLC can compare with the set's elements.
     u16 comparable[SHAPES];
@@ -338,7 +340,7 @@ V FieldPrefilter::filter(V set, V key, V wanted, u32 hit) {
     if (all->size < LEAST || all->size > LIMIT) return set;
     struct FilterResult {
         V set, key, wanted;
-        u64 left;  // one bit per element that passes the filter
+        u64 left;  // one bit per element of `set`; the bit is 1 if the element passes the filter
     };
     constexpr int CACHE_BITS = 10;
     static __thread FilterResult known[1 << CACHE_BITS];

@@ -22,8 +22,8 @@
 
 enum InfiniteName : u16 { NAT, INTEGERS, STRINGS, ANYTHING };
 enum Combination : u16 { UNION, INTERSECTION, DIFFERENCE };
-// Stored in `Object::detail` of a lazy set of subsets, functions, records or tuples. It records that a loop has already
-// tested whether the set is small enough to expand into an array.
+// A marker stored in `Object::detail` of a lazy set of subsets, functions, records or tuples. The first loop over such
+// a set tests whether it is small enough to expand into an array. The marker records that this test was done.
 constexpr u16 SIZE_TESTED = 1;
 
 constexpr u64 SET_LIMIT = 1000000;  // the maximum size of an expanded lazy set (TLC's -maxSetSize)
@@ -65,7 +65,8 @@ bool found_in(V value, const Object* set);  // membership without TLC's comparab
 // Given a non-member, throw if TLC cannot compare it with the elements. Otherwise return false.
 bool not_found(V value, Object* set);
 bool all_found(const Object* a, const Object* b);
-// Return true if TLC computes `\cup`, `\cap` and set difference on this set at once, not lazily (Reducible.java).
+// Return true if TLC evaluates union, intersection and difference eagerly on this set, instead of building a lazy set
+// (see TLC's Reducible.java).
 inline bool is_reducible(V v) { return is_kind(v, SET) || is_kind(v, INTERVAL); }
 // Throw if TLC could not normalise the set because some elements are incomparable.
 inline void require_comparable(const Object* set) {
@@ -97,7 +98,8 @@ V short_sequences(V base, V most);
 // --- loops -----------------------------------------------------------------------------------------------------------
 
 struct Generator {
-    bool (*next)(Generator* self, V& value);  // may be called again after it has returned false
+    // Yields the next element, or returns false at the end; calling it again after the end is allowed.
+    bool (*next)(Generator* self, V& value);
     u64 (*pass)(Generator* self, u64 count);  // skips up to `count` elements and returns how many it skipped
 };
 
@@ -194,7 +196,7 @@ struct Collector {
 struct FilteredSet : Object {
     V source;
     bool (*test)(FilteredSet* self, V element);
-    V (*make)(FilteredSet* self);  // builds the whole set; null if the source is infinite
+    V (*make)(FilteredSet* self);  // builds the filtered set explicitly; null if the set being filtered is infinite
 };
 
 void init_filtered_set(FilteredSet* set, V source);

@@ -4,7 +4,8 @@
 
 #include "functions.hpp"
 
-// The least shape number of a set or function; smaller numbers belong to scalars.
+// The least number that a shape (type structure) of a set or function can have. Smaller numbers are the shapes of
+// scalars, and of the empty set.
 constexpr u16 FIRST_OF_OBJECTS = 1 << 12;
 constexpr u64 MAX_SHAPES = 1 << 15;
 constexpr u16 EMPTY_SET_SHAPE = FIRST_OF_OBJECTS - 1;

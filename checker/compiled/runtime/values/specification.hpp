@@ -19,13 +19,13 @@ enum class Dependence : u8 { STATE, LEVEL, ORDER };
 // or -1. They do not evaluate predicate i if `skipped[i]` is set.
 struct Specification {
     u32 variables;
-    const u32* starts;  // the first word of each variable, followed by the total number of words
+    const u32* starts;  // the index of each variable's first word in a state, followed by the total number of words
     u32 words;
     const Layout* const* layouts;  // how each variable is packed into bits, or null if it is not packed
     u32 labels;
     const Name* names;
     u64 name_count;
-    const char* types;      // for each entry of `names`, its type if it is a typed model value (`n` for `n_1`)
+    const char* types;      // for each entry of `names` that is a typed model value, its type letter (`n` for `n_1`)
     const char* constants;  // the constants, serialised as in text.hpp
     u64 constant_count;
     V* constant_values;  // receives the decoded constants at start-up
@@ -47,7 +47,7 @@ struct Specification {
     // to the index of its image.
     const u32* permutations;
     u32 permutation_count;
-    u32 permuted_places;  // the length of a row of `permutations`
+    u32 permuted_places;  // the number of entries that each symmetry permutation has in `permutations`
     u32 points;           // the number of expressions that have coverage counters
     bool counts_all;      // true if coverage counts every evaluation, so none may be skipped or repeated
 

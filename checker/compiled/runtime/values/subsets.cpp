@@ -78,7 +78,7 @@ Subsets::Subsets(V all, KnownSubsets* kept)
     std::memset(places, FREE, free_count + 1);
 }
 
-// Return the number of subsets that satisfy the conditions so far.
+// Return how many subsets satisfy all the conditions that have been added so far.
 double Subsets::left() const {
     return is_over ? 0 : std::ldexp(1.0, int(free_count)) - (!has_empty && fixed_count == 0 ? 1 : 0);
 }
@@ -114,7 +114,8 @@ bool Subsets::try_prune(const Condition& condition) {
             default: has_empty = false; return true;
         }
     } catch (const Fault&) {
-        // Fall back to testing each subset, which raises the error again if the loop gets that far.
+        // Evaluating the condition raised an error, so do not prune by it. The loop then tests each subset, and raises
+        // the same error if it gets that far.
         return false;
     }
 }
@@ -184,7 +185,7 @@ bool Subsets::are_all_comparable() {
 
 // --- elements --------------------------------------------------------------------------------------------------------
 
-// Set up the enumeration once all conditions have been added.
+// Set up the enumeration of subsets. Call this after all conditions on the subsets have been added.
 void Subsets::begin() {
     is_begun = true;
     elements->fixed = static_cast<u32*>(allocate((fixed_count + 1) * sizeof(u32)));

@@ -5,9 +5,9 @@
 #include "sets.hpp"
 
 // Enumerates subsets of `base` by size, then lexicographically. `fixed` lists the positions of the elements that every
-// subset must have, and `free` those of the optional elements. `chosen` selects among the optional elements, and
-// advances like an odometer. The subsets come in the same relative order as in `SUBSET base`, because shared elements
-// do not affect how two subsets compare.
+// subset must have, and `free` lists the positions of the optional elements. `chosen` says which optional elements are
+// in the current subset. The subsets come in the same relative order as in `SUBSET base`, because elements that two
+// subsets share do not affect how they compare.
 struct SubsetElements : Generator {
     Object* base;
     u32* free;

@@ -47,8 +47,8 @@ static V read_string(const char*& text) {
     return string_of(bytes, size);
 }
 
-// Intern a value if requested and possible. A constant may contain a set of incomparable elements, which cannot be
-// interned but is an error only for some operators.
+// Intern a value if `interns` is true. Return the value unchanged if interning fails. It fails for a constant that
+// contains a set of incomparable elements, and such a set is an error only when certain operators are applied to it.
 static V interned_if(V v, bool interns) {
     try {
         return interns ? intern(v) : v;

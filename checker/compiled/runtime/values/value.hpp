@@ -127,8 +127,9 @@ enum Flag : u8 {
     HASHED = 1,     // the object's hash is cached in its field `sum`
     INTERNED = 2,   // the object is the interned copy of its value, so it can be compared by address
     UNORDERED = 4,  // a set with elements that TLC cannot compare, so it has no defined order
-    PERMANENT = 8,  // lives in the permanent arena, which is never reset
-    PLAIN = 16,     // a sorted array of scalars and interned objects, so interning it cannot fail
+    PERMANENT = 8,  // the object lives in the permanent arena, so it is never freed
+    // The object's items are sorted, and are all scalars or interned objects, so interning it cannot fail.
+    PLAIN = 16,
 };
 
 struct Object {
@@ -209,7 +210,7 @@ void reset(Arena& used);
 // first, its first write would cost a TLB shootdown, and it would never become part of a huge page.
 void* zeroed(u64 bytes);
 
-// Free `old` and return `size` zeroed rows.
+// Free the array `old`, and return a new zeroed array of `size` rows of `row_size` bytes each.
 void* new_rows(void* old, u64 size, u64 row_size);
 
 // Prefetch a cache line. The empty asm statement is needed: g++ 12 treats a function that only prefetches as having no
