@@ -92,7 +92,8 @@ class Judge:
             module = None if names_protocol(self.target, SPECS) else find_module(self.target, "", SPECS)
             mapping = self.mapping or (mapping_beside(module) if module is not None else None)
             return None if mapping is None else read_mapping(mapping).log
-        return None  # the error in the mapping is reported later, once for each trace
+        # The mapping file or the module could not be loaded. That error is reported later, once for each trace.
+        return None
 
     def _guarded(self, path: Path, judged: Callable[[Path], Judgement]) -> Judgement:
         try:
@@ -177,9 +178,10 @@ def _failure(name: str, error: SpecError) -> Judgement:
 def traces_of(arguments: Iterable[str], log: Log | None = None) -> Iterator[Path]:
     """Expand files, folders and glob patterns such as `runs/**/*.ndjson` into trace paths.
 
-    An argument that matches nothing is yielded unchanged, so that it is reported as a missing file. A folder may hold
-    the logs of a single run, such as one log per node. Then the folder itself is yielded, and it is an InputError to
-    name only some of its logs.
+    An argument that matches nothing is yielded unchanged, so that it is reported as a missing file.
+
+    One run of a system may consist of a folder of logs, such as one log per node. Such a folder is yielded as a single
+    trace. Raises InputError if the arguments name only some of the logs in such a folder.
     """
     if log is not None:
         paths = [Path(name) for one in arguments for name in sorted(glob.glob(one, recursive=True)) or [one]]
@@ -208,7 +210,7 @@ def _is_folder(path: Path) -> bool:
 # --- worker processes ------------------------------------------------------------------------------------------------
 
 _judge: Judge | None = None
-"""The Judge with which this worker process validates its traces."""
+"""The trace validator of this worker process. It is reused for every trace that the worker receives."""
 
 
 def _start(judge: Judge) -> None:

@@ -1,8 +1,8 @@
-"""Supports traces that begin in the middle of a run (`init = "observed"` in the mapping).
+"""Supports traces that begin in the middle of a run (`init = "observed"` in the trace mapping file).
 
-The first event defines the start state. If that event records values from before it happened (`pre`), the trace starts
-before the event. Otherwise the trace starts after the event, which is then not replayed. A variable whose value the
-event does not record in full may take any value that the invariants allow.
+The first event defines the start state. An event may record values of the state before it (`pre`). If the first event
+does, those values give the start state. Otherwise the values recorded after the first event give it, and that event is
+not replayed. A variable whose value the event does not record in full may take any value that the invariants allow.
 """
 
 from __future__ import annotations
@@ -27,7 +27,8 @@ def start_mid_run(subject: Subject, events: list[BoundEvent]) -> list[BoundEvent
             hint='`order = "file"` under [log] uses the order of the lines',
         )
     if not first.before:
-        # Drop observed expressions that have primes: they relate two states, so they do not describe the start state.
+        # An observed expression with primes, such as `x' - x`, relates two states. Drop such expressions, because they
+        # do not describe the start state.
         states = tuple(observation for observation in first.after if not observation.has_primes)
         first = replace(first, alternatives=((),), before=states, after=states)
     names = list(subject.variables)

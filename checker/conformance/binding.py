@@ -37,7 +37,10 @@ class Observation:
 
     text: str
     variable: int
-    """Index in the state of the observed variable: `log` for `log[n1]`. For an expression, the first one it reads."""
+    """The index of the observed variable in a state tuple. For the observation `log[n1]`, that variable is `log`.
+
+    If the observation is a general expression, this is the lowest index among the variables that it reads.
+    """
     keys: Keys
     value: Value
     compute: Callable[..., Value] | None = None
@@ -46,9 +49,10 @@ class Observation:
     r"""True if the observed expression has primes, as in `messages' \ messages`, and so needs two states."""
 
     def since(self, before: State) -> Observation:
-        """Turn an observation with primes, which needs two states, into one that needs only the state after the event.
+        """Return a copy of this observation in which the unprimed variables have their values from the state `before`.
 
-        The unprimed variables take their values from `before`.
+        An observed expression with primes, such as `x' - x`, needs two states. The copy needs only the state after the
+        event.
         """
         if not self.has_primes:
             return self
@@ -101,7 +105,7 @@ class BoundEvent:
     after: tuple[Observation, ...]
 
     def fits(self, state: State, before: State) -> bool:
-        """Return True if the values recorded after the event agree with a step from `before` to `state`."""
+        """Return True if the values recorded after this trace event hold for the step from `before` to `state`."""
         return all(observation.since(before).holds(state) for observation in self.after)
 
     @property
@@ -124,9 +128,9 @@ class Binder:
     observed: set[str] = field(default_factory=set)
     """Variables of the specification that some event observes."""
     open: dict[tuple[str, str], Event] = field(default_factory=dict)
-    """(action, parameter) → the first event that gives no value for the parameter.
+    """The action parameters for which the trace gives no value: (action, parameter) → the first event that omits it.
 
-    Parameters that the mapping marks with `*` (any value) are not listed.
+    A parameter is not listed if the trace mapping file explicitly allows any value for it, with `*`.
     """
     warnings: list[str] = field(default_factory=list)
     """Warnings about events that one node logged, although the action's argument suggests that another node acted.
@@ -280,9 +284,10 @@ class Binder:
     def _bound_alternative(
         self, event: Event, alternative: Alternative, args: dict[str, Value], used: set[str]
     ) -> tuple[Step, ...] | None:
-        """Resolve one sequence of steps that an event may stand for.
+        """Resolve the actions and arguments of `alternative`, one sequence of steps that `event` may stand for.
 
-        Return None if the arguments of a required step say that one node acts, but a different node logged the event.
+        Return None if a non-optional step belongs to another node than the one that logged the event. An example is the
+        step `Timeout(i = n2)` for an event that n1 logged.
         """
         steps = [self._bound_member(event, member, args, used) for member in alternative]
         if any(step is None and not member.is_optional for step, member in zip(steps, alternative, strict=True)):
@@ -333,10 +338,10 @@ class Binder:
         }
 
     def _argument(self, event: Event, origin: str, args: dict[str, Value], used: set[str]) -> Value:
-        """Return the value of one action argument for this event.
+        """Return the value that a trace event supplies for one parameter of an action.
 
-        `origin` comes from the mapping's `args` table and says where to find the value: `$node` is the event's node,
-        and `m.mterm` is the field `mterm` of the event's argument `m`.
+        `origin` is the text that the trace mapping file gives as the source of the value. For example, `$node` means
+        the node that logged the event, and `m.mterm` means the field `mterm` of the event's argument `m`.
         """
         if origin == NODE:
             if event.node is None:
@@ -391,7 +396,7 @@ class Binder:
             try:
                 self._expressions[text] = self.subject.expression(text)
             except ParseError:
-                return None  # `_path` reports the syntax error
+                return None  # The caller then parses the text as a path, and reports the syntax error.
             except SpecError as error:
                 raise TraceError(f"`{text}` cannot be observed: {error.message}", place(), hint=error.hint) from error
         return self._expressions[text]
@@ -419,8 +424,8 @@ class Binder:
                 expected=", ".join(observed) or "none",
             )
         for candidates in path.keys:
-            # Every string in a state comes from the constants or the modules. So a path with any other string as a key
-            # can never exist.
+            # Every string in a state comes from the specification or its constants. If an observed path such as
+            # `log[n9]` uses any other string as a key, no state can contain that path.
             if all(isinstance(key, str) and key not in self.subject.strings for key in candidates):
                 raise TraceError(
                     f"no state has an entry `{candidates[0]}`: neither the constants nor the specification mention it",

@@ -18,11 +18,17 @@ class Causes:
     refusals: tuple[Refusal, ...] = ()
     """The reasons why the event cannot be replayed. The attempt that came closest to matching is first."""
     last_writes: dict[Location, LastWrite] = field(default_factory=dict)
-    """For each value that the first reason in `refusals` shows to the user, the event that last set that value."""
+    """Maps a part of the state, such as `term[n1]`, to the event that last set it.
+
+    Only the parts that appear in the explanation `refusals[0]` are included.
+    """
     hints: tuple[Hint, ...] = ()
     """Suggested edits of the trace, most helpful first. Any one of them makes the refused event match."""
     part: Part | None = None
-    """The smallest subset of the trace's events found that is still refused. None if no event could be removed."""
+    """The shrunk trace: a small subset of the events that the specification still refuses.
+
+    None if shrinking could not remove any event.
+    """
 
 
 def find_causes(search: Search) -> Causes:

@@ -1,4 +1,7 @@
-"""Finds the constants for replaying a trace: in its header, then in the mapping, then in a `.cfg` file."""
+"""Finds the values of a specification's constants for replaying a trace.
+
+The sources are, in order of priority: the trace's header line, the trace mapping file, and a `.cfg` file.
+"""
 
 from __future__ import annotations
 
@@ -21,13 +24,13 @@ CONFIG = ".cfg"
 
 @dataclass(slots=True)
 class Constants:
-    """The values of the specification's constants, from the trace header, the mapping or a `.cfg` file."""
+    """The values of the specification's constants, from the trace header, the trace mapping file or a `.cfg` file."""
 
     data: dict[str, Any]
     assignments: list[Assignment] = field(default_factory=list)
     replacements: list[Replacement] = field(default_factory=list)
     config: ModelConfig = field(default_factory=ModelConfig)
-    """The parsed `.cfg` file that supplied the constants in `assignments` and `replacements`."""
+    """The parsed `.cfg` file, for the constants whose values come from such a file."""
 
     @property
     def identifiers(self) -> list[str]:
@@ -90,7 +93,7 @@ def unused_replacements(module: ResolvedModule, mapping: Mapping) -> list[str]:
         path = _config_path(module, mapping)
         config = ModelConfig() if path is None else read_config(read_source(path))
     except SpecError:
-        return []  # `constants_of` reports the error if the trace needs the configuration
+        return []  # The `.cfg` file cannot be read. If the trace needs that file, `constants_of` reports the error.
     lines = [*config.assignments, *config.replacements]
     names = [one.name for one in lines if one.module or one.name in module.definitions or one.name in module.operators]
     if path is None or not names:
@@ -99,9 +102,10 @@ def unused_replacements(module: ResolvedModule, mapping: Mapping) -> list[str]:
 
 
 def _config_path(module: ResolvedModule, mapping: Mapping) -> Path | None:
-    """Return the path of the `.cfg` file that the mapping names, or else of the one beside the module.
+    """Return the path of the `.cfg` file that supplies constants for trace validation, or None if there is none.
 
-    A relative path in the mapping is resolved from the folder of the mapping file.
+    The trace mapping file may name the `.cfg` file, relative to its own folder. The default is the `.cfg` file beside
+    the TLA+ module.
     """
     if mapping.constants_from is not None:
         folder = mapping.source.path.parent if mapping.source is not None and mapping.source.path else Path()

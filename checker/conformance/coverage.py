@@ -39,7 +39,7 @@ class Recorder:
         assert problem.next is not None
         self.subject = subject
         self.evaluated = Coverage(everything=True)
-        """How often each expression was TRUE and FALSE when all actions were tried in each state of the trace."""
+        """Counts of how often each expression was TRUE and FALSE, from evaluating all of Next in every trace state."""
         self.taken = Coverage(everything=True)
         """How often each expression was TRUE and FALSE in the steps that the trace took."""
         self._evaluated = Program(problem, registers=subject.program.registers, coverage=self.evaluated)
@@ -49,7 +49,7 @@ class Recorder:
         self.actions: Counter[str] = Counter()
         self._state: State | None = None
         self._successors: list[tuple[State, int]] = []
-        """The successors of `_state` under Next, each with its action label."""
+        """The successors of the most recent trace state under Next, each with the index of its action's label."""
 
     def begin(self) -> None:
         """Reset the counts for a new trace."""
@@ -59,9 +59,10 @@ class Recorder:
             coverage.hits[:] = [0] * len(coverage.hits)
 
     def observe(self, event: int, steps: list[Taken], state: State) -> None:
-        """Record the coverage of the `steps` that matched one event and ended in `state`.
+        """Record the coverage of one trace event. `steps` are the specification steps that matched the event.
 
-        `event` is the event's index in the trace. The index -1 means that `state` is the initial state.
+        `event` is the event's index in the trace, and `state` is the state after it. For the initial state, this method
+        is called with `event` = -1.
         """
         for taken in steps:
             assert self._state is not None
@@ -76,7 +77,9 @@ class Recorder:
         try:
             self._next(state, self._successors.append)
         except EVALUATION_FAILURES:
-            return  # Evaluation failed in an action that the trace does not take from this state.
+            # Next was evaluated only to measure coverage. The error is in an action that the trace does not take from
+            # this state, so it does not affect the verdict.
+            return
 
     def _take(self, taken: Taken, before: State) -> None:
         step = taken.step
@@ -86,7 +89,7 @@ class Recorder:
         self._steps[key](before, step.values)
         names = [self._evaluated.labels[label].name for after, label in self._successors if after == taken.state]
         # Several actions may lead to the same state, but only one is counted. Prefer the action that the event names.
-        # If that action is called by another one, `names` may hold only the caller.
+        # Otherwise count the first in `names`: the event's action may be a sub-action that is listed under its caller.
         name = None if step.action is None else step.action.name
         self.actions.update([name] if name in names else names[:1])
 

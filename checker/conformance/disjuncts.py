@@ -36,9 +36,10 @@ def equality(left: ir.Expr, right: ir.Argument) -> ir.Builtin:
 
 @dataclass(frozen=True, slots=True)
 class Occurrence:
-    """Next, cut down so that it allows only the steps of one call of an action.
+    """A copy of Next, reduced to the steps of a single call of an action.
 
-    `expr` is the cut-down formula. `inputs` are its free variables, which hold the action's arguments when it is run.
+    `expr` is the reduced formula. `inputs` are its free variables. When the formula is evaluated, they hold the action
+    arguments that the caller supplies.
     """
 
     expr: ir.Expr
@@ -59,13 +60,15 @@ def occurrences(
     register: int | None = None,
     restricted: ir.Definition | None = None,
 ) -> list[Occurrence]:
-    """Return one copy of Next for each call of `action` in it. Each copy allows only the steps of its call.
+    """Return one reduced copy of Next for each place where Next calls `action`.
 
-    `given` holds the positions of the action's parameters whose values are supplied when a copy is run. If `register`
-    is set, each step stores its arguments in that TLCSet register.
+    Each copy allows only the steps of that one call.
 
-    If `restricted` is set, the copies call it in place of `action`. It is the same action with an extra guard and extra
-    parameters, whose values must be supplied too.
+    `given` lists, by position, the action parameters whose values the caller supplies when it evaluates a copy. If
+    `register` is set, each step stores its arguments in the TLCSet register with that number.
+
+    `restricted` is an optional variant of `action` with an extra guard and extra parameters. If it is set, the copies
+    call it in place of `action`, and the caller must also supply values for the extra parameters.
     """
     assert problem.next is not None
     finder = _Finder(problem, action, given, register, restricted)
@@ -101,8 +104,9 @@ def unfollowed_call(problem: Problem, action: ir.Definition) -> Span | None:
 class _Finder:
     r"""Searches Next for calls of one action.
 
-    The methods share two parameters. `names` maps the parameters of the definitions entered so far to their arguments.
-    `chosen` holds the variables bound by the enclosing `\E` quantifiers.
+    The search descends into the definitions that Next calls. Its recursive methods take two context arguments. `names`
+    maps each parameter of those definitions to the argument passed for it. `chosen` holds the variables bound by the
+    enclosing `\E` quantifiers.
     """
 
     def __init__(
@@ -213,8 +217,9 @@ class _Finder:
             yield self._action(expr, names, chosen)
             return
         if definition in self.let_bound or any(map(self._may_be_action, expr.args)):
-            # Inline this call. Copying the called definition, as below, would fail in two cases: a LET definition would
-            # lose the names in its scope, and an action passed as an argument would not be found.
+            # Usually the search continues in a copy of the called definition. Inline the call instead in two cases. A
+            # copy of a LET definition would lose the names in its scope. And the search would not find an action that
+            # is passed to the definition as an argument.
             yield from self.find(unfold(expr, definition), names, chosen)
             return
         if definition in self.dead_ends:
@@ -223,7 +228,8 @@ class _Finder:
         inner = {**names, **dict(zip(definition.params, expr.args, strict=True))}
         for found in self.find(definition.body, inner, chosen):
             is_dead_end = False
-            # Pass the supplied values down to the action as extra parameters.
+            # The action's argument values come from outside Next. Add extra parameters to this intermediate definition,
+            # so that the values reach the action.
             passed = tuple(local for local in dict.fromkeys(found.inputs.values()) if local not in definition.params)
             narrowed = replace(definition, params=(*definition.params, *passed), body=found.expr)
             args = (*expr.args, *(ir.LocalRef(expr.span, local) for local in passed))
@@ -235,10 +241,10 @@ class _Finder:
         return not isinstance(argument, ir.Expr) or self.problem.levels.level_of(argument) >= ir.Level.ACTION
 
     def _action(self, expr: ir.Call, names: Mapping[ir.Local, ir.Argument], chosen: frozenset[ir.Local]) -> _Found:
-        r"""Rewrite a call of the action so that it uses the argument values that the caller supplies.
+        r"""Rewrite a call of the action, such as `Handle(i, m)`, to allow only argument values given from outside.
 
-        If an argument is a variable bound by `\E`, the supplied value replaces that variable. Any other argument is
-        tested for equality with the supplied value.
+        Those values usually come from a trace event. If an argument is a variable bound by `\E`, the given value
+        replaces that variable. For any other argument, a conjunct `value = argument` is added.
         """
         inputs: dict[int, ir.Local] = {}
         tests: list[ir.Expr] = []
@@ -264,8 +270,8 @@ class _Finder:
             args = tuple(arg for arg in expr.args if isinstance(arg, ir.Expr))
             tests.append(ir.Builtin(expr.span, _TLC_SET, (number, ir.Tuple(expr.span, args))))
         if any(isinstance(arg, ir.Expr) and self._may_be_action(arg) for arg in expr.args):
-            # Compare the arguments after the call, because an argument may read a primed variable that the action
-            # assigns.
+            # Put the tests on the action's arguments after the call of the action. An argument may read a primed
+            # variable, which has no value until the action assigns it.
             return _Found(ir.Junction(expr.span, True, (expr, *tests)), inputs)
         return _conjoined(expr, tests, _Found(expr, inputs))
 

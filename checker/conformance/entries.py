@@ -14,15 +14,16 @@ MAX_CALLS = 30
 """Maximum depth of nested calls to follow."""
 
 Positions = Mapping[int, frozenset[int]]
-"""Records which entries of state variables a predicate reads.
+"""Describes which function entries a predicate reads: state variable index → positions of the parameters used as keys.
 
-If `P(i, j)` reads `log[j]`, the index of the variable `log` maps to {1}, the position of the parameter `j`. A variable
-that the predicate reads as a whole is left out.
+For example, `P(i, j)` reads `log[j]`. Then the index of `log` maps to {1}, because `j` is parameter number 1, counting
+from 0. A variable that the predicate reads as a whole is left out.
 """
 Sequences = tuple[int, frozenset[int]]
-"""Names some sequences that are stored in one state variable, such as `log[i]` and `log[j]` in `P(i, j, k)`.
+"""Identifies the sequences that a predicate reads from one function-valued state variable.
 
-That example is the pair (index of the variable `log`, {0, 1}), where 0 and 1 are the positions of `i` and `j`.
+It is a pair: the variable's index, and the positions of the predicate parameters that are used as keys. If `P(i, j, k)`
+reads the sequences `log[i]` and `log[j]`, the pair is (index of `log`, {0, 1}).
 """
 
 
@@ -42,12 +43,13 @@ def sequences_of(domain: ir.Argument, parameters: tuple[ir.Local, ...]) -> Seque
 def entries_read(
     program: Program, node: ir.Expr, parameters: tuple[ir.Local, ...], within: Sequences | None = None
 ) -> Positions:
-    """Find the state variables that a predicate reads only as `v[p]`, where `p` is one of its parameters.
+    """Find the state variables that the predicate `node` reads only as `v[p]`, where `p` is one of its parameters.
 
-    Return the positions of those parameters for each variable.
+    Return a map from the index of each such variable to the positions of those parameters.
 
-    If `within` is set, it names sequences such as `log[i]`, and the predicate's last parameter `k` is an index into
-    them. A read of `log[i][n]` with `n <= k` is then left out, because the caller tracks changes to those elements.
+    `within` is for predicates such as `P(i, k)` that inspect the sequence `log[i]` up to index `k`, their last
+    parameter. It identifies those sequences. A read of `log[i][n]` with `n <= k` is then left out of the result,
+    because the caller detects changes to those elements itself.
     """
     reader = _Reader(program, within, len(parameters) - 1)
     reader.visit(node, {local: position for position, local in enumerate(parameters)}, 0)
@@ -64,7 +66,10 @@ class _Reader:
         self.entries: dict[int, set[int]] = {}
         self.whole: set[int] = set()
         self.earlier: set[ir.Local] = set()
-        r"""Bound variables known to be at most `k`, the predicate's last parameter, such as `n` in `\A n \in 1..k`."""
+        r"""Bound variables whose value cannot exceed the last parameter of the analysed predicate.
+
+        In `P(i, k) == \A n \in 1..k : …`, the variable `n` is one of them, because `n <= k`.
+        """
 
     def visit(self, node: ir.Node, known: Mapping[ir.Local, int], depth: int) -> None:
         """Record which state variables, or entries of them, the expression `node` reads.
@@ -105,14 +110,18 @@ class _Reader:
                     self.visit(child, known, depth)
 
     def _is_within(self, variable: ir.Variable, position: int | None) -> bool:
-        """Return True if `variable[p]` is one of the sequences whose elements the caller tracks (`self.within`).
+        """Return True if `variable[p]` is one of the sequences listed in `self.within`.
 
-        Here `p` is the predicate's parameter at `position`.
+        `p` is the parameter number `position` of the analysed predicate. `self.within` lists sequences, such as
+        `log[i]`, that the invariant checker examines for changes element by element.
         """
         return self.within is not None and variable.index == self.within[0] and position in self.within[1]
 
     def _is_up_to_last(self, node: ir.Argument, known: Mapping[ir.Local, int]) -> bool:
-        """Return True if `node` is certainly at most `k`, the predicate's last parameter. An example is `k - 1`."""
+        """Return True if the integer expression `node` can never exceed the last parameter of the analysed predicate.
+
+        For a predicate `P(i, k)`, this holds for `k` and for `k - 1`.
+        """
         match node:
             case ir.LocalRef(local=local):
                 return known.get(local) == self.last or local in self.earlier

@@ -1,9 +1,13 @@
-"""Explains why a trace event matches no step of the specification, in each state that the earlier events can reach.
+"""Explains why a trace event matches no step of the specification.
 
-Every step that the event may stand for is run again, in code that records each guard that fails. Each failed attempt is
-a refusal, and refusals are ranked by how close they come to a match. The closest are those in which all steps are
-enabled and only an observed value differs. Next come those with the fewest steps left to take, and among these the ones
-whose failing guard is evaluated latest.
+The event is tried again from the states that the earlier events can reach, with code that records each guard that
+fails. Each failed attempt is called a refusal. Refusals are ranked by how close they come to a match:
+
+1. First come attempts in which all steps are enabled, and only an observed value differs.
+
+2. An event may stand for several steps. The other attempts are ranked by the number of steps left, fewest first.
+
+3. Among equals, the attempt whose failing guard comes latest in evaluation order is first.
 """
 
 from __future__ import annotations
@@ -108,26 +112,29 @@ class Refusal:
     agreeing: int = 0
     error: SpecError | None = None
     start: State = ()
-    """The state after the previous event, before any silent steps."""
+    """The state right after the previous trace event, before any silent steps (steps that the trace does not log)."""
     locations: tuple[tuple[str, Location], ...] = ()
-    """The values that the error message shows, each as (source text, variable and keys at which the state holds it).
+    """For each state value that the error message shows: its TLA+ source text, and where the state holds it.
 
-    An event may stand for several steps. A value is left out if one of those steps changed it before the failing step.
+    An event may stand for several steps. A value is left out if an earlier step of the same event changed it.
     """
 
     @property
     def silent(self) -> tuple[Step, ...]:
-        """Return the silent steps taken before the event."""
+        """Return the silent steps (steps that the trace does not log) taken before the event."""
         return tuple(taken.step for taken in steps_of(self.after_silent))
 
     @property
     def state(self) -> State:
-        """Return the state just before the event, after any silent steps."""
+        """Return the state just before the event, after any steps that the trace does not log."""
         return self.start if self.after_silent is None else self.after_silent.state
 
     @property
     def key(self) -> tuple[object, ...]:
-        """Return a key for removing duplicates: refusals that differ only in their silent steps share it."""
+        """Return a key for detecting duplicate explanations.
+
+        Two refusals have the same key if they differ only in the unlogged steps taken before the event.
+        """
         differing = tuple(
             show(difference.expected) if difference.expected is not MISSING else "" for difference in self.mismatches
         )
@@ -150,7 +157,7 @@ class _Attempt(NamedTuple):
     start: State
     after_silent: Taken | None
     before: State
-    """The state before the event, after the silent steps."""
+    """The state just before the event, after any steps that the trace does not log."""
     state: State
     done: tuple[Step, ...]
 
@@ -183,11 +190,15 @@ class Explainer:
         for start, taken in self._states():
             for refusal in self._refusals_in(event, start, taken):
                 found.setdefault(refusal.key, refusal)
-        # The sort is stable, so among equal ranks the refusal with the fewest silent steps stays first.
+        # Attempts with fewer unlogged steps were found first. The sort is stable, so they stay first among attempts
+        # that come equally close to a match.
         return sorted(found.values(), key=lambda refusal: refusal.rank, reverse=True)[:MAX_REFUSALS]
 
     def _states(self) -> Iterator[tuple[State, Taken | None]]:
-        """Yield the possible states before the event: first without silent steps, then with them."""
+        """Yield the states from which to retry the refused event, each with the unlogged steps that lead to it.
+
+        The states right after the previous event come first. The states reached from them by unlogged steps follow.
+        """
         frontier = self.search.findings.frontier[:MAX_STATES]
         yield from ((state, None) for state in frontier)
         left = MAX_STATES - len(frontier)
@@ -222,7 +233,10 @@ class Explainer:
     # --- one sequence of steps that the event may stand for -----------------------------------------------------------
 
     def _attempts(self, event: BoundEvent, steps: tuple[Step, ...], at: _Attempt) -> Iterator[Refusal]:
-        """Yield the refusals of the remaining `steps`, trying each optional step both taken and skipped."""
+        """Try to take `steps`, the rest of the steps that `event` stands for, and yield a Refusal for each way to fail.
+
+        An optional step is tried both ways: taken and skipped.
+        """
         if not steps:
             refusal = self._effect(event, at)
             if refusal is not None:
@@ -270,20 +284,21 @@ class Explainer:
         )
 
     def _nearest_miss(self, step: Step) -> _Miss:
-        """Choose which of the failed guards to report: the one that comes last in the action's evaluation order.
+        """Choose the guard failure to report for a disabled step.
 
-        That guard may have failed for several values. Then choose the failure whose operands came closest to making it
-        TRUE.
+        Take the failed guard that comes last in the action's evaluation order. If that guard failed several times, with
+        different operands, take the failure in which the operands were closest to each other.
         """
         latest = max(self._order(step, miss.node.span) for miss in self._misses)
         misses = [miss for miss in self._misses if self._order(step, miss.node.span) == latest]
         return min(misses, key=_operand_distance)
 
     def _not_offered(self, step: Step, miss: _Miss, state: State) -> _Miss | None:
-        r"""Find a clearer reason for a failed guard such as `range = <<b, e>>`, under `\E b \in B, e \in E`.
+        r"""Return a clearer explanation for a failed tuple comparison inside `\E`, or None if there is none.
 
-        If `range[1]` is not in B, no choice of `b` can work, so return `b \in B` as the failed guard. The same holds
-        for the other components. Return None if there is no such reason.
+        For example, the guard `range = <<b, e>>` fails inside `\E b \in B, e \in E`. If `range[1]` is not in B, no
+        choice of `b` can work. The failure is then reported as `b \in B`. Each component of the tuple is checked in
+        this way.
         """
         node = miss.node
         if not (isinstance(node, ir.Builtin) and node.operator.name == "=" and isinstance(node.args[1], ir.Tuple)):
@@ -310,7 +325,10 @@ class Explainer:
         return None
 
     def _not_in(self, local: ir.Local, elements: ir.Expr, value: Value, state: State) -> _Miss | None:
-        r"""Return the failed guard `local \in elements` if `value` is not in `elements`. Else return None."""
+        r"""Test whether `value` is in the set `elements`, over which the bound variable `local` ranges.
+
+        If it is not, return a guard failure that reads `local \in elements`. Otherwise return None.
+        """
         first, last = local.span or elements.span, elements.span
         span = Span(last.source, first.line, first.column, last.end_line, last.end_column)
         test = ir.Builtin(span, MEMBERSHIP, (ir.LocalRef(first, local), elements))
@@ -320,9 +338,10 @@ class Explainer:
         return next((miss for miss in self._misses if miss.node is test), None)
 
     def _enclosing_disjunction(self, step: Step, miss: _Miss) -> _Miss:
-        """Return the whole disjunction as the failed guard, if `miss` is inside one whose disjuncts all failed.
+        """Widen the failed guard `miss` to the disjunction that contains it, if every disjunct has a failed guard.
 
-        Disjunctions with primes do not count. In all other cases, return `miss`.
+        The report then shows the whole disjunction. Disjunctions that contain primes are ignored. If there is no such
+        disjunction, return `miss` unchanged.
         """
         failed = [other.node for other in self._misses]
         for expr in self._expressions(step):
@@ -428,7 +447,10 @@ def _start(span: Span) -> object:
 
 
 _Shown = tuple[str, Value, Location | None]
-"""A value to display: its source text, the value, and its location if it is a part of the state."""
+"""A value shown in the explanation of a failed guard, as (TLA+ source text, value, location in the state).
+
+The location is a variable and keys into it, as for `log[n1]`. It is None if the value is not a part of the state.
+"""
 
 
 def _locations(observations: list[Observation]) -> tuple[tuple[str, Location], ...]:
@@ -451,9 +473,10 @@ def _values(miss: _Miss, state: State) -> list[_Shown]:
 
 
 def _read_by(node: ir.Node, bindings: dict[str, Value], state: State, entered: set[ir.Definition]) -> Iterator[_Shown]:
-    """Yield the largest subexpressions that are a variable, a parameter or an entry of one, such as `log[i]`.
+    """Yield the variables, parameters and function entries that the expression `node` reads, with their values.
 
-    The bodies of definitions without parameters, mostly LET definitions, are searched too.
+    For `log[i]`, only the whole entry is yielded, not `log` and `i`. The search also enters called definitions that
+    have no parameters, which are mostly LET definitions.
     """
     value = _applied(node, bindings, state)
     if value is not MISSING:
@@ -502,7 +525,11 @@ def _location(node: ir.Node, bindings: dict[str, Value], state: State) -> Locati
 
 
 def _operand_distance(miss: _Miss) -> float:
-    """Measure how far apart the operands of a failed comparison are: by subtraction, or by differing fields."""
+    """Return how far apart the two operands of a failed comparison are.
+
+    For integers, this is the absolute difference. For records with the same fields, it is the number of fields
+    that differ. Operands that cannot be measured give 0.
+    """
     if len(miss.operands) != 2:
         return 0
     left, right = expanded(miss.operands[0]), expanded(miss.operands[1])

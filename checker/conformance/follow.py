@@ -132,20 +132,21 @@ class Follower:
         return self._refusal(trace, before)
 
     def _refusal(self, trace: Trace, before: list[State]) -> Result:
-        """Return the result, with an explanation, for an event that is impossible in every state the system may be in.
+        """Return the "does not conform" result, with an explanation, for the event in `trace`.
 
-        Those states are given as `before`.
+        `before` lists all states that the system may be in before the event. The event is possible in none of them.
         """
         result = replace(self.validator.validate(trace, initial=before), earlier=self.events, warnings=(), gaps=())
         if result.verdict is Verdict.DOES_NOT_CONFORM:
             return result
-        # Validating this event alone succeeded, and that starts with the full allowance of silent (unlogged) steps. So
-        # the event was refused only because the run has used up the total that the mapping allows.
+        # The event was refused as a part of the run, but accepted just now on its own. The two checks differ in one
+        # thing: the second starts with a fresh allowance of silent (unlogged) steps. So the run must have used up its
+        # total allowance.
         spent = "the total budgets of silent steps are used up"
         return Result(Verdict.DOES_NOT_CONFORM, trace, 0, warnings=(spent,), earlier=self.events)
 
     def _violated(self, taken: Taken | None) -> Violation | None:
-        """Check the invariants after the step `taken` and the steps linked before it. Return a violation or None."""
+        """Check the invariants in the state after each step of the linked list `taken`. Return a violation or None."""
         while taken is not None:
             violation = self._violation(taken.state, 1)
             if violation is not None:

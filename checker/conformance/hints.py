@@ -52,9 +52,10 @@ class Edit(IntEnum):
 
 @dataclass(frozen=True, slots=True)
 class Hint:
-    """A suggested edit of a refused trace.
+    """A suggested edit that would repair a trace which the specification refuses.
 
-    `carried` says how much the edit helps: the number of events, from the refused one on, that match after the edit.
+    `carried` measures how much the edit helps. It is the number of events that match after the edit, counted from the
+    event that was refused.
     """
 
     edit: Edit
@@ -133,20 +134,24 @@ class HintFinder:
     # --- trials -------------------------------------------------------------------------------------------------------
 
     def _state(self, at: int) -> State:
-        """Return the state in which the event before `events[at]` ends, before any further unlogged steps."""
+        """Return the state just before the trace event `events[at]`.
+
+        Unlogged steps between the previous event and this one have not been taken yet.
+        """
         return self.history.states[at - self.refused - 1]
 
     def _count_matched(self, at: int, edited: Iterable[BoundEvent], following: int) -> int:
         """Test an edit of the trace: replace the slice `events[at:following]` with `edited`, and replay the result.
 
-        Return how many events then match, counting from the event that was refused. Return 0 if the replay fails at or
-        before the edited events or the refused one.
+        Return how many events then match, counting from the event that was refused. Return 0 unless the replay gets
+        past both the edited events and the refused event.
         """
         events = [*edited]
         first = len(events) + max(0, self.refused + 1 - following)
         events += self.events[following:]
         trial = Search(self.search.subject, events, self.search.silent, MAX_TRIAL_STEPS, initial=[self._state(at)])
-        with suppress(StepLimitReached, SpecError):  # after an error, the events matched so far still count
+        with suppress(StepLimitReached, SpecError):
+            # If the trial replay stops with an error, the events that it matched until then still count.
             trial.run()
         self._spent += trial.findings.evaluated
         if trial.findings.deepest < first:
@@ -211,8 +216,10 @@ class HintFinder:
                 yield from self._hint(Edit.MISSING, text, at, self._count_matched(at, (extra,), at), step)
 
     def _actions(self) -> list[ir.Definition]:
-        """Return the actions that the trace's events stand for, except those that the mapping allows without an
-        event.
+        """Return the actions that might be missing from the trace as events.
+
+        These are the actions that some event of the trace stands for. Actions that are allowed to happen without being
+        logged are left out.
         """
         silent = [step.action for step, _ in self.search.silent]
         steps = (step for event in self.search.events for steps in event.alternatives for step in steps)
@@ -283,7 +290,7 @@ class HintFinder:
                     yield from self._hint(Edit.VALUE, text, at, self._count_matched(at, (fitting,), at + 1), other)
 
     def _argument(self, event: BoundEvent, step: Step, position: int) -> str:
-        """Return the name that the trace uses for the action parameter at `position`."""
+        """Return the name that trace events use for parameter number `position` of the step's action."""
         assert step.action is not None
         name = step.action.params[position].name
         for action in event.event.actions or ():

@@ -47,7 +47,10 @@ class History:
     _values: dict[Location, Value] = field(default_factory=dict)
 
     def replay(self) -> bool:
-        """Search for the behaviour again and record its history. Return False if that exceeds the step limit."""
+        """Repeat the search up to the refused event, this time recording the states and the changes to values.
+
+        Return False if the repeated search exceeds its step limit.
+        """
         search = self.search
         again = Search(
             search.subject,

@@ -33,14 +33,18 @@ Nested quantifiers multiply, and may give at most this many checks in all.
 
 Arguments = tuple[Value, ...]
 Instances = dict[int, Arguments]
-r"""Instances of an invariant such as `\A i, j \in S : P(i, j)`: each is a tuple (i, j), keyed by its Python `id`."""
+r"""A set of argument tuples for the body of a quantified invariant, stored as `id(tuple)` → tuple.
+
+For `\A i, j \in S : P(i, j)`, each tuple is one pair (i, j), and is called an instance of the invariant.
+"""
 
 
 class _FieldIndex:
-    r"""An index from a set element to the instances of an invariant that the element may affect.
+    r"""Finds the invariant instances to check again when a record is added to a set in the state, or removed from it.
 
-    An instance is the body of a `\A` for one value of the bound variables. If it searches the set for records with
-    `m.type = "a"`, it is stored under that field and value. The index is a trie with one level for each tested field.
+    An instance is the body of a `\A` for one value of the bound variables. An instance that searches the set for
+    records with `m.type = "a"` is stored under the field `type` and the value "a". The index is a trie with one level
+    for each tested field.
     """
 
     __slots__ = ("by_field", "instances")
@@ -48,7 +52,7 @@ class _FieldIndex:
     def __init__(self) -> None:
         self.instances: Instances = {}
         self.by_field: dict[tuple[str, type], dict[Value, _FieldIndex]] = {}
-        """Child nodes, keyed by the field's name and value type, then by its value."""
+        """The children of this trie node: (record field name, Python type of the field value) → field value → child."""
 
     def at(self, path: Path) -> _FieldIndex:
         node = self
@@ -67,8 +71,8 @@ class _FieldIndex:
                 node = nodes.get(value)
                 if node is not None:
                     yield from node.affected_by(element)
-            # The element lacks this field, or its value has another type. Any test of the field may then raise an
-            # error, so all instances that test the field are affected.
+            # The set element lacks this field, or the field's value has another type. A test of the field may then
+            # raise an error. So every invariant instance that tests the field must be checked again.
             else:
                 for node in nodes.values():
                     yield from node.all()
@@ -81,7 +85,11 @@ class _FieldIndex:
 
 
 class _Dependencies:
-    """Maps each element of a set to the instances of an invariant that read it, and so may change with it."""
+    r"""Records which elements of the state's sets were read by each instance of an invariant.
+
+    An instance is the body of a `\A` for one value of the bound variables. It must be checked again when an element
+    that it read is added or removed.
+    """
 
     __slots__ = ("by_fields", "members")
 
@@ -103,11 +111,12 @@ class _Dependencies:
 
 @dataclass(slots=True)
 class _Part:
-    r"""One conjunct of an invariant. Its leading `\A` quantifiers are removed, and their variables become parameters.
+    r"""One conjunct of an invariant, compiled as a predicate whose parameters are its leading `\A` variables.
 
-    The conjunct must hold for each tuple of arguments in `given`. It may have one more parameter, whose range depends
-    on the state. If `domain` is set, that parameter ranges over the set in the state variable with this index. If
-    `sequences` is set, it ranges over the indices that those sequences have in common.
+    `given` lists the argument tuples for the variables that range over constant sets. The conjunct must hold for each.
+
+    The range of one last parameter may depend on the state. For `\A m \in messages`, `domain` is the index of the state
+    variable `messages`. For `\A k \in DOMAIN log[i] \cap DOMAIN log[j]`, `sequences` identifies `log[i]` and `log[j]`.
     """
 
     test: Callable[..., bool]
@@ -118,7 +127,7 @@ class _Part:
     sequences: Sequences | None = None
     entries: Positions = field(default_factory=dict)
     state: State | None = None
-    """The last state checked, if the conjunct was TRUE in it."""
+    """The state in which this conjunct was last checked. None if it was not checked yet or did not hold there."""
     dependencies: _Dependencies = field(default_factory=_Dependencies)
 
     def holds(self, state: State) -> bool:
@@ -142,16 +151,18 @@ class _Part:
         return True
 
     def _instances(self, state: State, before: State | None) -> Iterable[Arguments]:
-        """Return the argument tuples for which the conjunct must be evaluated in `state`.
+        r"""Return the values of the `\A` variables for which this invariant conjunct must be evaluated in `state`.
 
-        `before` is the previous state if the conjunct held in it, and None otherwise.
+        `before` is the previous state, if the conjunct held there. Then only the value tuples that the step may have
+        affected are returned. If `before` is None, all tuples are returned.
         """
         if before is None or self.reads is None:
             return self._all(state)
         found: Instances = {}
         for at in self.reads:
             now, earlier = state[at], before[at]
-            if now is earlier:  # identity is a cheap, conservative test for "unchanged"
+            if now is earlier:
+                # The same object means that the variable is unchanged. An equal copy only costs an extra check.
                 continue
             changed = now.changed_since(earlier) if type(now) is type(earlier) is PersistentSet else None
             if changed is not None:
@@ -171,10 +182,10 @@ class _Part:
         return self._of(state, self.given)
 
     def _of(self, state: State, given: Iterable[Arguments]) -> list[Arguments]:
-        """Return all argument tuples for which the conjunct must hold in `state`.
+        r"""Extend each argument tuple in `given` with every value of the conjunct's state-dependent `\A` variable.
 
-        If the conjunct has a last parameter that ranges over a part of the state, each tuple in `given` is extended
-        with each value of that parameter.
+        For `\A i \in Server, m \in messages : P(i, m)`, the tuple (i) becomes one tuple (i, m) for each message in
+        `state`. If the conjunct has no such variable, the tuples are returned unchanged.
         """
         if self.sequences is not None:
             function = state[self.sequences[0]]
@@ -188,9 +199,10 @@ class _Part:
         return [(*first, element) for first in given for element in elements]
 
     def _affected(self, state: State, variable: int, now: Value, earlier: Value) -> list[Arguments]:
-        """Return the argument tuples for which the conjunct reads an entry of `variable` that has changed.
+        """Return the argument tuples for which this invariant conjunct must be checked again after `variable` changed.
 
-        `earlier` and `now` are the old and the new value of the variable.
+        The variable holds a function, whose old value is `earlier` and whose new value is `now`. If the conjunct `P(i)`
+        reads `log[i]`, the result holds each `i` for which `log[i]` changed.
         """
         positions = self.entries[variable]
         if self.sequences is not None and variable == self.sequences[0]:
@@ -207,10 +219,10 @@ class _Part:
         return self._of(state, changed)
 
     def _new_indices(self, now: Value, earlier: Value, given: Arguments) -> Iterable[int]:
-        """Return the sequence indices at which the conjunct must be checked again after a step.
+        r"""Return the indices `k` at which a conjunct over sequence elements must be checked again after a step.
 
-        The conjunct reads sequences such as `log[i]` and `log[j]`. The result runs from the first index at which one of
-        them changed to the end of the shortest one.
+        The conjunct has a form such as `\A k \in DOMAIN log[i] \cap DOMAIN log[j] : …`. The result runs from the first
+        index at which one of the sequences changed to the end of the shortest one.
         """
         pairs = zip(self._sequences(now, given), self._sequences(earlier, given), strict=True)
         return range(min(_first_change(after, before) for after, before in pairs), self._end(now, given))
@@ -223,21 +235,23 @@ class _Part:
         assert self.sequences is not None
         found = [entry(function, given[position]) for position in self.sequences[1]]
         if any(type(one) not in (tuple, PersistentSequence) or not one[0].is_sequence for one in found):
-            # `Invariants.holds` catches this and evaluates the invariant in full.
+            # `Invariants.holds` catches this error, and falls back to evaluating the whole invariant non-incrementally.
             raise EvaluationError("this is not a sequence")
         return found
 
     def _end(self, function: Value, given: Arguments) -> int:
-        """Return the first index beyond the shortest of the sequences, such as `log[i]`, that the conjunct reads.
+        """Return 1 plus the length of the shortest sequence that this invariant conjunct reads.
 
-        `function` is the value of `log`, and `given` holds the conjunct's arguments, such as `i`.
+        For example, the conjunct `P(i, j, k)` reads `log[i]` and `log[j]`. Then `function` is the value of `log`, and
+        `given` holds the values of `i` and `j`.
         """
         return min(map(len, self._sequences(function, given)))
 
     def _still_exists(self, state: State, instance: Arguments) -> bool:
-        """Return True if the conjunct still has to hold for the arguments `instance` in `state`.
+        r"""Return True if the last value in the argument tuple `instance` is still in the range of its `\A` in `state`.
 
-        The last argument is a set element or a sequence index, and a step may have removed it.
+        That value is an element of a set or an index of a sequence. A step may have removed the element or shortened
+        the sequence, and then the invariant need not be checked for this tuple.
         """
         if self.sequences is not None:
             return instance[-1] < self._end(state[self.sequences[0]], instance)

@@ -70,7 +70,7 @@ def live_traces(path: Path) -> Iterator[Trace]:
 
 
 def _without_count(header: str) -> tuple[str, int | None]:
-    """Split a trace's header line into the line without its event count, and that count.
+    """Remove the `events` count from a trace's JSON header line. Return the new line, and the count or None.
 
     The header is reused for each batch of events, where the count for the whole trace would be wrong.
     """
@@ -141,7 +141,10 @@ def live_logs(path: Path, mapping: Mapping, spec: str) -> Iterator[Trace]:
 
 
 def _parsed(source: Source, skipped: int, parse: Callable[[Source], Trace] = parse_trace) -> Trace:
-    """Parse a batch of lines, shifting the line numbers of its events and errors by `skipped`."""
+    """Parse a batch of lines from the middle of a trace file.
+
+    `skipped` is added to the line numbers in events and errors, so that they refer to the whole file.
+    """
     chunk = Chunk(source, skipped)
     try:
         trace = parse(source)

@@ -50,7 +50,7 @@ class Member:
 
 
 Alternative = tuple[Member, ...]
-"""A sequence of steps. An empty sequence means stuttering."""
+"""One sequence of specification steps that a trace event may stand for. An empty sequence means stuttering."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -70,8 +70,9 @@ class Rule:
 
 @dataclass(frozen=True, slots=True)
 class Budget:
-    """Limits on how often an action may occur without an event: `gap` between two events, `total` in the whole
-    trace.
+    """Limits on the number of steps that an action may take without being logged in the trace.
+
+    `gap` is the maximum between two consecutive events. `total` is the maximum for the whole trace.
     """
 
     gap: int
@@ -80,7 +81,10 @@ class Budget:
 
 @dataclass(frozen=True, slots=True)
 class Mapping:
-    """A parsed mapping file, which relates the names in a trace to a specification. Its names are not yet resolved."""
+    """A parsed trace mapping file, which relates the names in a trace to a specification.
+
+    The names of actions and variables are plain strings here. They are looked up in the specification later.
+    """
 
     source: Source | None = None
     init: str = "Init"
@@ -108,7 +112,8 @@ class Mapping:
     def place(self, name: str) -> Span | None:
         """Return the location of the first occurrence of `name` in the mapping file, for use in an error message.
 
-        That occurrence may be the wrong one, but tomllib reports no positions.
+        tomllib reports no positions, so this is a text search. If `name` occurs several times, the location may not be
+        the one that caused the error.
         """
         return None if self.source is None else _place(self.source, name)
 

@@ -25,7 +25,7 @@ MAX_SURVIVORS = 15
 
 
 class Mutant(NamedTuple):
-    """A mutated trace, with the event and (if applicable) the field that was changed."""
+    """An altered copy of a trace. `event` is the event that was altered, and `field` the altered field, if any."""
 
     kind: str
     event: Event
@@ -112,7 +112,7 @@ def _nodes(trace: Trace) -> Iterator[_Change]:
 
 
 def _values(trace: Trace, mapping: Mapping) -> Iterator[_Change]:
-    """Yield a mutation for each scalar value in the trace that the mapping may read.
+    """Yield a mutation for each scalar value in the trace that validation may read.
 
     The mutation replaces the value with another of the same type.
     """
@@ -140,10 +140,11 @@ def _replaced(trace: Trace, index: int, kind: str, field: str, change: str, **pa
 
 
 def _leaves_of(event: Event, mapping: Mapping) -> Iterator[tuple[tuple[str, ...], Path, Any]]:
-    """Yield each scalar value in an event that a mutation may change, as (attributes, JSON path, value).
+    """Yield each scalar value in a trace event that mutation testing may alter, as (attributes, JSON path, value).
 
-    `attributes` names the attributes of the Event that hold the value, such as `args` or `obs`. For an event from a
-    system's own log, only the fields that the mapping mentions count, since validation reads no others.
+    `attributes` lists the attributes of the Event object that hold the value, such as `args` or `obs`. If the event
+    comes from a system's own log, fields that the trace mapping file never mentions are skipped, because validation
+    does not read them.
     """
     log = mapping.log
     if log is not None and log.format != "trace":

@@ -22,7 +22,11 @@ from .trace import Event
 
 
 class _Claim(NamedTuple):
-    """The node that logged an event, and the value of the action parameter that is guessed to name that node."""
+    """The data for checking a guess that one action parameter, such as `i` in `Timeout(i)`, names the acting node.
+
+    `node` is the node that logged `event`, and `value` is the event's argument for that parameter. The two should be
+    equal.
+    """
 
     event: Event
     node: Value
@@ -54,11 +58,13 @@ class Nodes:
     def with_node(
         self, event: Event, action: ir.Definition, given: Given, values: tuple[Value, ...], left_open: frozenset[str]
     ) -> tuple[Given, tuple[Value, ...], bool]:
-        """Fill in the action parameter that names the acting node with the node that logged the event.
+        """Use the node that logged `event` as an argument of `action`, such as `i` in `Timeout(i)`.
 
-        Nothing is filled in if the event already gives that argument, or if the parameter is in `left_open` (the
-        mapping marks it with `*`, any value). Return the positions of the known arguments, their values, and a flag.
-        The flag is False if the event's own argument names a different node.
+        The trace mapping file says which parameter names the acting node. That parameter is not filled in if the event
+        already gives a value for it, or if it is in `left_open`, the parameters that may take any value.
+
+        Return (positions of the known arguments, their values, is_consistent). `is_consistent` is False if the event's
+        own value for the parameter is not the node that logged the event.
         """
         if event.node is None:
             return given, values, True
@@ -100,7 +106,8 @@ class Nodes:
         """
         claims = self._claims
         taken = {claim.value for claim in claims}
-        # Ignore a node that is never the value of the parameter: it is probably another kind of node, such as a client.
+        # Skip events logged by a node that never occurs as a value of the guessed action parameter. Such a node is
+        # probably of another kind, such as a client among servers.
         differing = [claim for claim in claims if claim.node in taken and claim.value != claim.node]
         if not differing:
             return

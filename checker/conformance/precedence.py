@@ -8,9 +8,9 @@ from ...model.diagnostics import TraceError
 from .trace import Event
 
 Ready = tuple[int, ...]
-"""Indices of the trace events that the search may take next.
+"""Indices of the trace events that the search may match next, because all their predecessors are matched.
 
-This also tells how far the search has come: it has taken all events except these and those ordered after them.
+The tuple also identifies the search's progress: every event is matched except these and those ordered after them.
 """
 
 
@@ -55,9 +55,10 @@ class Precedence:
 
 
 def _predecessors(events: Sequence[Event]) -> list[tuple[int, ...]]:
-    """Return the indices of each event's direct predecessors.
+    """Return the indices of each event's direct predecessors in the partial order of the trace.
 
-    If an event E follows all earlier events, a later event need not list those too: listing E implies them.
+    Implied predecessors may be omitted. If an event E follows all events before it, a later event lists E but not the
+    events before E.
     """
     found: list[tuple[int, ...]] = []
     since = 0

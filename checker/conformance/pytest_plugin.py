@@ -33,7 +33,7 @@ class DoesNotConform(Exception):
 
 @dataclass(frozen=True)
 class Settings:
-    """The specification, mapping and strictness to validate traces with."""
+    """The specification, trace mapping file and strictness to validate traces with."""
 
     spec: str
     mapping: Path | None
@@ -144,7 +144,7 @@ def pytest_collection_modifyitems(session: pytest.Session, config: pytest.Config
 
 
 def pytest_generate_tests(metafunc: pytest.Metafunc) -> None:
-    """Parametrise a test that uses `comitia_trace` over the traces that its marker names."""
+    """Parametrise a test that uses the `comitia_trace` fixture over the traces listed in the test's pytest marker."""
     marker = metafunc.definition.get_closest_marker(MARKER)
     is_asked_for = "comitia_trace" in metafunc.fixturenames
     if is_asked_for:
@@ -164,7 +164,7 @@ def pytest_generate_tests(metafunc: pytest.Metafunc) -> None:
 
 @pytest.fixture
 def comitia_trace(request: pytest.FixtureRequest) -> Judgement:
-    """Validate one of the traces that the marker names, and fail the test if it does not conform."""
+    """Validate one trace listed in the test's pytest marker, and fail the test if the trace does not conform."""
     settings = _settings(request.config, request.node.get_closest_marker(MARKER), request.path.parent)
     judgement = _judge(request.config, settings)(request.param)
     _require(judgement)
@@ -204,7 +204,7 @@ def pytest_pyfunc_call(pyfuncitem: pytest.Function) -> Generator[None, object, o
 
 
 def _save_run(item: pytest.Item, run: Path) -> Path:
-    """Save a failing trace under the name of its test, and return its path."""
+    """Copy a failing trace to a file named after its test, and return the path of the copy."""
     named = item.config.getoption("comitia_keep")
     cache = item.config.cache
     if named is None and cache is None:

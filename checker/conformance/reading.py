@@ -1,4 +1,7 @@
-"""Converts a trace's JSON data to TLA+ values, applying the mapping's renamings, and parses observation paths."""
+"""Converts a trace's JSON data to TLA+ values, and parses paths into the state such as `log[n1]`.
+
+Values are renamed as the trace mapping file specifies.
+"""
 
 from __future__ import annotations
 
@@ -34,9 +37,10 @@ class Missing:
 MISSING: Final = Missing()
 
 Keys = tuple[tuple[Value, ...], ...]
-"""A parsed path such as `[n1][1]`. For each pair of brackets, it holds the keys that the text may mean.
+"""The keys of a path into a TLA+ value, such as `[n1][1]`, with one tuple of candidate keys per pair of brackets.
 
-`[1]` means the integer 1 or, if the indexed value has no such key, the string "1".
+There can be several candidates because the text is ambiguous. `[1]` means the integer 1 or, if the indexed value has no
+such key, the string "1".
 """
 
 
@@ -82,7 +86,10 @@ class Reading:
                     raise MappingError(error.message, mapping.place(name), expected=error.expected) from error
 
     def value(self, data: Any, place: Callable[[Path], Span]) -> Value:
-        """Convert JSON data to a TLA+ value. `place` turns a JSON path into the source location for an error."""
+        """Convert JSON data to a TLA+ value.
+
+        If a part of `data` is invalid, `place` is called with its JSON path, and returns the location for the error.
+        """
         return _read(renamed(data, self.meaning) if self.mapping.values or self.model_values else data, place)
 
     def observed(self, variable: str, data: Any, place: Callable[[Path], Span]) -> Value:

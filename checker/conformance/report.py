@@ -161,7 +161,7 @@ class _Origins:
         self.last_writes = {text: known[location] for text, location in refusal.locations if location in known}
 
     def after(self, text: str) -> str:
-        """Return the note to print after the value of `text`, such as `(set by event 3, Vote)`."""
+        """Return a note such as `(set by event 3, Vote)`, which says when the state entry named `text` last changed."""
         last_write = self.last_writes.get(text)
         if last_write is None:
             return ""

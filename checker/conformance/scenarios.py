@@ -29,7 +29,7 @@ MAX_LENGTH = 100
 
 @dataclass(frozen=True, eq=False, slots=True)
 class EventForm:
-    """One way to produce an event: its name, and a sequence of actions that the mapping lists for it.
+    """One way for a trace event to arise: the event's name, and a sequence of actions that it may stand for.
 
     `event` is None for an action that the system does not log.
     """
@@ -44,7 +44,7 @@ class EventForm:
 
 
 class Move(NamedTuple):
-    """One occurrence of an event in the state graph, with its arguments named as in the mapping."""
+    """One trace event as a transition in the state graph. Its arguments have the names that traces use."""
 
     form: EventForm
     actions: tuple[str, ...]
@@ -64,7 +64,7 @@ class Graph:
     _choices: Choices = field(init=False)
     _moves: dict[State, list[Move]] = field(default_factory=dict)
     _names: dict[object, str] = field(init=False)
-    """Specification value → its name in traces; the inverse of the mapping's `values` table."""
+    """Specification value → its name in traces. This is the inverse of the `values` table of the trace mapping file."""
 
     def __post_init__(self) -> None:
         assert self.problem.next is not None
@@ -107,9 +107,10 @@ class Graph:
         return found
 
     def _expanded(self, move: Move, index: int) -> Iterator[Move]:
-        """Yield every way to complete `move`, an event that stands for a sequence of steps and is only partly taken.
+        """Yield every way to take the remaining steps of `move`.
 
-        `index` is the position in that sequence of the next step to take.
+        A move is a trace event, which may stand for a sequence of specification steps. The steps before position
+        `index` in that sequence have already been taken.
         """
         members = move.form.members
         if index == len(members):
@@ -135,7 +136,10 @@ class Graph:
         return [found for found in self._choices.steps(definition, state, failed) if self._is_inside(state, found[0])]
 
     def _fields(self, member: Member, values: tuple[Value, ...]) -> dict[str, Any]:
-        """Convert a step's arguments to the event fields from which the mapping would read them."""
+        """Convert the argument values of a step to the fields of a trace event.
+
+        This inverts the trace mapping file, which says from which field each argument is read.
+        """
         fields: dict[str, Any] = {}
         for param, value in zip(self.problem.module.definitions[member.action].params, values, strict=True):
             origin = member.args.get(param.name, param.name)
@@ -148,7 +152,7 @@ class Graph:
         return fields
 
     def data(self, value: Value) -> Any:
-        """Convert a value to JSON data, using the mapping's names for values."""
+        """Convert a TLA+ value to JSON data, renaming values to the names that traces use for them."""
         return renamed(to_itf(value), lambda leaf: self._names.get(leaf, leaf) if isinstance(leaf, str) else leaf)
 
 

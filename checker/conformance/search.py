@@ -54,7 +54,7 @@ class Taken(NamedTuple):
 
 
 class Candidate(NamedTuple):
-    """A possible state after an event, with the steps that lead to it from the state before the event."""
+    """One way to match a trace event: the resulting state, and the specification steps taken to reach it."""
 
     state: State
     taken: Taken | None
@@ -121,7 +121,10 @@ class SilentStep:
 
 @dataclass(slots=True)
 class Findings:
-    """The findings of a search. `deepest` is the length of the longest prefix of events that matches a behaviour."""
+    """The results of searching for a behaviour that matches a trace.
+
+    `deepest` is the number of events in the longest prefix of the trace that some behaviour matches.
+    """
 
     deepest: int = 0
     refused: int = 0
@@ -182,10 +185,10 @@ class Search:
         self.budgets: BudgetsLeft = tuple(silent[index][1].total or 0 for index in self._limited)
         """For each silent action with a limit for the whole trace, the number of steps allowed at the start."""
         self._left = self.budgets
-        """The value of `budgets` that remains in `findings.frontier[0]`.
+        """How many more unlogged steps each action may take, at the furthest point that the search has reached.
 
-        That is the first state found at the end of the longest matching prefix of the trace. `budgets` counts the
-        unlogged steps that are still allowed, and is copied here unchanged until such a state is found.
+        That point is `findings.frontier[0]`, the first state found at the end of the longest matching prefix of the
+        trace. Until there is such a state, this holds the full allowance.
         """
         self._dead: dict[Ready, dict[State, list[BudgetsLeft]]] = {}
         self._frames: list[Frame] = []
@@ -290,8 +293,8 @@ class Search:
             return
         if taken < findings.deepest or len(findings.frontier) == MAX_FRONTIER:
             return
-        # `_frontier` is a hash table that filters out duplicate states. Hashing a large state is slow, so the first
-        # state is added only when a second one arrives.
+        # `_frontier` is a hash table that removes duplicates among the states at the end of the longest matching
+        # prefix. Hashing a large state is slow, so the first state is inserted only when a second one arrives.
         if not self._frontier:
             self._frontier[findings.frontier[0]] = self._left
         if candidate.state not in self._frontier:
@@ -305,7 +308,7 @@ class Search:
         self._commit(settled)
 
     def _commit(self, count: int) -> None:
-        """Give up backtracking into the oldest `count` frames: make their choices final, and free their states."""
+        """Finalise the choices in the oldest `count` frames of the search stack, and free their states."""
         for index in range(self._committed, count):
             frame = self._frames[index]
             assert frame.chosen is not None
@@ -411,10 +414,10 @@ class Search:
             yield from self._sequence(steps, index + 1, state, taken)
 
     def successors(self, step: Step, state: State) -> list[State]:
-        """Return the successors of `state` under one step.
+        """Return the successors of `state` under `step`, which is an action with the arguments that the trace gives.
 
-        If evaluation fails with arguments from the trace, the step counts as disabled. If the specification chose all
-        arguments itself, the failure is an error in the specification and is raised.
+        If the trace gives arguments, an evaluation error means that the step is disabled. If it gives none, the error
+        must be a fault of the specification, and is raised.
         """
         try:
             found = step.steps(state, step.values)
@@ -429,7 +432,10 @@ class Search:
         return found
 
     def error(self, failure: Exception, step: Step, state: State) -> SpecError:
-        """Rerun a step whose evaluation failed, in slower code with full error checks, and return the located error."""
+        """Return an error with a source location for a step whose evaluation raised `failure`.
+
+        To find the location, the step is evaluated again with slower generated code that has full error checks.
+        """
         checked = checked_program(self.subject.program)
         steps = self.subject.compiled(checked, step.action, step.given)
         return reproduced(failure, self.subject.program, checked, lambda: steps(state, step.values))

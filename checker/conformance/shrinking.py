@@ -36,14 +36,17 @@ class Claim:
 
 @dataclass(frozen=True, slots=True)
 class Part:
-    """The result of shrinking a refused trace: a subset of its events that is enough to refuse it.
+    """The result of shrinking a non-conforming trace: a subset of its events that already fails to conform.
 
-    No behaviour matches these events, whether or not the removed events happen between them.
+    No behaviour of the specification matches these events, with or without the removed events between them.
     """
 
     claims: tuple[Claim, ...]
     since: Event | None = None
-    """The first event that shrinking tried to remove; all earlier events stay. None if it tried the whole trace."""
+    """The earliest event that shrinking tried to remove. Events before it are always kept.
+
+    None if shrinking tried to remove events from the very start of the trace.
+    """
 
 
 @dataclass(slots=True)
@@ -93,8 +96,9 @@ class Shrinker:
                     break
 
     def _weaken(self, changed: dict[int, BoundEvent]) -> bool:
-        """Replace events with their weaker versions in `changed`, if the trace is then still refused. Return True if
-        so.
+        """Try one shrinking step, and keep it if the trace still does not conform. Return True if it is kept.
+
+        `changed` maps event indices to replacement events that are optional or record fewer values.
         """
         if self._spent > MAX_STEPS:
             return False

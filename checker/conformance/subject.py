@@ -25,7 +25,7 @@ from .trace import Trace
 from .trace_program import TraceProgram
 
 Given = tuple[int, ...]
-"""Positions of the parameters whose values the trace gives."""
+"""The positions, in an action's parameter list, of the parameters whose values a trace event supplies."""
 
 
 class Expression(NamedTuple):
@@ -85,7 +85,7 @@ class Subject:
     """The specification that a trace is validated against, compiled with that trace's constants."""
 
     def __init__(self, module: ResolvedModule, mapping: Mapping, trace: Trace) -> None:
-        """Raise TraceError or MappingError if the trace or the mapping does not match the module."""
+        """Raise TraceError or MappingError if the trace or the trace mapping file does not match the TLA+ module."""
         self.module = module
         self.mapping = mapping
         _check_spec(module, trace)
@@ -134,9 +134,9 @@ class Subject:
         if mapping.specification is not None:
             config.specification = self._named(mapping.specification, trace)
         else:
-            # With `init = "observed"`, a trace may start in the middle of a run, in any state that the invariants
-            # allow. Loading a model requires an initial predicate, so use the mapping's first invariant as one.
-            # `begin_with` later sets the real start states for each trace.
+            # With `init = "observed"`, a trace may start in any state that the invariants allow, so Init is not used.
+            # But a model cannot be loaded without an initial predicate. Use the first invariant of the trace mapping
+            # file as a placeholder. `begin_with` later sets the real start states.
             init = mapping.init if not mapping.begins_anywhere else next(iter(mapping.invariants), "")
             if not init:
                 raise MappingError(
@@ -160,7 +160,7 @@ class Subject:
         return ConfigName(name, place or trace.place())
 
     def _check_fixed(self, name: str, value: Value, place: Span) -> None:
-        """Raise TraceError if the trace gives the constant `name` one value and the mapping gives it another."""
+        """Raise TraceError if the trace and the trace mapping file give different values to the constant `name`."""
         if name not in self.mapping.constants:
             return
         fixed_place = self.mapping.place(name)
@@ -185,9 +185,9 @@ class Subject:
             )
 
     def node(self, name: str) -> Value:
-        """Return the TLA+ value for a node name.
+        """Return the TLA+ value for the name of a node in a trace.
 
-        A name such as "3" becomes an integer, unless the model itself contains that string.
+        A name such as "3" becomes the integer 3, unless the specification or its constants contain the string "3".
         """
         meaning = self.reading.meaning(name)
         if meaning != name:
@@ -285,7 +285,10 @@ class Subject:
         return found
 
     def compiled(self, program: Program, action: ir.Definition | None, given: Given) -> Steps:
-        """Compile the successor function of an action in `program`, which must be built from the same Problem."""
+        """Compile the successor function of `action`, using `program` as the code generator.
+
+        `program` must be for the same specification and constants as this object.
+        """
         return Steps(program, action, [] if action is None else self.occurrences(action, given))
 
 

@@ -48,11 +48,12 @@ class Header:
 
 @dataclass(frozen=True, slots=True)
 class Event:
-    """One event of a trace. `actions` lists the actions that it may stand for, or is None if any step matches. Values
-    are JSON data.
+    """One event of a trace. The values that it records are still JSON data.
+
+    `actions` lists the actions that the event may stand for. It is None if any step of the specification matches.
 
     The events of a run may come from several files and be only partially ordered. `after` holds the indices in
-    `Trace.events` of the direct predecessors of this event. None means that it follows all earlier events.
+    `Trace.events` of this event's direct predecessors. It is None if this event follows all earlier events.
     """
 
     source: Source
@@ -74,7 +75,7 @@ class Event:
     """
     after: tuple[int, ...] | None = None
     root: Path | None = ("args",)
-    """The JSON path at which `fields` is found in the event's line. None if the line is not JSON."""
+    """The keys that lead to the event's `fields` within its line of JSON. None if the line is not JSON."""
 
     @property
     def where(self) -> str:
@@ -117,7 +118,7 @@ class Trace:
     warnings: tuple[str, ...] = ()
     """Warnings from reading the files, such as a truncated last line."""
     is_mapped: bool = False
-    """True once the mapping has derived arguments and observations from the events' fields."""
+    """True once the events' arguments and observations have been derived from their fields."""
 
     def place(self, path: Path = (), *, key: bool = False) -> Span:
         """Return the location of the JSON element at `path` in the header, or of its key if `key` is true.

@@ -30,7 +30,7 @@ PERSISTENT_TYPES = (PersistentSet, PersistentSequence)
 NO_ENTRY = object()
 MAX_RECENT = 100
 MAX_KNOWN = 1_000_000
-"""Maximum number of values remembered as normalised. The table is cleared when it is full."""
+"""Maximum size of the cache of values that are already normalised. The cache is cleared when it is full."""
 
 
 class _States(InternTable):
@@ -110,10 +110,11 @@ class _States(InternTable):
 
 
 def _iterate(values: Value, tests: tuple[Test, ...] | None = None, are_comparable: bool = False) -> Iterable[Value]:
-    r"""Iterate over a set in TLC's order, for a loop such as `\E m \in S : m.type = "a" /\ …`.
+    r"""Return the elements of a set that a loop such as `\E m \in S : m.type = "a" /\ …` must visit.
 
-    `tests` describes the field tests at the start of the loop body, here `m.type = "a"`. If `tests` is given, the order
-    is unspecified, and elements that are known to fail a test are skipped.
+    `tests` describes the conditions on record fields at the start of the loop body, here `m.type = "a"`. Without
+    `tests`, all elements are returned in TLC's order. With `tests`, the order is unspecified, and elements that are
+    known to fail a condition are skipped.
     """
     if tests is not None and type(values) is PersistentSet:
         return values.candidates(_evaluated(tests))
@@ -121,9 +122,10 @@ def _iterate(values: Value, tests: tuple[Test, ...] | None = None, are_comparabl
 
 
 def _places(sequence: Value, indices: Iterable[int], tests: tuple[Test, ...]) -> Iterable[int]:
-    """Return those `indices` of a sequence of records that a loop must visit, in any order.
+    r"""Return the indices that a loop such as `\E k \in 1..n : log[k].term = t /\ …` must visit, in any order.
 
-    `tests` are the field tests at the start of the loop body. An index is skipped if its record is known to fail one.
+    `sequence` is `log`, and `indices` is `1..n`. `tests` describes the conditions on record fields at the start of the
+    loop body, here `term = t`. An index is skipped if its record is known to fail one of them.
     """
     if type(sequence) is PersistentSequence and type(indices) is range:
         return sequence.places(indices, _evaluated(tests))
@@ -131,10 +133,11 @@ def _places(sequence: Value, indices: Iterable[int], tests: tuple[Test, ...]) ->
 
 
 def _remainder(values: Value, refused: tuple[Test, ...], passes: Callable[[Value], bool]) -> Value:
-    r"""Compute a filter such as `{m \in values : m.type # "a"}`, whose predicate is the function `passes`.
+    r"""Compute a set filter such as `{m \in values : m.type # "a"}`. The function `passes` is the filter's predicate.
 
-    `refused` holds field tests that every removed element satisfies, here `m.type = "a"`. A large set has an index on
-    its fields, so `passes` is called only for the elements that may satisfy those tests.
+    `refused` holds conditions on record fields that are true of every element that the filter removes, here
+    `m.type = "a"`. A large set is indexed by field values, so `passes` is called only for the elements that may meet
+    those conditions. All other elements are kept.
     """
     if type(values) is PersistentSet:
         return values.without([one for one in values.candidates(_evaluated(refused)) if not passes(one)])
@@ -144,10 +147,11 @@ def _remainder(values: Value, refused: tuple[Test, ...], passes: Callable[[Value
 
 
 def _evaluated(tests: tuple[Test, ...]) -> list[Test]:
-    """Evaluate the right side of each field test, such as `t + 1` in `m.term = t + 1`, before the loop starts.
+    """Evaluate the right side of each loop condition in `tests`, such as `t + 1` in `m.term = t + 1`.
 
-    Return the tests with those values. If an evaluation fails, drop that test and all later ones. The error is not
-    raised, because the loop may never reach that test.
+    The values are needed before the loop over `m` starts, to skip elements that fail a condition. Return the conditions
+    with those values. If an evaluation fails, drop that condition and all later ones. The error is not raised, because
+    the loop itself may never evaluate that condition.
     """
     found: list[Test] = []
     for field, wanted, relation in tests:

@@ -57,9 +57,9 @@ EXIT_CODES = {
 class Result:
     """The result of replaying one trace.
 
-    `explained` is the length of the longest prefix of the trace that matches a behaviour. If events remain, `causes`
-    says why the next one fails, and `prefixes` is the number of states that the system may be in before it. `actions`
-    counts the steps of each action in the matching behaviour.
+    `explained` is the number of events in the longest prefix of the trace that matches a behaviour. If an event after
+    that prefix is refused, `causes` says why, and `prefixes` is the number of states that the system may be in before
+    that event. `actions` counts the steps of each action in the matching behaviour.
     """
 
     verdict: Verdict
@@ -76,16 +76,20 @@ class Result:
     gaps: tuple[str, ...] = ()
     """The warnings about things that the trace leaves unchecked, such as a variable that no event observes.
 
-    With `--strict` they fail the trace, unless the mapping declares the omission as intended.
+    With `--strict`, any such warning fails the trace. Omissions that the trace mapping file declares as intended are
+    not listed.
     """
     error: SpecError | None = None
-    """The evaluation error that stopped the search at the refused event."""
+    """The error, if evaluating the specification failed while an event was being matched."""
     silent_steps: tuple[SilentStep, ...] = ()
     """The steps in the behaviour found that the trace does not log, each with the event that follows it."""
     order: tuple[int, ...] = ()
     """Indices of the events in the order of the behaviour. Only a partially ordered trace can be reordered."""
     next_event: int | None = None
-    """Index in the trace of the first event that may follow the matched events. None stands for `explained`."""
+    """Index in the trace of the first event that may follow the matched events.
+
+    If it is None, the index equals `explained`, the number of matched events.
+    """
     variables: tuple[str, ...] = ()
     """Names of the specification's variables, in state order."""
     earlier: int = 0
@@ -122,13 +126,13 @@ class Validator:
         self._token: Domain | None = None
 
     def read(self, path: Path) -> Trace:
-        """Read a trace file or a folder of logs, as the mapping specifies. Raises InputError or TraceError."""
+        """Read a trace file or log folder, as the trace mapping file specifies. Raises InputError or TraceError."""
         return read_run(path, self.mapping, self.module.name)
 
     def prepared(self, trace: Trace, *, is_beginning: bool) -> Trace:
-        """Derive the events' arguments and observations from their fields, as the mapping specifies.
+        """Derive the events' arguments and observations from their fields, as the trace mapping file specifies.
 
-        Raises TraceError if the first events of the run are missing.
+        Raises TraceError if the trace lacks the first events of the system's run.
         """
         if is_beginning and not self.mapping.begins_anywhere:
             check_beginning(trace)
@@ -209,10 +213,10 @@ class Validator:
         return self._recorder
 
     def subject_for(self, trace: Trace) -> Subject:
-        """Return the specification compiled with the trace's constants. Reuse that of the previous trace if possible.
+        """Return the specification compiled with the trace's constants, reusing the previous compilation if possible.
 
         Compiled values depend on the sort order of strings. That order is global to the process, and loading any model
-        resets it. So the specification is compiled again if another model was loaded in between.
+        resets it. So the specification is compiled again if another model was loaded since the previous call.
         """
         constants = json.dumps([trace.header.spec, trace.header.constants], sort_keys=True)
         if self._subject is None or constants != self._constants or self._token is not _token():
@@ -222,9 +226,9 @@ class Validator:
 
 
 def _token() -> Domain:
-    """Return an object by which to detect that the process-wide sort order of strings has been reset.
+    """Return a marker object that is replaced whenever the process-wide sort order of strings is reset.
 
-    Calls return the same object until a reset, and a new one after it.
+    Comparing the results of two calls with `is` shows whether a reset happened between them.
     """
     return domain_of(frozenset(("",)))
 
@@ -288,8 +292,8 @@ def refuse_vacuous(trace: Trace, events: list[BoundEvent]) -> None:
 def trace_warnings(binder: Binder, events: list[BoundEvent]) -> Iterator[tuple[str, bool]]:
     """Yield a (warning, is_gap) pair for each warning about a trace.
 
-    `is_gap` is true if `--strict` refuses the trace because of the warning. Such a warning says that the trace leaves
-    something unchecked. The mapping could declare that omission as intended, but does not.
+    `is_gap` is true if the trace leaves something unchecked, such as a variable that no event observes, and the trace
+    mapping file does not declare that as intended. With `--strict`, such a warning fails the trace.
     """
     subject = binder.subject
     yield from ((text, False) for text in binder.subject.warnings)

@@ -1,7 +1,7 @@
 """Exports the state graph as Graphviz dot, GraphML, or JSON with one state per line.
 
-Each node is a state, labelled as TLC prints it. Each edge is a step, labelled with its action. Initial states are
-filled in dot and have `initial` set to true in GraphML.
+Each node is a state, labelled as TLC prints it. Each edge is a step, labelled with its action. In dot output, initial
+states are drawn as filled nodes. In GraphML, their attribute `initial` is true.
 """
 
 from __future__ import annotations

@@ -31,9 +31,10 @@ class SetOf(Struct, eq=True):
 
 
 class Sequence(Struct, eq=True):
-    """The type inferred for some sequence values. `element` is the common type of their elements.
+    """The common type inferred for a group of sequences, such as all values that a variable takes in a trace.
 
-    If they all have the same length, `items` holds the type at each position. Otherwise it is None.
+    `element` is the type of their elements. If all the sequences have the same length, `items` holds the type at each
+    position. Otherwise `items` is None.
     """
 
     element: ItfType
@@ -41,9 +42,10 @@ class Sequence(Struct, eq=True):
 
 
 class Function(Struct, eq=True):
-    """The type inferred for some TLA+ functions that are not sequences.
+    """The common type inferred for a group of TLA+ functions that are not sequences.
 
-    If they are all records with the same fields, `fields` holds the type of each field. Otherwise it is None.
+    If all the functions are records with the same fields, `fields` holds the type of each field. Otherwise `fields` is
+    None.
     """
 
     key: ItfType

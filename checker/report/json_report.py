@@ -9,9 +9,10 @@ from ..result import ActionReport, CheckResult, Count, Counterexample, Guard
 
 
 def report_object(result: CheckResult, source: str, *, all_violations: bool = False) -> dict[str, object]:
-    """Return the verdict, statistics, counterexample (in ITF) and error of a run on the model `source`.
+    """Return the JSON report of checking the model named `source`: verdict, statistics, counterexample and error.
 
-    Results that only some options produce, such as the list of all violations, are added under keys of their own.
+    The counterexample is in the Informal Trace Format. Some command-line options add further keys, such as `violations`
+    for the list of all violations.
     """
     stats = result.stats
     report = {

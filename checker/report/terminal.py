@@ -43,7 +43,7 @@ UNNAMED = "(unnamed)"
 
 
 def print_result(stream: TextIO, result: CheckResult, model: str, *, changes_only: bool = False) -> None:
-    """Print the report for `model`, except for its error, which belongs on standard error.
+    """Print the result of checking `model`. An error in the result is not printed, as it belongs on standard error.
 
     With `changes_only`, each counterexample step shows the full values of the variables that changed.
     """

@@ -15,7 +15,7 @@ MAX_WIDTH = 100
 
 
 def names_of_sets(problem: Problem) -> Names:
-    """Return a map from set values to the constants that have them, so that the report can say `Server` for {s1, s2}.
+    """Map the value of each set-valued constant to its name, so that the report can say `Server` for {s1, s2}.
 
     A set with fewer than two elements is left out, unless it contains a model value.
     """
@@ -58,7 +58,7 @@ def _table(rows: list[tuple[str, str]]) -> Iterator[str]:
 
 
 def _folded(head: str, text: str) -> Iterator[str]:
-    """Yield `head + text` as one line. If that is too long, yield one line for each alternative of the union type."""
+    """Yield the label `head` and the type `text` as one line. Split a long union type into one line per alternative."""
     if len(head) + len(text) <= MAX_WIDTH or " | {" not in text:
         yield head + text
         return

@@ -35,9 +35,10 @@ class Answer(StrEnum):
 
 
 class Sizes:
-    """The z3 terms that a statement can use: the replica count `n`, the fault bound `f`, and the set sizes.
+    """The z3 integer terms for a statement about sets of replicas.
 
-    There is one size for each region of the Venn diagram of the sets.
+    They are the number of replicas `n`, the maximum number of faulty replicas `f`, and the size of each region in the
+    Venn diagram of the sets.
     """
 
     def __init__(self, sets: Iterable[str]) -> None:

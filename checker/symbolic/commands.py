@@ -1,6 +1,7 @@
 """The `comitia prove` command: proves statements for all cluster sizes.
 
-Exit codes: 0 if every claim has its expected answer, 1 if one does not or is vacuous, 3 if z3 cannot decide one.
+Each claim is expected to be either proved or refuted. The exit code is 0 if z3 gives every expected answer. It is 1 if
+an answer is unexpected or a claim's assumptions are unsatisfiable, and 3 if z3 cannot decide a claim.
 """
 
 from __future__ import annotations

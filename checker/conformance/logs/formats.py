@@ -28,7 +28,11 @@ class Lines:
     """Iterates over the parseable lines of one log. `ignored` counts the other lines."""
 
     def __init__(self, recording: Recording, log: Log, mentions_event: Callable[[str], bool]) -> None:
-        """`mentions_event` is a callback that says whether a line that cannot be parsed may have been an event."""
+        """Prepare to parse the log text `recording` with the settings `log`.
+
+        `mentions_event` is called with each line that cannot be parsed. It returns True if the line looks like a
+        damaged event rather than unrelated text.
+        """
         self.recording = recording
         self.log = log
         self.mentions_event = mentions_event

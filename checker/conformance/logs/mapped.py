@@ -1,4 +1,4 @@
-"""Derives action arguments and observations from an event's fields, as the mapping specifies."""
+"""Derives action arguments and observations from an event's fields, as the trace mapping file specifies."""
 
 from __future__ import annotations
 
@@ -31,7 +31,7 @@ def mapped(trace: Trace, mapping: Mapping, module: ResolvedModule) -> Trace:
 
 
 def _arguments(rule: Rule, module: ResolvedModule) -> list[str]:
-    """Return the names of the fields that supply arguments to the rule's actions."""
+    """Return the names of the event fields that supply action arguments, according to the mapping rule `rule`."""
     names: dict[str, None] = {}
     for member in (member for alternative in rule.alternatives for member in alternative):
         action = module.definitions.get(member.action)

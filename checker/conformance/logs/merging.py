@@ -28,7 +28,7 @@ class Line:
     fields: dict[str, Any]
     message: str | None = None
     time: int = 0
-    """Timestamp in nanoseconds, or 0 if the mapping names no time field."""
+    """Timestamp in nanoseconds, or 0 if the trace mapping file names no time field."""
     clock: dict[str, int] | None = None
 
     @property
@@ -38,10 +38,10 @@ class Line:
 
 
 Order = tuple[list[Line], list[tuple[int, ...] | None]]
-"""A partial order of events, as two parallel lists.
+"""A partial order of events, as a pair of parallel lists (events, predecessors).
 
-The first lists the events in one valid order. The second holds the list indices of each event's predecessors, or None
-if the event follows all earlier events.
+`events` is sorted in one order that respects the partial order. `predecessors[i]` holds the indices of the events that
+must precede `events[i]`. It is None if all of `events[:i]` must precede it.
 """
 
 
@@ -99,7 +99,11 @@ Place = tuple[int, int]
 
 
 def _before_by_time(chains: list[list[Line]], skew: int) -> list[list[list[Place]]]:
-    """For each event, find the last event of every other node or file whose timestamp is more than `skew` earlier."""
+    """Derive each event's predecessors from timestamps, given that two clocks differ by at most `skew`.
+
+    A chain holds the events of one node or file. An event at time t gets one predecessor from each other chain: the
+    last event there with a timestamp below `t - skew`.
+    """
     times = [[line.time for line in chain] for chain in chains]
     return [
         [
@@ -115,7 +119,10 @@ def _before_by_time(chains: list[list[Line]], skew: int) -> list[list[list[Place
 
 
 def _before_by_clocks(chains: list[list[Line]]) -> list[list[list[Place]]]:
-    """For each event, find the last event of every other node that its vector clock includes."""
+    """Derive each event's predecessors from vector clocks.
+
+    An event gets one predecessor from each other node: the last event of that node which happened before it.
+    """
     own: dict[str, tuple[int, list[int]]] = {}
     for index, chain in enumerate(chains):
         ticks: list[int] = []
@@ -144,8 +151,8 @@ def _seen(line: Line, own: dict[str, tuple[int, list[int]]]) -> list[Place]:
             index, ticks = own[node]
             last = bisect_right(ticks, tick)
             if last:
-                # The other node may have logged several events with this clock value. Only the first of them certainly
-                # happened before the current event.
+                # The other node may have logged several events without advancing its vector clock. Only the first of
+                # those events is certain to have happened before the event `line`.
                 found.append((index, bisect_left(ticks, ticks[last - 1])))
     return found
 
@@ -180,7 +187,7 @@ def _in_one_order(chains: list[list[Line]], before: list[list[list[Place]]]) -> 
     """Sort the events topologically, breaking ties by timestamp."""
     positions: list[list[int]] = [[] for _ in chains]
     waiting: dict[Place, list[int]] = {}
-    """An event that is not yet in the output → the chains (nodes or files) whose next event must come after it."""
+    """The blocked nodes or files of the topological sort, keyed by the event that each one waits for."""
     known = [[-1] * len(chains) for _ in chains]
     lines: list[Line] = []
     after: list[tuple[int, ...]] = []

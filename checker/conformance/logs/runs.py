@@ -1,4 +1,4 @@
-"""Groups log files into runs, and converts the lines of each run to a trace using the mapping."""
+"""Groups log files into runs of the system, and converts each run to a trace as the trace mapping file specifies."""
 
 from __future__ import annotations
 
@@ -104,7 +104,7 @@ def read_lines(recording: Recording, path: Path, mapping: Mapping, spec: str, fi
 
 
 def _event(line: Line, seq: int, after: tuple[int, ...] | None, root: JsonPath | None) -> Event:
-    """Convert a log line to an Event. `mapped` fills in its arguments and observations later."""
+    """Convert a log line to an Event without arguments or observations. The function `mapped` adds those later."""
     names = (line.name,)
     return Event(line.source, line.number, seq, line.node, names, {}, {}, {}, line.message, line.fields, after, root)
 
@@ -120,10 +120,10 @@ def _order(log: Log, files: int) -> str:
 
 
 def _reordered(traces: Sequence[Trace], log: Log) -> Trace:
-    """Apply the mapping's `order` setting to a run that is recorded in Comitia's own trace format.
+    """Apply the `order` setting of the trace mapping file to a trace in Comitia's own format.
 
-    With `order = "nodes"`, only events of the same node stay ordered. Such a run must be a single file, so this raises
-    InputError if `traces` holds more than one trace.
+    With `order = "nodes"`, only events of the same node stay ordered. In this format a run is always a single file, so
+    InputError is raised if `traces` holds more than one trace.
     """
     if len(traces) > 1:
         raise InputError(f"{traces[1].source.name} is a second trace", expected="one trace file per run")
@@ -150,10 +150,10 @@ class _Reader:
         self.ignored = 0
         self.warnings: list[str] = []
         self.others: Counter[str] = Counter()
-        """Number of lines for each event name that the mapping does not know."""
+        """Number of log lines for each event name that the trace mapping file does not define."""
 
     def prefix(self, path: Path) -> str:
-        """Return the prefix for a warning about `path`: its name if the run has several files, else nothing."""
+        """Return the prefix for a warning about the log file `path`: the file name, or "" if there is only one log."""
         return "" if self.is_alone else f"{path.name}: "
 
     def mentions_event(self, text: str) -> bool:
@@ -165,7 +165,10 @@ class _Reader:
         return any(name in text for name in self.known)
 
     def lines(self, path: Path, recording: Recording | None = None) -> list[Line]:
-        """Return the events of one file in file order. If `recording` is given, use that text instead of reading."""
+        """Return the events of the log file `path`, in file order.
+
+        If `recording` is given, it supplies the text, and the file is not read.
+        """
         recording = recording or read_recording(path)
         self.warnings += [f"{self.prefix(path)}{warning}" for warning in recording.warnings]
         lines = Lines(recording, self.log, self.mentions_event)
@@ -186,7 +189,11 @@ class _Reader:
         return found
 
     def _line(self, recording: Recording, path: Path, number: int, fields: dict[str, Any]) -> Line | None:
-        """Parse the event in a line. Return None if the line is filtered out or its event is not in the mapping."""
+        """Parse the event in one log line, or return None if the line is to be skipped.
+
+        A line is skipped if the `only` filter of the trace mapping file excludes it, or if that file does not know its
+        event name.
+        """
         if any(field_at(fields, name) not in values for name, values in self.only.items()):
             return None
         log = self.log
@@ -248,7 +255,7 @@ class _Reader:
                 yield f"{lines} ignored: the mapping does not know the event `{name}`; did you mean `{near[0]}`?"
 
     def no_events(self, path: Path) -> TraceError:
-        """Build the error for logs that contain no event known to the mapping."""
+        """Build the error for logs that contain none of the events defined in the trace mapping file."""
         names = ", ".join(name[:40] for name, _ in self.others.most_common(MAX_NAMES))
         event = next(iter(self.others), "")
         return TraceError(

@@ -1,4 +1,4 @@
-"""Reads the `[log]` table of a mapping, which says how to parse the lines of a log."""
+"""Reads the `[log]` table of a trace mapping file, which says how to parse the lines of a log."""
 
 from __future__ import annotations
 
@@ -18,7 +18,10 @@ RUNS = ("file", "folder")
 SKEW = 0.01
 
 ErrorFactory = Callable[[str, str, str], TraceError]
-"""Builds a mapping error from a key, a message and a description of what was expected."""
+"""A callback that builds the error for an invalid setting in a trace mapping file.
+
+Its arguments are the TOML key, the error message, and a description of the expected value.
+"""
 
 
 @dataclass(frozen=True, slots=True)
@@ -47,10 +50,10 @@ class Log:
     """
     before: MappingType[str, str] = field(default_factory=dict)
     order: str | None = None
-    """The method for ordering events.
+    """The way to order log events: by line in the `file`, by `time`, by vector `clocks`, or only within `nodes`.
 
-    The default is `clocks` if there is a vector clock. Otherwise it is `file` for a single file, and `time` or `nodes`
-    for several files.
+    The default is `clocks` if events have a vector clock. Otherwise it is `file` for a single log file. For several
+    files it is `time` if events have a timestamp, and `nodes` if not.
     """
     skew: float = SKEW
     """Maximum difference between two nodes' clocks, in seconds. Used with `order = "time"`."""
