@@ -168,7 +168,8 @@ def _load(target: Target, request: Request) -> Problem:
 
 
 def _run_plain(target: Target, request: Request) -> Result:
-    # Hold the lock during `plain_result` too: it reads the process-wide order of strings that this check set.
+    # Keep holding the lock while the result is converted to plain Python values. The conversion depends on the order in
+    # which TLA+ strings compare. That order is process-wide, and the next check would change it.
     with _ONE_AT_A_TIME:
         recursion_limit = sys.getrecursionlimit()
         try:
@@ -218,9 +219,9 @@ def _target(
 
 
 def _assignment(name: str, value: object) -> str:
-    """Return the configuration line that sets a constant.
+    """Return the configuration line that gives the constant `name` this value.
 
-    A `str` value is TLA+ source text, as on the command line: "1..3" gives a set, not a string.
+    A `str` value is read as TLA+ source text, as on the command line. For example, "1..3" gives a set, not a string.
     """
     if not isinstance(value, int | str):
         raise TypeError(f"the constant {name} must be an int, a bool or a str of TLA+ text, not {value!r}")

@@ -37,7 +37,7 @@ class Settings(Struct, eq=True):
     """True if `invariants` and `properties` replace the ones in the configuration file. False if they add to them."""
 
     def combined_with(self, other: Settings) -> Settings:
-        """Combine two settings. If both assign a constant, the value of `other` wins."""
+        """Merge these configuration changes with `other`. If both assign a constant, the value in `other` wins."""
         return Settings(
             self.constants + other.constants,
             self.invariants + other.invariants,
@@ -84,9 +84,9 @@ class CatalogModel(Struct, eq=True):
     simulate: dict[str, int] | None = None
     """The values of `--num`, `--depth` and `--seed`, for a model that is checked by simulation."""
     file: str | None = None
-    """The name of this model's own .cfg file in earlier releases. Users may still name that file (see `had_file`).
+    """The name of the .cfg file that earlier releases shipped for this model. Users may still pass that name.
 
-    It is None if the file name can be derived from the model's name.
+    It is None if the file name follows from the model's name, as `MCRaftSmall.cfg` does from `raft/small`.
     """
 
     @property

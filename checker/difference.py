@@ -16,9 +16,9 @@ MAX_ELEMENTS = 8
 class Change(Struct, eq=True):
     """One difference between two values, at a `path` such as `log[n1].term`.
 
-    `before` is None for an addition, and `after` is None for a removal. With `is_element`, the added or removed value
-    is an element of the set at `path`; otherwise it is the function entry at `path`. `moves_rest` marks an insertion
-    into or removal from a sequence that shifts the later entries.
+    `before` is None for an addition, and `after` is None for a removal. If `is_element` is True, an element was added
+    to or removed from the set at `path`. Otherwise the function entry at `path` changed. `moves_rest` is True if a
+    sequence entry was inserted or removed, so that the later entries moved.
     """
 
     path: str

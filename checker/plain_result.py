@@ -59,7 +59,8 @@ class _Function(dict[Any, Any]):
 def plain_result(result: CheckResult) -> Result:
     """Convert an engine's result to plain Python values.
 
-    Call this before the next check starts: that changes the process-wide order of strings, on which TLA+ values depend.
+    Call this before the next check starts. TLA+ values depend on the order in which strings compare, and each check
+    resets that order for the whole process.
     """
     stats, counterexample = result.stats, result.counterexample
     steps = () if counterexample is None else counterexample.steps

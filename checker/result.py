@@ -130,8 +130,8 @@ class Count(Struct, eq=True):
 class Guard(Struct, eq=True):
     """How often a guard (an enabling condition) of an action was TRUE, and how often FALSE.
 
-    `alone` counts the states in which this guard alone blocked the action. That means that, for some values of the
-    enclosing bound variables, it was the only FALSE guard in its branch of the action.
+    `alone` counts the states in which this guard was the only obstacle: for some values of the action's bound
+    variables, no other guard in the same disjunct was FALSE.
     """
 
     span: Span
@@ -157,7 +157,8 @@ class ActionReport(Struct, eq=True):
     def blocking(self) -> Guard | None:
         """The guard that most likely disabled the action; None if the action was enabled or no guard was FALSE.
 
-        It is the guard that was most often the only FALSE one. Guards that were never TRUE take precedence.
+        If some guards were never TRUE, only those are considered. The guard chosen is the one that was most often FALSE
+        while no other guard was.
         """
         if self.generated:
             return None

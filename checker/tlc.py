@@ -103,7 +103,7 @@ class Installation:
 class TlcResult:
     """The result of a TLC run.
 
-    `states` has the action and text of each counterexample state; `message` is the error.
+    `states` holds the counterexample, as pairs of an action and a state's text. `message` is TLC's error message.
     """
 
     verdict: Verdict

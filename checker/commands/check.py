@@ -55,9 +55,9 @@ def check(
 
 
 def _run(name: str, find: Callable[[], Target], request: Request) -> tuple[CheckResult, str]:
-    """Run the check and return its result with the model's name. Errors and interrupts become results too.
+    """Run the check, and return its result and the model's name. Errors and interrupts become results too.
 
-    `name` is the target as the user typed it. It is returned if the model is not found.
+    If the model is not found, the name returned is `name`, which is what the user typed.
     """
     progress = ProgressLine(sys.stderr)
     try:

@@ -98,7 +98,7 @@ class _Writer:
         self.assigned = {name: problem.constants[constant] for name, constant in module.constants.items()}
         self.definitions: list[str] = []
         self.constants: dict[str, str] = {}
-        """For each model value, the name of the constant that stands for it in the generated wrapper module."""
+        """Maps each model value to the constant that represents it in the wrapper module that is generated for TLC."""
         self.extends = [module.name]
         self._edits: list[tuple[Span, str]] = []
 
@@ -185,7 +185,8 @@ class _Writer:
         Each model value in it becomes a constant of that module.
         """
         if assignment.module is None and assignment.name not in self._assignable:
-            # Drop an assignment to a name that the module lacks: TLC would ignore it with `=`, but reject it with `<-`.
+            # The module does not declare this name, so drop the assignment. TLC ignores `name = value` for an unknown
+            # name, but would reject the rewritten form `name <- definition`.
             self._edits.append((assignment.span, ""))
             return
         span = assignment.value_span
@@ -201,8 +202,9 @@ class _Writer:
     def _replace_by(self, assignment: Assignment, name: str, known: set[str]) -> None:
         """Rewrite `C = value` in the configuration as `C <- name`, where `name` is a generated definition.
 
-        The definition refers to model values through generated constants, so also append `constant = model value` for
-        each. `known` holds the model values for which the configuration has such an assignment already.
+        A TLA+ definition cannot mention a model value directly, so it uses a generated constant for each one. Also
+        append the assignment `constant = model value` for each model value that is not in `known`. The model values in
+        `known` have been assigned already.
         """
         home = f"[{assignment.module}] " if assignment.module else ""
         added = "".join(f"  {self.constants[v]} = {v}" for v in self.constants if v not in known)
@@ -241,10 +243,10 @@ class _Writer:
         return self._with_model_values(text, is_expression=False)
 
     def _with_model_values(self, text: str, *, is_expression: bool) -> str:
-        """Replace each model value in `text` by the wrapper module's constant for that value.
+        """Replace each model value in `text` by the constant that represents it in the generated wrapper module.
 
-        With `is_expression`, a name that the root module declares or defines is left alone, because it refers to that
-        declaration and not to a model value.
+        With `is_expression`, a name is not replaced if the root module declares or defines it. In an expression, such a
+        name means the module's declaration and not a model value.
         """
         words = set(WORD.findall(text))
         for value in self.config.model_values:
@@ -317,7 +319,7 @@ class _Writer:
 
 
 def _indent(span: Span) -> str:
-    """Return the indentation that keeps every line of a multi-line value in its column."""
+    """Return blanks as wide as the source line before `span`, so that copied multi-line text stays aligned."""
     head = span.source.line(span.line)[: span.column - 1]
     return "".join("\t" if c == "\t" else " " for c in head)
 

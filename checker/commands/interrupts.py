@@ -59,7 +59,7 @@ class StopRequests:
 
     @contextmanager
     def stopping(self, interruption: Interruption, seconds: float | None = None) -> Iterator[None]:
-        """Within a `with` block, pass requests to stop on to the search that checks `interruption`.
+        """Within a `with` block, record each request to stop, such as Ctrl-C, in `interruption` for the search to see.
 
         If `seconds` is given, also request a stop after that time.
         """

@@ -165,7 +165,8 @@ def kills(
     require_output(file)
     text = _text_of(file)
     if file is not None:
-        # if the file lacks the table's marker lines, fail now and not after the long checks
+        # Try inserting an empty table. If the Markdown file lacks the comments that mark the table's place, the command
+        # then fails now, before the slow model checking.
         with_table(text, kind, [], file)
     rows = list(found)
     lines = table_lines(columns, rows)

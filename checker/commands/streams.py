@@ -42,7 +42,8 @@ def prepare_streams() -> None:
         try:
             os.fstat(number)
         except OSError:
-            os.open(os.devnull, os.O_RDWR)  # opening takes the lowest unused descriptor, which is the closed one
+            # `os.open` uses the lowest free file descriptor, so /dev/null takes the place of the closed stream.
+            os.open(os.devnull, os.O_RDWR)
     sys.stdout = _stream(STANDARD_OUTPUT, sys.stdout)
     sys.stderr = _stream(STANDARD_ERROR, sys.stderr)
 

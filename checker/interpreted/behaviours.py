@@ -53,11 +53,12 @@ def behaviour_graph(
 ) -> tuple[BehaviourGraph, Numbers, Numbers]:
     """Build the graph of the recorded steps, and add a stuttering step for each state.
 
-    Return the graph and two arrays with one entry per edge: its action number, and the index of its successor state in
-    `Behaviours.reached`. That index is normally the number of the edge's target.
+    Return the graph and two arrays with one entry per edge. The first holds the edge's action number. The second holds
+    the index of the edge's successor state in the list `Behaviours.reached`.
 
-    Set `has_images` under SYMMETRY or VIEW, where a step's actual successor may only be equivalent to the stored
-    target. The actual successors then follow the stored states, so step n has the index `number of states + n`.
+    That list normally holds just the stored states. Under SYMMETRY or VIEW, the successor that a step computes may
+    differ from the equivalent stored state, and the caller sets `has_images`. The list then continues with the computed
+    successors, so the successor of step n has the index `number of states + n`.
     """
     count = len(parents)
     everywhere = np.arange(count)
@@ -81,8 +82,10 @@ class Behaviours:
 
     program: Program
     reached: Sequence[State]
-    """The stored states, by number. Under SYMMETRY or VIEW the list continues with the actual successor of
-    each step.
+    """The states of the graph, indexed by state number.
+
+    Under SYMMETRY or VIEW, the successor that a step computes may differ from the equivalent stored state. The computed
+    successors are then appended to this list, one for each step.
     """
     graph: BehaviourGraph
     labels: Numbers
@@ -103,7 +106,7 @@ class Behaviours:
         return find_lasso(product(branch, self.graph, self._valuation), self.graph, is_anywhere=branch.is_anywhere)
 
     def placed(self, search: Search, number: int) -> int:
-        """Convert the number of a state in this graph to its index in `search.states`. Here the two are equal."""
+        """Return the index in `search.states` of this graph's state `number`. Only subclasses change the number."""
         return number
 
     def counterexample(self, search: Search, found: LivenessViolation) -> Counterexample:
@@ -182,8 +185,8 @@ class Behaviours:
             codes = codes * width + column
             size *= width
         _, first, which = np.unique(codes, return_index=True, return_inverse=True)
-        # Evaluate the states or edges in their original order. If several fail, the reported one then does not depend
-        # on the numbers that were given to the variables' values.
+        # Evaluate the states or edges in their original order, and not in the order into which `np.unique` sorted them.
+        # If several evaluations fail, the error that is reported then does not depend on how values are numbered.
         order = np.argsort(first)
         truths = np.empty(len(first), np.bool_)
         truths[order] = self._each(expr, values, items[first[order]], on_steps)

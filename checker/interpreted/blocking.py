@@ -26,7 +26,7 @@ from .runtime import EVALUATION_FAILURES
 
 Outcome = bool | None
 Passed = tuple[tuple[str, Expr], ...]
-"""The guards met so far in one branch of an action, as pairs of a guard's key and the code for its truth value."""
+"""The guards seen so far in one branch of an action, as pairs: a guard's source location, and code for its result."""
 Items = list[tuple[ir.Expr, Context]]
 
 
@@ -44,9 +44,10 @@ def guards(program: Program, action: str, states: Iterable[State]) -> tuple[Guar
 
 
 class _Tally:
-    """Counts how often each guard was TRUE and FALSE.
+    """Counts how often each guard (enabling condition) of an action was TRUE and how often FALSE.
 
-    The generated code reports the guards once for each branch of the action and each value of its bound variables.
+    In each state, the generated code reports the guards' results once per disjunct of the action and per value of its
+    bound variables.
     """
 
     def __init__(self) -> None:
@@ -108,9 +109,10 @@ class _Paths:
     # --- finding the action in Next -----------------------------------------------------------------------------------
 
     def splitting(self, node: ir.Expr, context: Context, name: str, passed: Passed) -> bool:
-        """Look for the action that `--why` names in `node`, a part of Next. Write the code that evaluates its guards.
+        """Search `node`, a subexpression of Next, for the action that `--why` names. Return True if it is found.
 
-        `name` is the innermost definition entered on the way from Next to `node`. Return True if the action was found.
+        When the action is found, write the code that evaluates its guards. `name` is the innermost definition that
+        encloses `node`.
         """
         match node:
             case ir.Junction() if not node.is_and:
@@ -177,10 +179,11 @@ class _Paths:
         return found
 
     def entered(self, node: ir.Call | ir.LocalRef, context: Context) -> tuple[ir.Expr, Context, str] | None:
-        """Expand a call to the body of its definition, or a parameter to its argument.
+        """Expand one call to the body of its definition, or one parameter to its argument.
 
-        Return that expression, its context, and the definition's name ("" for a parameter or a LET definition). Return
-        None if `node` cannot be expanded, as for a definition that is recursive or implemented in Python.
+        Return three things: the resulting expression, the context in which to translate it, and the definition's name.
+        The name is "" for a parameter or a LET definition. Return None if `node` cannot be expanded, as for a
+        definition that is recursive or implemented in Python.
         """
         binding = context.env.get(node.local if isinstance(node, ir.LocalRef) else node.target)
         if isinstance(binding, Deferred):
@@ -243,9 +246,9 @@ class _Paths:
         rest: Items,
         passed: Passed,
     ) -> None:
-        """Handle a conjunct that assigns primed variables: write the code that evaluates any guards nested in it.
+        """Write the code that evaluates the guards nested in `node`, a conjunct that assigns primed variables.
 
-        Then do the same for `rest`, the conjuncts that follow it.
+        Also write the code for the guards in `rest`, the conjuncts after `node`.
         """
 
         def on(expr: ir.Expr, within: Context) -> bool:

@@ -39,7 +39,8 @@ def detached(function: Callable[..., Any], copies: dict[object, Any] | None = No
         if type(value) is FunctionType:
             value = detached(value, copies)
         elif type(value) is Thunk:
-            # a thunk (lazy argument) is updated in place and not copied, so that it is still evaluated only once
+            # Do not copy a thunk (a lazily evaluated argument), or it could be evaluated twice. Copy only the closure
+            # inside it.
             value.compute = detached(value.compute, copies)
         own.cell_contents = value
     return copy

@@ -58,7 +58,7 @@ class _Types(Struct, frozen=False):
             with enumerating_at_most(MAX_STATES):
                 known = self.program.constant_value(elements)
         except LargeEnumeration:
-            return  # this warning does not enumerate so large a set, even if the compiled search could
+            return  # the variable has too many possible values to try them all, so treat its type as unknown
         if known is None:
             return
         try:
@@ -67,7 +67,7 @@ class _Types(Struct, frozen=False):
             if is_counted and sets.is_finite(values) and sets.cardinality(values) <= MAX_STATES:
                 self.found.setdefault(variable.index, (values, invariant.name))
         except EvaluationError:
-            return  # not a set, or a set with incomparable elements
+            return  # the variable's type is not a set, or its elements cannot be compared
 
     def imply(self, part: ir.Expr) -> tuple[str, ...] | None:
         """Test whether a conjunct is TRUE in every type-correct state.

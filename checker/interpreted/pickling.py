@@ -13,7 +13,7 @@ from .runtime import EVALUATION_FAILURES
 PACKAGE = __name__.partition(".checker.")[0]
 READABLE = {
     f"{PACKAGE}.model.values.base": {"TRUE", "FALSE", "model_value"},
-    # TRUE, FALSE and model_value are also listed under `core`, because older checkpoints refer to them there.
+    # TRUE, FALSE and model_value appear twice, because older checkpoints name `core` as their module.
     f"{PACKAGE}.model.values.core": {"TRUE", "FALSE", "domain_of", "model_value"},
     f"{PACKAGE}.model.values.sets": {
         *("NAT", "INT", "STRING", "ANY"),

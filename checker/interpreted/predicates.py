@@ -89,8 +89,8 @@ def _failure(program: Program, writer: Writer, conjunct: ir.Expr, *, action: boo
     """
     states = state_parameters(action=action)
     test = call(program.name_of(program.compile_test(conjunct, action=action)), *states)
-    # For [A]_v, cache only the result of A, and evaluate the whole formula only if A is FALSE. A makes the better cache
-    # entry, because it reads few variables, while v often contains all of them.
+    # For a formula [A]_v, cache only the result of A, and evaluate the whole formula only if A is FALSE. The cache key
+    # consists of the variables that are read. A reads few of them, while v often lists them all.
     square = conjunct if isinstance(conjunct, ir.ActionSubscript) and not conjunct.is_angle else None
     cached = conjunct if square is None else square.action
     key = _key(program, cached, states)

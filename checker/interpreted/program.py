@@ -91,16 +91,17 @@ class Program(Namespace):
         self._files: dict[str, list[Place]] = {}
         self._functions: dict[ir.Definition, Function] = {}
         self._constants: dict[int, tuple[object, Value]] = {}
-        """The cached values of constant expressions, keyed by the `id` of the IR node.
+        """The cached values of constant expressions, keyed by the `id` of the expression's IR node.
 
-        For the name of a definition the key is the definition's `id`, because TLC evaluates a constant definition once.
+        All references to one constant definition share an entry, keyed by the definition's `id`, because TLC evaluates
+        such a definition only once.
         """
         self._in_progress: set[int] = set()
         self._postponed: dict[int, int] = {}
-        """The constant expressions that were not evaluated in advance because they would create a new string.
+        """The constant expressions whose early evaluation was abandoned because it would have created a new string.
 
-        The key is the expression's `id`, and the value is the number of strings that existed at that attempt. The
-        string may exist later, so the evaluation is tried again once the number of strings has changed.
+        Each key is an expression's `id`, and its value is the number of strings that existed at the time. Once more
+        strings exist, the missing string may be among them, so the evaluation is tried again.
         """
         self._oversized = 0
         """How many times constant folding has met a set that is too large to build."""
@@ -134,8 +135,8 @@ class Program(Namespace):
             if id(key) in self._in_progress or not self.analysis.is_closed(node):
                 return None
             if isinstance(key, ir.Definition) and self.analysis.body(key).impure:
-                # This definition reads a file or draws a random value, which must happen only once. So evaluate it now,
-                # even if that creates strings.
+                # This definition reads a file or draws a random value, so it must be evaluated only once. Normally an
+                # evaluation that creates a string is abandoned and repeated later. Here, let it create strings.
                 may_create_strings = True
             if not may_create_strings and self._postponed.get(id(key)) == string_count():
                 return None
@@ -224,9 +225,10 @@ class Program(Namespace):
 
     @contextmanager
     def _function(self, emitter: Emitter, name: Name, parameters: Sequence[Name], body: ir.Expr) -> Iterator[None]:
-        """Open a generated Python function for the expression `body`. The `with` block writes its statements.
+        """Start a generated Python function for the TLA+ expression `body`. The caller's `with` block writes its code.
 
-        If the block raises an error that has no source location, add the location of the expression being translated.
+        If the `with` block raises an error without a source location, add the location of the expression that was being
+        translated.
         """
         emitter.writer.span = body.span
         try:
@@ -239,7 +241,7 @@ class Program(Namespace):
             raise UnsupportedError(TOO_DEEP, emitter.writer.span) from None
 
     def install(self, emitter: Emitter, name: Name) -> Callable[..., Any]:
-        """Print and execute the code of an emitter, and return the function that it defines under `name`."""
+        """Execute the Python source that `emitter` has generated, and return the function `name` that it defines."""
         if is_verifying():
             scopes.verify(emitter.writer.statements)
         file = f"{GENERATED_FILE} {printed(name)} {id(self):x}>"
@@ -410,7 +412,10 @@ class Program(Namespace):
 
 
 def state_parameters(*, state: bool = True, action: bool = False) -> list[Name]:
-    """Return the state parameters of a generated function: current and next state, the current one only, or none."""
+    """Return the parameters through which a generated Python function receives states.
+
+    An action takes the current and the next state, a state function only the current state, and a constant neither.
+    """
     return [CURRENT, NEXT] if action else [CURRENT] if state else []
 
 

@@ -57,10 +57,10 @@ class View:
 
 
 class Symmetric:
-    """Treats two states as the same if a permutation of model values maps one to the other.
+    """A table of seen states in which two states are the same if a permutation of model values maps one to the other.
 
     No canonical form is computed: a state is new if neither it nor any of its permutations has been seen. The result of
-    each look-up is cached under the state as given, because the same state is usually generated again.
+    each look-up is cached for the unpermuted state, because the search usually generates that state again.
     """
 
     def __init__(self, group: list[Mapping], interned: InternTable) -> None:
@@ -110,7 +110,7 @@ class SymmetricView:
 
 
 def viewed_states(identity: Identity, state: State) -> list[State]:
-    """Return the states whose VIEW may be evaluated when `state` is looked up."""
+    """Return each state whose VIEW a look-up of `state` may evaluate: `state` and, under SYMMETRY, its permutations."""
     images = identity.images if isinstance(identity, SymmetricView) else []
     return [state, *(tuple(map(image.of, state)) for image in images)]
 
@@ -131,11 +131,11 @@ class Image:
 
 
 def lists_permutations(symmetry: ir.Expr, permutations: Value) -> bool:
-    r"""Return whether TLC would ignore this SYMMETRY set, as it does for an explicit list of permutations.
+    r"""Return whether TLC would ignore this SYMMETRY set, as it does if the permutations are listed one by one.
 
-    TLC assumes that the set is written as `Permutations(A) \cup Permutations(B)` or the like, with one operand per
-    symmetric set. If there are no more permutations than operands, TLC concludes that each of those sets has a single
-    element, and that there is no symmetry (Tool.java, getSymmetryPerms).
+    TLC assumes a form such as `Permutations(A) \cup Permutations(B)`, with one operand for each symmetric set. It
+    compares the number of permutations with the number of operands. Unless there are more permutations, it concludes
+    that A and B have one element each, and so that there is no symmetry (Tool.java, getSymmetryPerms).
     """
     definition = symmetry.target if isinstance(symmetry, ir.Call) else None
     match definition.body if isinstance(definition, ir.Definition) else symmetry:

@@ -84,10 +84,11 @@ class Thunk:
 def where_needed(
     native: Callable[..., Value], arguments: Callable[[], tuple[Value, ...]], whole: Callable[[], Value]
 ) -> Value:
-    """Evaluate a call of a TLA+ definition that has a Python implementation, `native`.
+    """Call `native`, the Python implementation of a TLA+ definition, and fall back to the definition if necessary.
 
-    `arguments` evaluates all arguments in advance. TLA+ arguments are lazy, however, so one that fails may never be
-    needed. After such a failure, call `whole`, which evaluates the TLA+ definition itself.
+    The callback `arguments` evaluates all arguments before the call. If one of them fails, that need not be an error,
+    because TLA+ evaluates an argument only when it is used. In that case call `whole`, which evaluates the original
+    TLA+ definition.
     """
     try:
         values = arguments()
@@ -277,9 +278,9 @@ def _outside_domain(function: Value, argument: Value) -> NoReturn:
 
 
 def require_member(argument: Value, domain: Value) -> None:
-    """Fail unless `argument` is in `domain`.
+    """Fail unless `argument` is in `domain`, the domain of a function f.
 
-    This is the domain check of `f[x]` where the generated code evaluates the body of f without building f.
+    Generated code calls this when it computes `f[argument]` directly from the body of f, without building the function.
     """
     if not is_member(argument, domain):
         raise EvaluationError(
@@ -292,8 +293,8 @@ def require_member(argument: Value, domain: Value) -> None:
 def domain_set(function: Value) -> Value:
     """Return `DOMAIN function`."""
     if isinstance(function, LazyFunction):
-        # Represent the domain as it would be once the lazy function is expanded into a table. The result then does not
-        # depend on whether that has happened yet.
+        # Return the domain in the same representation that it would have if the lazy function had already been computed
+        # in full. The result is then the same before and after that computation.
         domain = function.domain_set
         return domain if type(domain) is Interval or not is_finite(domain) else domain_of(as_frozenset(domain)).as_set
     return as_function(function)[0].as_set
@@ -338,9 +339,10 @@ def components(value: Value, count: int) -> Value:
 
 
 def iterate(values: Value) -> Iterable[Value]:
-    """Iterate over a set in TLC's order.
+    r"""Iterate over a set in TLC's order.
 
-    Lazy sets are streamed, except filtered sets: as in TLC, their predicate is first evaluated on every element.
+    A lazy set yields its elements one at a time. The exception is `{x \in S : P}`: as in TLC, P is evaluated on all of
+    S before the first element is returned.
     """
     if type(values) is frozenset or is_filter(values):
         return ordered(values)
@@ -359,9 +361,10 @@ CHUNK_SIZE = 1024
 
 
 def bounded(domain: Iterable[Value], made: list[Value]) -> Iterable[Value]:
-    """Return an iterable over `domain` that fails once the list `made` has more than BUILT_LIMIT elements.
+    """Wrap the iterable `domain` of a loop that builds a set, so that the set cannot grow too large.
 
-    The loop over that iterable builds a set by appending to `made`.
+    The loop collects the set's elements in the list `made`. The iteration fails once that list has more than
+    BUILT_LIMIT elements.
     """
     if type(domain) is range:
         if domain.stop - domain.start < FEW_ELEMENTS:
@@ -398,7 +401,7 @@ def few_enough(made: list[Value]) -> list[Value]:
 
 
 def tlc_conjunction_order(items: Sequence[T]) -> list[T]:
-    r"""Order the conjuncts that an `\A` in an action expands to, as TLC does: 1, 2, 3, 4 become 1, 4, 3, 2."""
+    r"""Reorder the conjuncts of an expanded `\A` in an action as TLC does: the first, then the rest in reverse."""
     return [*items[:1], *items[:0:-1]]
 
 

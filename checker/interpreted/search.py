@@ -36,7 +36,7 @@ UNNAMED_ACTION = "Next"
 class Finding(Struct, eq=True):
     """A violation found at `state`.
 
-    `parent` is the number of the preceding state, and `label` is the number of the action taken from there.
+    `parent` is the number of the preceding state, and `label` is the number of the action that led from it to `state`.
     """
 
     verdict: Verdict
@@ -76,7 +76,7 @@ class Checkpoints(Protocol):
     def is_interrupted(self) -> bool: ...
 
     def polled(self) -> AbstractContextManager[None]:
-        """Return a context manager that tells the signal handler that the search is polling for requests to stop."""
+        """Return a context manager within which Ctrl-C only sets a flag, which the search checks regularly."""
         ...
 
     def is_due(self, now: float) -> bool: ...
@@ -144,9 +144,9 @@ class Search(Struct, frozen=False):
     or Next.
     """
     is_held: bool = False
-    """True while the newest stored state is still being checked. The reported queue length then leaves it out.
+    """True while the invariants and properties of the newest stored state are being checked.
 
-    This matches TLC, which queues a state only after its invariants and properties have been checked.
+    The reported queue length does not count that state yet, because TLC queues a state only after these checks.
     """
     has_all_initial: bool = False
     """True once all initial states have been found."""
@@ -247,7 +247,9 @@ class Search(Struct, frozen=False):
 
         def examine_found() -> None:
             nonlocal found
-            batch, found = found, []  # empty `found` first, so that a call after an exception skips this batch
+            # Clear `found` before checking its initial states, so that they are not checked twice if the check raises
+            # an exception.
+            batch, found = found, []
             self._examine_initial(batch)
 
         def find(one: tuple[State, int]) -> None:
@@ -271,7 +273,7 @@ class Search(Struct, frozen=False):
             state = self.pending[0]
             self.stats.generated += 1
             self.examining = True
-            predicates = self.predicates  # read again for each state: `--continue` removes violated predicates
+            predicates = self.predicates  # with `--continue`, `self.predicates` changes after each violation
             if predicates.constraints(state) < 0:
                 if self.identity.number(state, len(self.states)) != len(self.states):
                     self.examining = False
@@ -291,17 +293,18 @@ class Search(Struct, frozen=False):
         parent: int,
         label: int | None,
     ) -> None:
-        """Handle a test result: `broken` is the index of the first FALSE one of `predicates`, or -1 if all hold.
+        """Stop the search if one of `predicates` is violated. With `keep_going`, record the violation and continue.
 
-        A violation stops the search. With `keep_going` it is recorded instead, and the search continues.
+        `broken` is the index of the first predicate that is FALSE, or -1 if all hold.
         """
         while broken >= 0:
             broken = self._note(Finding(verdict, predicates[broken].name, state, parent, label), predicates[broken])
 
     def _note(self, finding: Finding, predicate: NamedExpr) -> int:
-        """Record a violation and stop checking its predicate, or raise Stop if `keep_going` is off.
+        """Record a violation, and stop checking the violated predicate. Without `keep_going`, raise Stop instead.
 
-        Return the index of the next predicate of the same kind that the state or step violates, or -1.
+        Then check the remaining predicates of that kind (the other invariants, for example) on the same state or step.
+        Return the index of the first one that is FALSE, or -1.
         """
         if not self.keep_going:
             raise Stop(finding)
@@ -331,7 +334,7 @@ class Search(Struct, frozen=False):
             self.stats.generated += 1
             generated_by[label] += 1
             self.examining = True
-            predicates = self.predicates  # read again for each state: `--continue` removes violated predicates
+            predicates = self.predicates  # with `--continue`, `self.predicates` changes after each violation
             inside = predicates.constraints(successor) < 0 and predicates.step_constraints(state, successor) < 0
             known = number(successor, len(states)) if inside else -1
             if inside and self.graph is not None:

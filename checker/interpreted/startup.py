@@ -71,9 +71,9 @@ def _is_known(program: Program, node: ir.Argument, values: Values) -> bool:
 
 
 def _first_fastest(bounds: tuple[ir.Bound, ...]) -> list[ir.Bound]:
-    """Reverse the order of the bound variables.
+    """Reverse the order of a quantifier's bound variables, so that their values are enumerated in TLC's order.
 
-    TLC's loops vary the first variable fastest, whereas the function `instances` varies the last one fastest.
+    TLC changes the first variable fastest, whereas Comitia's function `instances` changes the last one fastest.
     """
     return [
         bound if bound.is_tuple else ir.Bound(bound.span, bound.locals[::-1], bound.set) for bound in reversed(bounds)

@@ -149,9 +149,10 @@ def _never_true(program: Program, coverage: Coverage) -> list[Point]:
 
 
 def _most_specific(program: Program, points: list[Point]) -> list[Point]:
-    """Drop redundant warnings where a call of a definition and a conjunct in its body were both never TRUE.
+    """Remove duplicates from a list of conjuncts that were never TRUE, so that each cause gets one warning.
 
-    Normally keep the conjunct, which is more specific. If several separate calls lead to it, keep the calls instead.
+    If a conjunct inside a definition `Op` is never TRUE, a call of `Op` may be in the list too. Normally keep the inner
+    conjunct, which is more specific. If several separate calls lead to that conjunct, keep the calls instead.
     """
     reached = {
         point.index: _reached(program.problem, point.node) for point in points if isinstance(point.node, ir.Call)
@@ -175,9 +176,9 @@ def _most_specific(program: Program, points: list[Point]) -> list[Point]:
 
 
 def _reached(problem: Problem, node: ir.Node) -> set[int]:
-    """Return the ids of all subexpressions of `node`.
+    """Return the `id` of every subexpression of `node`, including those inside the definitions that it uses.
 
-    Include the body of each definition that they call or pass as an operator argument.
+    A definition is used if it is called, or passed as an operator argument.
     """
     pending, seen = ir.children(node), set[int]()
     if isinstance(node, ir.Call) and (definition := called_definition(problem, node)) is not None:
@@ -197,12 +198,15 @@ def _reached(problem: Problem, node: ir.Node) -> set[int]:
 
 
 class _Constants:
-    """Finds the expressions of Next that depend only on constants, looking through parameters and bound variables."""
+    """Decides which subexpressions of Next depend only on constants.
+
+    A parameter counts as constant if its arguments are, and a bound variable if the set that it ranges over is.
+    """
 
     def __init__(self, program: Program) -> None:
         self.program = program
         self.meanings: dict[object, list[ir.Node]] = {}
-        """Maps each parameter to its arguments, and each bound variable to the sets that it ranges over."""
+        """Maps each operator parameter in Next to the arguments passed for it, and each bound variable to its sets."""
         pending: list[ir.Node | None] = [program.problem.next]
         seen: set[int] = set()
         while pending:

@@ -57,8 +57,8 @@ class Branch(Struct, eq=True, frozen=False):
 
 def branches(formula: Formula) -> Iterator[Branch]:
     """Split a formula into branches whose disjunction equals it. A trivially unsatisfiable formula has none."""
-    # The negation of a property `\A x \in S : F` has one disjunct per element of S. Allow more than MAX_BRANCHES so
-    # that each disjunct becomes a branch, because one tableau for all of them would be far larger.
+    # The negation of a property `\A x \in S : F` has one disjunct per element of S. Raise the limit MAX_BRANCHES if
+    # necessary, so that each of these disjuncts gets its own tableau. One tableau for all would be far larger.
     parts = formula.parts if isinstance(formula, And) else (formula,)
     instances = max((len(part.parts) for part in parts if isinstance(part, Or)), default=0)
     return _branches(formula, max(MAX_BRANCHES, 2 * instances))
@@ -100,7 +100,7 @@ def _has_finite_witness(formula: Formula) -> bool:
 
 
 def _suspendable_within(formula: Formula) -> Formula | None:
-    """Return a formula []<>p that occurs in `formula`, directly or negated as <>[]~p, or None."""
+    """Find a subformula of the form []<>p or <>[]~p, and return []<>p. Return None if there is no such subformula."""
     match formula:
         case Always(Eventually(inner)) if is_immediate(inner):
             return formula
@@ -115,7 +115,7 @@ def _suspendable_within(formula: Formula) -> Formula | None:
 
 
 def _replaced(formula: Formula, condition: Formula, value: Formula) -> Formula:
-    """Replace the subformula `condition`, of the form []<>p, with `value`, and replace its negation with `~value`."""
+    """Simplify a formula by assuming that its subformula `condition`, of the form []<>p, equals `value`."""
     match formula:
         case _ if formula == condition:
             return value

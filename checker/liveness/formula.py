@@ -36,12 +36,12 @@ class Atom(Struct):
     values: Mapping[ir.Local, object] = field(default_factory=dict)
     """The values of the variables that enclosing quantifiers bind."""
     conditions: tuple[Atom, ...] = ()
-    """Atoms that are evaluated before this one. If one is FALSE, this atom is FALSE without being evaluated."""
+    """Predicates that guard this one. If a guard is FALSE, this predicate counts as FALSE and is not evaluated."""
     on_cycles: bool = False
-    """If True, the atom is not evaluated on steps that lie on no cycle of the graph, and counts as FALSE there.
+    """If True, evaluate this predicate only on steps that lie on a cycle of the state graph.
 
-    A behaviour takes such a step at most once, so this is sound if the formula only asks whether the atom holds
-    infinitely often.
+    It counts as FALSE on all other steps, which a behaviour takes at most once. This is sound if the formula only asks
+    whether the predicate holds infinitely often.
     """
 
 

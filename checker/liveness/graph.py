@@ -20,9 +20,10 @@ class BehaviourGraph(Struct, frozen=False):
     parents: Numbers
     """Each state's predecessor on a shortest path from an initial state; -1 for initial states."""
     steps: BoolArray | None = None
-    """Marks the edges that are steps of Next, as opposed to the stuttering self-loops added to every state.
+    """True for each edge that is a step of Next, and False for the stuttering self-loop that is added to every state.
 
-    It is set only under SYMMETRY or VIEW, where a step to a different but equivalent state is also a self-loop.
+    The array is None unless there is a SYMMETRY or VIEW. With those, a self-loop need not be stuttering: it may be a
+    step to a different but equivalent state.
     """
 
     @property

@@ -15,10 +15,10 @@ from .product import Product, with_root
 
 
 class Lasso(Struct, eq=True):
-    """An infinite behaviour: a shortest path to the state `start`, then `stem`, and then `cycle` repeated for ever.
+    """An infinite behaviour in three parts: a shortest path to the state `start`, the path `stem`, and a `cycle`.
 
-    `stem` and `cycle` list edges by their index in the behaviour graph, and omit stuttering steps. An empty `cycle`
-    means that the behaviour ends in stuttering.
+    The cycle repeats for ever. `stem` and `cycle` list edges by their index in the behaviour graph, and omit stuttering
+    steps. An empty `cycle` means that the behaviour ends in stuttering.
     """
 
     start: int
@@ -71,18 +71,19 @@ def _without_stuttering(graph: BehaviourGraph, edges: Numbers) -> Iterable[int]:
 def _shortest_entry_path(
     product: Product, graph: BehaviourGraph, goals: BoolArray, is_anywhere: bool
 ) -> tuple[int, list[int]] | None:
-    """Find a shortest path from an initial state to a product node that `goals` marks. Return None if there is none.
+    """Find a shortest path from an initial state to one of the `goals` in the product of state graph and tableau.
 
-    Return the path's length and its product nodes. With `is_anywhere`, the tableau may start in any reachable state.
-    The length then includes the steps from an initial state to that state, but the list of nodes does not.
+    Return the path's length and its product nodes, or None if there is no path. With `is_anywhere`, the path may first
+    take some steps in the state graph alone, and enter the product later. These first steps count towards the length,
+    but are not in the list of nodes.
     """
     digraph = product.digraph
     entries = np.flatnonzero(product.entries)
     first = entries
     if is_anywhere:
-        # The tableau may start in any reachable state, and the steps to that state count towards the path's length. So
-        # search a combined graph: the breadth-first tree of the states, with an edge from each state to its initial
-        # product nodes.
+        # The path may take some steps in the state graph before it enters the product with the tableau, and these steps
+        # count towards its length. So search a combined graph: the product, the breadth-first tree of the states, and
+        # an edge from each state to its initial product nodes.
         children = np.flatnonzero(graph.parents >= 0)
         sources = [digraph.sources, graph.parents[children] + digraph.size, entries % graph.size + digraph.size]
         targets = [digraph.targets, children + digraph.size, entries]

@@ -118,7 +118,7 @@ def _part(literals: tuple[f.Formula, ...], *, of_states: bool) -> f.Formula:
 
 
 def _leaving(valuation: Valuation, literals: tuple[f.Formula, ...], graph: BehaviourGraph) -> BoolArray:
-    """Mark the edges of the behaviour graph that satisfy a tableau node's `literals`, ignoring state predicates."""
+    """Mark the edges of the behaviour graph that satisfy all the step predicates among a tableau node's `literals`."""
     part = _part(literals, of_states=False)
     return valuation.on_edges(part) if part != f.TRUE else np.ones(len(graph.sources), bool)
 

@@ -55,7 +55,7 @@ class _Cover(Struct, eq=True):
         return self.literals.bit_count() + self.obligations.bit_count() + self.postponed.bit_count()
 
     def subsumes(self, other: _Cover) -> bool:
-        """Return True if this cover demands no more than `other`, which makes `other` redundant."""
+        """Return True if `other` has all the requirements of this tableau node, and so is redundant."""
         return not (
             self.literals & ~other.literals
             or self.obligations & ~other.obligations
@@ -148,9 +148,10 @@ class _Construction:
                 pending.extend((rest + new, met, choice) for new, choice in self._choices(head, met, cover))
 
     def _choices(self, number: int, met: int, cover: _Cover) -> Iterable[tuple[list[int], _Cover]]:
-        """List the alternative ways to satisfy one formula: for `<>F`, satisfy F now or postpone it.
+        """List the alternative ways to satisfy one formula. For example, `<>F` can satisfy F now or postpone it.
 
-        Each alternative is a pair: the subformulas that remain to be expanded, and `cover` with the new requirements.
+        `cover` holds the requirements collected so far for the tableau node. Each alternative is a pair: the
+        subformulas that remain to be expanded, and `cover` extended by the alternative's own requirements.
         """
         parts, bit = [*self.parts[number]], 1 << number
         match self.formulas[number]:

@@ -42,14 +42,14 @@ class Translation:
         self.atoms: dict[object, Atom] = {}
         self._built: dict[object, tuple[ir.Expr, tuple[object, ...]]] = {}
         self._forms: dict[object, int] = {}
-        # Cache `_form`, because every instance of a quantifier contains the same expressions.
+        # Cache the method `_form`: expanding a quantifier calls it on the same expressions for each element.
         self._form_of = cache(self._form)
         self._level_of = cache(problem.levels.level_of)
 
     def _build_once(self, make: Callable[..., ir.Expr], *parts: object) -> ir.Expr:
-        """Return the expression `make(*parts)`, and reuse it in later calls with the same objects as `parts`.
+        """Return the expression `make(*parts)`, cached by the identity of `parts`.
 
-        When a quantifier is expanded, its instances thus share one expression, which an engine compiles only once.
+        All instances of an expanded quantifier thus share one expression object, which an engine compiles only once.
         """
         key = (make, *map(id, parts))
         if key not in self._built:
@@ -167,7 +167,8 @@ class Translation:
     ) -> Formula:
         """Translate an action to a step predicate.
 
-        If the action is a call of a definition, use the body, so that an engine can memoise each conjunct separately.
+        If the action is a call of a definition, translate the definition's body instead. An engine can then cache the
+        result of each conjunct of that body separately.
         """
         while isinstance(action, ir.Call):
             definition = called_definition(self.problem, action)
@@ -211,7 +212,10 @@ class Translation:
         return expr
 
     def _form(self, expr: ir.Expr) -> tuple[int, set[Name]]:
-        """Return a number that structurally equal expressions share, and the expression's free names."""
+        """Return a number that identifies an expression's structure, and the set of its free names.
+
+        Two expressions get the same number if they differ only in source locations and the names of bound variables.
+        """
         return self._forms.setdefault(_key(expr, {}), len(self._forms)), set(free_names(expr))
 
 

@@ -26,17 +26,19 @@ def check_assumptions(run: Run) -> tuple[ir.Assumption | None, bool]:
         return false_assumption(run.program), False
     from ..compiled.driver.assumptions import are_confirmed
 
-    run.program = Program(run.problem)  # start afresh: the time limit may have left the old Program half compiled
+    # Create a new Program, because the timeout may have interrupted the old one while it was generating code.
+    run.program = Program(run.problem)
     if are_confirmed(run.problem):
         return None, True
     return false_assumption(run.program), False
 
 
 def _may_compile(program: Program) -> bool:
-    """Return whether the assumptions may be evaluated in C++: they have no side effects, and nothing else is checked.
+    """Return whether the assumptions may be evaluated in C++.
 
-    Strings compare by the time of their creation, and the interpreter does not see strings that the C++ creates. If a
-    search or a postcondition followed, its strings could therefore be in the wrong order.
+    They must have no side effects, and the model must have no Next and no postcondition. The reason for the second rule
+    is that strings compare by the time of their creation. The interpreter does not see the strings that the C++
+    creates, so anything that it evaluated afterwards could order strings wrongly.
     """
     problem = program.problem
     if problem.next is not None or problem.postconditions or not program.optimisations.compiled_assumptions:

@@ -68,7 +68,7 @@ class AutoSearch:
         self._workers = workers
         self._patience_seconds = patience_seconds
         self._resumed: CompiledSearch | None = None
-        """The compiled search that runs instead of the interpreter if a compiled engine's checkpoint is resumed."""
+        """The compiled search, if the check resumes a checkpoint of the compiled engine. No interpreter runs then."""
 
     def prepare(self) -> None:
         checkpointing = self._run.checkpointing

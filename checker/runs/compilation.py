@@ -26,7 +26,7 @@ if TYPE_CHECKING:
 
 
 class Built(Struct):
-    """A compiled model: the generator's state, its C++, and the executable."""
+    """A model compiled to C++: the code generator that translated it, the generated source, and the executable."""
 
     unit: Unit
     translation: Translation
@@ -115,14 +115,16 @@ class Compilation:
             self._evaluate_constants_in_order()
         group = run.symmetry_group()
         packed = self._layouts(dependence, bool(group))
-        # A simulation checks no temporal properties, so pass none to the generator. It would split actions by the
-        # fairness conditions, and that would change the simulation's random choice of an action.
+        # A simulation checks no temporal properties, so pass none to the C++ generator. Given fairness conditions, the
+        # generator would split actions into several, which would change the simulation's random choice of an action.
         return Unit(
             run.program,
             group,
             run.program.coverage,
             () if run.program.registers.is_simulation else run.obligations(),
-            labels_fairness=run.checkpointing is None,  # a checkpoint needs exactly one number for each action
+            # Labelling steps by fairness condition can give one action several numbers, but a checkpoint needs exactly
+            # one number for each action.
+            labels_fairness=run.checkpointing is None,
             layouts=packed,
             dependence=dependence,
             creates_strings=self.creates_strings,
@@ -144,11 +146,11 @@ class Compilation:
             raise run.locate(failure) from failure
 
     def _layouts(self, dependence: Dependence, is_symmetric: bool) -> layouts.Layouts | None:
-        """Return how each variable is encoded in bits (packed), or None if states must be stored unpacked.
+        """Return how to pack each variable into bits, or None if states must be stored unpacked.
 
-        SYMMETRY can permute only unpacked values. Code for packed values also does not make exactly the same
-        evaluations as the interpreter. So packing is off if `--coverage` counts every evaluation, or if the order of
-        evaluations matters.
+        Packing is off under SYMMETRY, which can permute only unpacked values. It is also off if `--coverage` counts
+        every evaluation, or if the order of evaluations matters. The reason is that the C++ for packed values does not
+        evaluate exactly the same expressions as the interpreter.
         """
         program = self._run.program
         coverage = program.coverage

@@ -83,7 +83,7 @@ class CompiledSearch:
         self._workers = workers
         self._compilation = Compilation(run)
         self._initial_hits: list[int] = []
-        """The coverage counts from before the child process started, to which its own are added."""
+        """The coverage counts from before the C++ process started. That process's counts are added to them."""
         self._least_distinct = 0
         """The number of distinct states that the interpreter had found before the compiled search replaced it."""
 
@@ -230,8 +230,8 @@ class CompiledSearch:
     def _report_checkpoint_failures(self, not_saved: Sequence[str], *, is_last: bool) -> None:
         """Add a warning for each checkpoint that could not be written.
 
-        `is_last` means that the search was stopped early and needs its final checkpoint to resume. If that checkpoint
-        could not be written, raise InputError instead.
+        `is_last` is True if the search was stopped early, so that the user needs its final checkpoint to resume it. If
+        writing that final checkpoint failed, raise InputError instead of warning.
         """
         checkpoints = self._compilation.checkpoints
         if checkpoints is None:
@@ -272,8 +272,8 @@ class CompiledSearch:
             return RecordedSearch(RecordedGraph(child, program), self._labels(unit), fairness, search.stats.generated)
 
         def behaviours_for(branch: Branch) -> Behaviours | None:
-            # Normally the C++ process looks for a possible violation first. Skip that if every evaluation is counted,
-            # because the counts must match the interpreter's.
+            # Normally the C++ process looks for a violating behaviour first. If every evaluation is counted, as for
+            # `--coverage`, leave the whole check to Python, so that both engines report the same counts.
             candidate = None if unit.counts_all else fairness.candidate(branch)
             return None if candidate is not None and not candidate.states else recorded().behaviours(candidate)
 
@@ -282,7 +282,8 @@ class CompiledSearch:
     def _behaviours_copied(self, search: Search, unit: Unit, child: process.SearchProcess) -> BehavioursFor:
         """Return a function that copies the whole state graph from the C++ process, to check temporal properties on it.
 
-        This is needed if steps depend on more than the state, because such steps cannot be computed again later.
+        The copy is needed if Next depends on more than the current state, for example through TLCGet. The interpreter
+        then cannot recompute the steps later.
         """
 
         @cache
@@ -371,9 +372,9 @@ class CompiledSearch:
             return execute(self._compilation.build(built.translation))
 
     def _start_traversal(self, limits: Limits) -> Search:
-        """Create an empty interpreter `Search` that holds the compiled search's statistics.
+        """Create an interpreter `Search` object without states, to hold the statistics of the compiled search.
 
-        The interpreter later replays the counterexamples in it.
+        The interpreter later uses this object to replay the counterexamples.
         """
         run = self._run
         search = run.traversal = Search(run.program, limits, run.observer, Exact(), NOT_COMPILED)

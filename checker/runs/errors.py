@@ -83,6 +83,6 @@ def _locate_in_predicates(
 
     error = reproduced(failure, program, checked, evaluate)
     if isinstance(error, EvaluationError) and in_property:
-        # TLC gives every failure on an initial state the exit code of a failure in Init.
+        # If a property fails to evaluate on an initial state, TLC exits with the same code as for an error in Init.
         error.exit_code = EvaluationError.exit_code if state is None else PROPERTY_EXIT_CODE
     return error

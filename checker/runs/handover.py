@@ -29,16 +29,18 @@ It pauses because searching at the same time would double the compile time.
 """
 PAUSE_STEP_SECONDS = 0.05
 ENDING_RATIO = 8
-"""The search counts as nearly finished once it has expanded this many times as many states as are still queued.
+"""A search counts as nearly finished when its expanded states outnumber its queued states by this factor.
 
-The interpreter then no longer pauses for the C++ compiler, because it may well finish first.
+The interpreter normally pauses while the C++ compiler runs. A nearly finished search does not pause, because it may
+well end before the compiler does.
 """
 
 
 class HandedOver(Exception):
-    """The compiled search is ready, and replaces the interpreted one.
+    """Raised to abandon the interpreted search once the compiled search is ready to replace it.
 
-    `initial_hits` holds the coverage counts from before the first state: those of assumptions and constants.
+    `initial_hits` holds the coverage counts from before the search began, when assumptions and constants were
+    evaluated.
     """
 
     def __init__(self, built: Built, initial_hits: list[int]) -> None:
@@ -70,12 +72,12 @@ class CompilerHandover:
         return self._builder is not None or self._compile_at < inf
 
     def search_starts(self) -> None:
-        """Remember the coverage counts from before the first state."""
+        """Save the coverage counts as they are before the search begins, for the compiled search to start from."""
         coverage = self._run.program.coverage
         self._initial_hits = [] if coverage is None else list(coverage.hits)
 
     def poll(self) -> None:
-        """Start the compiler when it is due. Raise HandedOver once it has built the search."""
+        """Start the C++ compiler once the interpreter has run long enough. Raise HandedOver when the build is done."""
         if self._builder is not None:
             while self._builder.is_alive() and self._should_pause():
                 self._builder.join(PAUSE_STEP_SECONDS)
@@ -85,7 +87,7 @@ class CompilerHandover:
             self._start()
 
     def compile_now(self) -> None:
-        """Compile before the interpreter starts, and wait for it. Raise HandedOver if that succeeds."""
+        """Compile the model at once, before any interpreted search. Raise HandedOver if the build succeeds."""
         self.search_starts()
         self._start()
         if self._builder is not None:
@@ -99,8 +101,9 @@ class CompilerHandover:
             self._builder.join()
 
     def _should_pause(self) -> bool:
-        """Return whether the interpreter should pause while the compiler runs: only if its search is far from
-        the end.
+        """Return whether to pause the interpreter while the C++ compiler runs.
+
+        A search that is nearly finished does not pause.
         """
         search = self._run.traversal
         if not isinstance(search, Search) or self._run.is_interrupted:
@@ -133,14 +136,14 @@ class CompilerHandover:
         def compile_text() -> None:
             try:
                 self._executable = build.build(translation, compiler)
-            except Exception as failure:  # `_finish` handles the failure later, in the thread that searches
+            except Exception as failure:  # store the exception for the searching thread, which handles it in `_finish`
                 self._failure = failure
 
         self._builder = Thread(target=compile_text, daemon=True)
         self._builder.start()
 
     def _finish(self) -> None:
-        """Raise HandedOver now that the compiler has ended, or add a warning if it failed."""
+        """Handle the end of the C++ compilation: raise HandedOver if it succeeded, or add a warning if it failed."""
         from ..compiled.toolchain import build
         from .compilation import Built
 

@@ -144,14 +144,15 @@ class InterpretedSearch:
         def goes_on(count: int) -> bool:
             nonlocal due
             if count < due or (self._handover is not None and self._handover.is_expected):
-                return True  # a compiled search may still take over, and it checks temporal properties faster
+                # Skip this early liveness check: the compiled engine may soon take over, and is faster at it.
+                return True
             interruption = None if run.checkpointing is None else run.checkpointing.interruption
             try:
                 with nullcontext() if interruption is None else interruption.polled(is_polled=False):
                     due = temporal.check_early(behaviours_for, count)
             except KeyboardInterrupt:
-                # If the user asked to stop, return normally: the search then sees the request and writes its
-                # checkpoint.
+                # If the user asked to stop, do not raise. The search will notice the request itself, and will write a
+                # checkpoint before it stops.
                 if not run.is_interrupted:
                     raise
             return due > 0

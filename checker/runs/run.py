@@ -185,8 +185,8 @@ class Run:
         why = self.options.why
         if why is None or self.problem.next is None:
             return
-        # List the actions by compiling Next in a separate Program. Using the search's Program would change the order in
-        # which it numbers actions and coverage counters, and checkpoints depend on those numbers.
+        # To list the actions, compile Next in a separate Program. Compiling Next this early in the search's own Program
+        # would change the numbers of its actions and coverage counters, which checkpoints depend on.
         program = Program(self.problem, registers=self.program.registers)
         program.compile_next(self.problem.next)
         actions = [program.labels[index].name or UNNAMED_ACTION for index in program.action_labels]
@@ -217,7 +217,7 @@ class Run:
 
     @property
     def is_interrupted(self) -> bool:
-        """True if the user has asked a search that writes checkpoints to stop."""
+        """True if checkpoints are enabled and the user has asked the search to stop."""
         return self.checkpointing is not None and self.checkpointing.interruption.is_requested
 
     # --- shared by the engines ----------------------------------------------------------------------------------------

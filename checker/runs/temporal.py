@@ -32,9 +32,7 @@ class TemporalCheck:
         self._search = search
         self._early_violations: tuple[Violation, ...] = ()
         self._early_error: tuple[SpecError, int | None] | None = None
-        """The error raised by a check of the properties during the search, and the number of the state that
-        caused it.
-        """
+        """The error that a liveness check raised during the search, and the number of the state that caused it."""
 
     def checks_early(self) -> bool:
         """Return whether the properties are also checked while the search runs."""

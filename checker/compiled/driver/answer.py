@@ -17,8 +17,9 @@ VERDICTS = ("pass", "incomplete", "violation", "nothing")
 class Found(Struct, eq=True):
     """A violation that the compiled search found.
 
-    `found` is the kind of the violated predicate, and `index` is its position among the predicates of that kind. `path`
-    is the counterexample. Each entry holds a state's position among its parent's successors, and the serialised state.
+    `found` is the kind of predicate that was violated, such as an invariant. `index` says which predicate of that kind.
+    `path` is the counterexample, as one pair per state: the state's position among the successors of the previous
+    state, and the serialised state.
     """
 
     found: str
@@ -67,7 +68,7 @@ def _path(message: Mapping[str, Any]) -> tuple[tuple[int, str], ...]:
 
 
 class Known(Struct, eq=True):
-    """Facts about a search that are known independently of its final answer, and are used to check that answer.
+    """Facts about a compiled search that are used to check whether its final state counts are plausible.
 
     `least_distinct` is the number of distinct states in earlier progress reports. `has_constraints` is True if a
     constraint may discard generated states. `may_leave_states` is True if the specification may have ended the search

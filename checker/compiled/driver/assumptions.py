@@ -25,7 +25,7 @@ Compiled code frees nothing during an evaluation, so assumptions that need more 
 
 
 class _LooplessProgram(Program):
-    """A program that evaluates constants in Python only if they have no loop or recursion. C++ evaluates the rest."""
+    """A `Program` that leaves constant expressions with loops or recursion to C++, and evaluates only the others."""
 
     def is_left_to_cpp(self, node: ir.Node) -> bool:
         return self.analysis.is_closed(node) and has_loop(self, node)

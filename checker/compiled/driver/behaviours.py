@@ -40,9 +40,9 @@ WORD = np.dtype("<u4")
 Words = NDArray[np.uint32]
 NO_STATE = 0xFFFFFFFF
 MAX_STEPS = 5_000_000
-"""The most steps that a graph may have to be fetched whole.
+"""The largest state graph, in steps, that is copied whole from the C++ process to build a liveness counterexample.
 
-Of a larger graph only a part is fetched, so the counterexample may not be the shortest.
+From a larger graph only a subgraph is copied, so the counterexample may not be the shortest.
 """
 
 
@@ -63,8 +63,8 @@ class RecordedGraph:
     def column(self, variable: int) -> Words:
         """Return a variable's value in every recorded state, as an index into `components(variable)`.
 
-        Under SYMMETRY or VIEW, a step may reach a state other than the stored representative. If these actual
-        successors were recorded, their values follow, one for each step.
+        Under SYMMETRY or VIEW, the successor that a step computes may differ from the equivalent state that is stored.
+        If the search also recorded the computed successors, the variable's values in them follow, one for each step.
         """
         found = self._columns.get(variable)
         if found is None:
@@ -92,8 +92,8 @@ class RecordedGraph:
 class RecordedStates(Sequence[State]):
     """The states that the compiled search recorded, indexed by state number and decoded on demand.
 
-    Under SYMMETRY or VIEW, a step may reach a state other than the stored representative. If these real successors were
-    recorded, they come at the end of the sequence, one for each step.
+    Under SYMMETRY or VIEW, the successor that a step computes may differ from the equivalent state that is stored. If
+    the search also recorded the computed successors, they follow the stored states, one for each step.
     """
 
     def __init__(self, graph: RecordedGraph) -> None:
@@ -126,9 +126,9 @@ class RecordedStates(Sequence[State]):
 
 
 class RecordedSearch(Struct, frozen=False):
-    """Provides the behaviour graphs in which to look for violations, from a compiled search that has ended or paused.
+    """Gives liveness checking access to the state graph of a compiled search that has ended or paused.
 
-    `labels` maps the label numbers of the child process to those of the interpreter.
+    `labels` maps each action number of the C++ process to the interpreter's number for the same action.
     """
 
     recorded: RecordedGraph
@@ -139,7 +139,7 @@ class RecordedSearch(Struct, frozen=False):
     _whole: list[CompiledBehaviours] = field(default_factory=list)
 
     def behaviours(self, candidate: Candidate | None) -> Behaviours:
-        """Return a graph that includes the candidate behaviour. Without a candidate, return the whole graph."""
+        """Return a state graph that contains the violating behaviour `candidate`, or the whole graph if it is None."""
         if candidate is not None and self.steps > MAX_STEPS:
             return self._among(candidate)
         if not self._whole:
@@ -211,9 +211,9 @@ class ReplayedBehaviours(Behaviours):
     """A behaviour graph from the compiled search. The interpreter confirms every counterexample found in it."""
 
     candidate: Candidate | None = None
-    """The violating behaviour that the child process found, if any.
+    """The behaviour that, according to the C++ process, violates the temporal property; None if there is none.
 
-    If one is given, it is an internal error for this graph to contain no violation.
+    If this is set and the interpreter finds no violation in this graph, Comitia reports an internal error.
     """
 
     def lasso(self, branch: Branch) -> Lasso | None:
@@ -223,7 +223,10 @@ class ReplayedBehaviours(Behaviours):
         return found
 
     def placed(self, search: Search, number: int) -> int:
-        """Replay the shortest path to a state, and append its states to `search`. Return the last one's index."""
+        """Replay the shortest path from Init to state `number`, and append the path's states to `search.states`.
+
+        Return the index that the path's last state has in that list.
+        """
         states = [self.reached[state] for state in self._way(number)]
         follow(search, states, [-1] * len(states), len(states))
         return len(search.states) - 1
@@ -260,10 +263,10 @@ class ReplayedBehaviours(Behaviours):
                 raise AssertionError(f"the compiled engine found a step that the interpreter does not find:\n{shown}")
 
     def _only(self, search: Search, before: int, edges: Sequence[int], cycle: int) -> Behaviours:
-        """Build a graph of just one behaviour, for the interpreter to evaluate.
+        """Build a graph that holds a single behaviour, so that the interpreter can check that behaviour again.
 
-        The behaviour starts with the last few states of `search`, and `before` says how many. It continues along
-        `edges`. `cycle` is the number of final edges that form its loop.
+        The behaviour starts with the last `before` states of `search.states`, and continues along `edges`. The last
+        `cycle` of these edges form its loop.
         """
         inner = edges[:-1] if cycle else edges
         states = [*search.states[-before:], *(self.reached[int(self.graph.sources[edge])] for edge in edges[1:])]
@@ -321,9 +324,10 @@ class CompiledBehaviours(ReplayedBehaviours):
 
 
 def add_found(search: Search, states: Sequence[State], parents: Sequence[int], labels: Sequence[int]) -> None:
-    """Append the states of replayed counterexamples to `search`, and update the state numbers in its findings."""
+    """Append the states of safety counterexamples to `search`, and point its recorded violations at the new indices."""
     first = len(search.states)
-    search.states = [*search.states, *states]  # copy the list, because the behaviour graph still uses the old one
+    # Make a new list, because the graph for liveness checking still refers to the old `search.states`.
+    search.states = [*search.states, *states]
     search.parents.extend(parent if parent < 0 else first + parent for parent in parents)
     search.labels.extend(labels)
     search.findings[:] = [one if one.parent < 0 else replace(one, parent=first + one.parent) for one in search.findings]

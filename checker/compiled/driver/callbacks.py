@@ -67,9 +67,9 @@ class HostCallbacks:
             raise UnorderedString("a string was created out of order") from None
 
     def _evaluated(self, request: Mapping[str, Any]) -> bytes:
-        """Evaluate the requested operator.
+        """Evaluate the operator that the C++ process asks for, and return the reply.
 
-        The reply lists any strings that the operator created, and then its value.
+        The reply lists the new strings that the evaluation created, followed by the operator's result.
         """
         count = string_count()
         registers, number = self.program.registers, request["foreign"]
@@ -108,7 +108,8 @@ class HostCallbacks:
         try:
             return b"=%b\n" % b64encode(pickled({"strings": string_order(), **stored_registers(registers)}))
         except NotStorable as reason:
-            return f"!{json.dumps(str(reason))[1:-1]}\n".encode()  # escaped: the child puts the reason into JSON
+            # Escape the error text, because the C++ process inserts it unchanged into a JSON string.
+            return f"!{json.dumps(str(reason))[1:-1]}\n".encode()
 
     def _update_position(self, request: Mapping[str, Any]) -> None:
         """Update the search's depth, counts and current behaviour, if the request includes them."""

@@ -31,7 +31,7 @@ from .replay import error_for_fault
 
 NUMBER = "I"
 NO_TRUTHS = 0xFFFFFFFF
-"""Sent in place of a predicate's number if the predicate always holds."""
+"""The predicate number that stands for the constant TRUE in a request to the C++ process."""
 Numbers = list[int]
 
 
@@ -112,10 +112,10 @@ class FairnessQuestions(Struct, frozen=False):
         return Candidate(array(NUMBER, answer).tolist())
 
     def bits(self, labelled: Labelled) -> bytes:
-        """Return the truth value of a fairness predicate on each edge or state.
+        """Ask the C++ process for the truth value of a fairness predicate on each edge or state of the graph.
 
-        The child process decides the predicate from the action labels of the recorded steps. The result has one bit for
-        each edge or state, with the lowest bit first.
+        The process does not evaluate the predicate. It derives the value from the action that it recorded for each
+        step. The result has one bit for each edge or state, with the lowest bit first.
         """
         if labelled not in self._known:
             self._ask("truths", len(self._known), [labelled.variables is None, *_by_labels(labelled)])

@@ -29,7 +29,7 @@ MAX_SHOWN = 200
 HINT = "`--engine interpreted` checks the model without compiling it"
 DISK_HINT = "TMPDIR chooses another folder; `--queue-megabytes` keeps more states in memory"
 Answering = Callable[[Mapping[str, Any]], bytes]
-"""A function that replies when the running search asks Python to evaluate an operator (see `callbacks`)."""
+"""A function that evaluates a TLA+ operator in Python at the request of the C++ search, and returns the reply."""
 DAMAGED, NUMBERED_DIFFERENTLY = "damaged", "numbered in another way"
 """The child process's reasons for rejecting a checkpoint: the file is corrupt, or it was written by a different
 generated program.
@@ -72,10 +72,10 @@ class EncodingOverflow(SearchFailed):
 
 
 class UnorderedString(SearchFailed):
-    """The specification creates a new string during the search.
+    """Raised when the specification creates a new string during a compiled search that does not support this.
 
-    Strings are ordered by their time of creation, so the search must be repeated in the interpreter's order of
-    evaluation.
+    Strings compare by their time of creation. The search must therefore be repeated with C++ code that evaluates
+    expressions in the same order as the interpreter.
     """
 
 
@@ -91,7 +91,7 @@ class CheckpointArguments(Struct, eq=True):
     resume: Path | None
     interruption: Interruption
     renumbering: bytes = b""
-    """Maps the numbers that the checkpoint uses to those of the current program.
+    """Encoded tables that map the checkpoint's numbers for actions and coverage counters to those of the new program.
 
     See `Renumbering` in `runtime/search/checkpoint.hpp`.
     """
@@ -138,7 +138,7 @@ class SearchProcess:
         self.answering = answering
         self.saving = saving
         self.seconds_before = 0.0
-        """The time that the search had taken up to the checkpoint that it resumes."""
+        """When a checkpoint is resumed: the seconds that the search had already run when the checkpoint was written."""
         self.not_saved: list[str] = []
         """For each attempt to write a checkpoint, the reason why it failed, or "" if it succeeded."""
         self.has_printed = False
@@ -181,7 +181,10 @@ class SearchProcess:
             self._process.send_signal(signal.SIGINT)
 
     def answer(self, progress: Progress, pausing: Pausing = lambda _: 0) -> Answer:
-        """Wait for the search to end, and return its answer. `pausing` may query the graph during a pause."""
+        """Wait for the search to end, and return its final result.
+
+        Whenever the search pauses, the callback `pausing` is called, and may query the state graph.
+        """
         assert self._process.stdout is not None
         last: dict[str, Any] = {}
         for line in self._process.stdout:
@@ -358,7 +361,7 @@ def _object(line: bytes) -> dict[str, Any]:
 
 
 def _rank_strings(message: Mapping[str, Any]) -> None:
-    """Decode the strings that the child process has created, so that both processes order strings alike."""
+    """Register the TLA+ strings that the C++ process created, so that they compare in the same order in Python."""
     Reader(message["strings"], []).values()
 
 

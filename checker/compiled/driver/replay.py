@@ -32,11 +32,11 @@ LIMIT_MESSAGES = {
 
 
 class Unrepeatable(Struct, eq=True):
-    """The data needed to accept a counterexample without replaying it.
+    """The data needed to accept a counterexample from the C++ process without replaying it in the interpreter.
 
-    A replay is impossible if evaluating the specification again would give other values. The child process then reports
-    the action label of each step, instead of its position among the successors. `labels` maps the child's label numbers
-    to the interpreter's. `failure` is the error that ended the search, if it is known.
+    A replay is impossible if a second evaluation would give other values, as with TLCSet. For such a specification, the
+    C++ process reports the action number of each step instead of the step's position among the successors. `labels`
+    maps these action numbers to the interpreter's. `failure` is the error that ended the search, if known.
     """
 
     labels: Sequence[int]
@@ -86,7 +86,7 @@ def _replay(search: Search, answer: Answer, unrepeatable: Unrepeatable | None) -
 
 
 def _examined(search: Search, last: Found, unrepeatable: Unrepeatable | None) -> None:
-    """Replay a counterexample, and leave `search` as it would be while checking the counterexample's last state."""
+    """Replay a counterexample, and set up `search` as if it were checking the invariants on the last state."""
     names = string_order()
     states = [_read(text, names, search) for _, text in last.path]
     labels = follow(search, states, [ordinal for ordinal, _ in last.path], len(states) - 1, unrepeatable)
@@ -109,10 +109,10 @@ def follow(
     stored: int,
     unrepeatable: Unrepeatable | None = None,
 ) -> list[int]:
-    """Confirm that each state is a successor of the one before, and return the action labels of the steps.
+    """Confirm that each of `states` is a successor of the one before, and return the action number of each step.
 
-    `ordinals` gives each state's expected position among its parent's successors. `stored` is the number of leading
-    states to add to `search`.
+    `ordinals` gives each state's expected position among the successors of the previous state. The first `stored`
+    states are also appended to `search.states`.
     """
     if unrepeatable is None:
         labels = _labels_found(search, states, ordinals)
@@ -150,10 +150,10 @@ class _Reached(Exception):
 
 
 def _label_of(state: State, ordinal: int, enumerate_states: Callable[..., None], *arguments: State) -> int | None:
-    """Find `state` among the states that `enumerate_states` generates, and return the label of its action.
+    """Return the number of the action by which `enumerate_states` generates `state`, or None if it does not.
 
-    Prefer the occurrence at position `ordinal`, and otherwise take the first. Return None if the state is not
-    generated.
+    The state may be generated several times. Use the occurrence at position `ordinal` of the enumeration if there is
+    one, and otherwise the first occurrence.
     """
     first: int | None = None
     place = 0
@@ -171,8 +171,9 @@ def _label_of(state: State, ordinal: int, enumerate_states: Callable[..., None],
         with suppress(_Reached):
             enumerate_states(*arguments, find)
     except EvaluationError:
-        # An error after the wanted state was found does not affect this step, and is ignored. An earlier error is
-        # reported. It can occur because the interpreter enumerates some sets that the compiled engine does not.
+        # Ignore an evaluation error if `state` has already been generated, because the step is then confirmed.
+        # Otherwise raise the error. The compiled search may not have met it, because the interpreter enumerates some
+        # sets that the compiled engine does not.
         if first is None:
             raise
     return first
@@ -202,7 +203,7 @@ def _enumerated(search: Search) -> list[tuple[State, int]]:
 
 
 def _examine(search: Search) -> None:
-    """Evaluate the constraints and invariants on `search.pending`, to reproduce an evaluation error.
+    """Reproduce an evaluation error by checking the constraints and invariants on the successor `search.pending`.
 
     They are evaluated in the same order as during a search.
     """

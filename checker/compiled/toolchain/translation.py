@@ -11,9 +11,9 @@ HEADERS = '#include "prelude.hpp"\n'
 PART_CHARACTERS = 1_500
 """The minimum code size, in characters, that justifies another compiler process."""
 TAIL_COST = 50
-"""The estimated compile time of the start-up code and tables at the end of the generated file.
+"""The estimated time to compile the start-up code and tables at the end of the generated C++ file.
 
-The unit is the time to compile one call or branch.
+The time is relative: compiling one function call or branch costs 1.
 """
 
 
@@ -29,9 +29,9 @@ class Definition(Struct):
 
     text: str
     cost: Callable[[], int]
-    """A function that estimates the compile time, relative to one call or branch.
+    """Returns the estimated time to compile this C++ function, where one call or branch costs 1.
 
-    It is called only if the code is split into several files.
+    The estimate is computed only if the generated code is split into several files.
     """
 
 

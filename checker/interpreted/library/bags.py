@@ -20,7 +20,7 @@ from ..runtime import as_function, pairs_of
 
 
 def _counts(operator: str, value: Value, *, least: int | None = None) -> dict[Value, int]:
-    """Return an integer-valued function as a dict. Fail if a count is below `least`."""
+    """Convert a bag to a dict from each element to its number of copies. Fail if a number is below `least`."""
     value = _function(operator, value)
     if not all(type(n) is int and (least is None or n >= least) for n in value[1:]):
         raise _no_bag(operator, value)

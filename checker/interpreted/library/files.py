@@ -47,7 +47,8 @@ class Files:
             return asked
         beside = asked.parent.parts
         if beside and self.folder.absolute().parts[-len(beside) :] == beside:
-            # for example, the path `specs/a.json` and a root module in `/home/specs` give `/home/specs/a.json`
+            # The path's folders repeat the end of the root module's folder, so do not add them twice. For example,
+            # `specs/a.json` with a root module in `/home/specs` resolves to `/home/specs/a.json`.
             return self.folder / asked.name
         return self.folder / asked
 

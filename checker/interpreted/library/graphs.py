@@ -220,9 +220,9 @@ def causal_order(
     node: Callable[[Value], Value],
     domain: Callable[[Value], Value],
 ) -> Value:
-    """Sort a log so that each entry follows all entries that its vector clock covers.
+    """Sort log entries by their vector clocks, so that each entry comes after all entries that happened before it.
 
-    Each node's clock must count from 1 without gaps.
+    Each node's own clock value must count from 1 without gaps.
     """
     logs: dict[Value, list[tuple[int, Value, Value]]] = {}
     for entry in as_sequence("CausalOrder", log)[1:]:

@@ -73,8 +73,8 @@ def nodes_of_graph(nodes: Value, edges: Value, options: Value) -> Value:
     rows = dict.fromkeys(items, 0)
     pairs = [as_sequence("NodesOfDirectedMultiGraph", edge)[1:3] for edge in ordered(edges)]
     for _ in items:
-        # Push each edge's target below its source. After as many rounds as there are nodes, only nodes on a cycle would
-        # still move.
+        # Move the target of each edge to a lower row than its source. One round per node is enough: after that, only
+        # nodes on a cycle would still move.
         for origin, target in pairs:
             if origin != target and origin in rows and target in rows:
                 rows[target] = min(len(items) - 1, max(rows[target], rows[origin] + 1))

@@ -42,7 +42,7 @@ if TYPE_CHECKING:
     from .files import Files
 
 NAMED_PREFIX = "s:"
-"""The prefix of named registers. TLCGet treats strings without a prefix as queries about the run."""
+"""The prefix that marks a TLCGet key as a register name, as in "s:count". Other strings, like "level", are queries."""
 PROPERTY_PREFIX = "-D"
 """The prefix of Java system properties, which TLC takes from the JVM's command line."""
 MAX_INT = 2**31 - 1
@@ -78,15 +78,16 @@ class Run(Protocol):
 
 
 class Registers:
-    """The mutable state behind TLCGet, TLCSet and the random operators of one run.
+    """The mutable state behind TLCGet, TLCSet and the random operators during one check.
 
-    The method `describe` supplies the model (`problem`) and a function that lists the actions of Next (`actions`).
+    The attributes `problem` (the model) and `actions` (a function that lists the actions of Next) are set later, by the
+    method `describe`.
     """
 
     def __init__(self, seed: int = 0) -> None:
         self.values: dict[Value, Value] = {}
         self.properties: dict[str, str] = {"tlc2.tool.impl.Tool.cdot": "true"}
-        r"""The emulated Java system properties. The one set here tells a specification that `\cdot` is supported."""
+        r"""The emulated Java system properties. The initial entry tells a specification that `\cdot` is supported."""
         self.seed = seed
         self.random = random.Random(seed)
         self.started = time.monotonic()
@@ -95,7 +96,10 @@ class Registers:
         self.run: Run | None = None
         self.is_searching = False
         self.is_simulation = False
-        """True in simulation mode. It is not taken from `run`, because an ASSUME may ask before `run` is set."""
+        """True in simulation mode.
+
+        This is a separate flag because an ASSUME may read it before the simulation starts.
+        """
         self.in_step = False
         """True while an action property or action constraint is evaluated.
 
@@ -106,12 +110,16 @@ class Registers:
         self.in_temporal = False
         """True while a temporal property is evaluated. TLCGet("level") is undefined then."""
         self.found_then: tuple[int, int] | None = None
-        """The values of TLCGet("distinct") and TLCGet("queue") while a temporal property is evaluated on a state.
+        """The values that TLCGet("distinct") and TLCGet("queue") return inside a temporal property.
 
-        They are the counts that the search had just after it expanded that state.
+        The property is evaluated on a state only after the search has moved on. These are the counts from the moment
+        when the search had just expanded that state.
         """
         self.composed = 0
-        r"""The number of intermediate states that `A \cdot B` has generated since the last call of `take_composed`."""
+        r"""The number of intermediate states that action composition, `A \cdot B`, has generated.
+
+        The method `take_composed` reads this count and resets it.
+        """
         self.is_exiting = False
         """True once the specification has requested the end of the run with TLCSet("exit", TRUE)."""
         self.counterexample: Counterexample | None = None
@@ -131,9 +139,9 @@ class Registers:
 
     @contextmanager
     def searching(self, run: Run) -> Iterator[None]:
-        """Make TLCGet report the statistics of `run`, which searches within the `with` block.
+        """Within a `with` block, make TLCGet report the statistics of `run`, the running search or simulation.
 
-        TLCGet keeps reporting them after the block, because a POSTCONDITION may read them.
+        TLCGet keeps reporting these statistics after the block, because a POSTCONDITION may read them.
         """
         self.run = run
         self.is_searching = True

@@ -232,7 +232,7 @@ def longest_common_prefix(values: Value) -> Value:
 
 
 def _common(rows: list[Value]) -> int:
-    """Return the length of the longest common prefix of the rows."""
+    """Return the length of the longest common prefix of the sequences in `rows`."""
     size = 0
     for column in zip(*rows, strict=False):
         if not all(equal(item, column[0]) for item in column[1:]):

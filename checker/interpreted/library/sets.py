@@ -126,7 +126,9 @@ class SubsetsOfSize(LazySet):
         count = cardinality(self.base)
         if not 0 <= self.k <= count:
             return 0
-        power_size(count, min(self.k, count - self.k))  # raises if this power, which bounds the size, is too large
+        # Raise an error if the set is too large to count. The power `count ** min(k, count - k)` is an upper bound on
+        # its size.
+        power_size(count, min(self.k, count - self.k))
         return math.comb(count, self.k)
 
     def describe(self) -> str:

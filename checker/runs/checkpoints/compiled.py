@@ -50,9 +50,10 @@ from .stored_layouts import adopt_layouts, describe_layouts
 
 WORD_BYTES = 8
 GRAPH_OPTIONS = ("--dump", "--why")
-"""The options that need the state graph.
+"""The command-line options that need the state graph.
 
-If a checkpoint holds the graph, its header lists both options as set, even if the user gave neither.
+The header of a checkpoint records whether the graph was saved by marking both options as set, even if the user gave
+neither.
 """
 
 
@@ -65,7 +66,9 @@ def adopt_string_order(program: Program, folder: Path) -> None:
     problem, header = program.problem, read_header(folder / FILE)
     check_header(header, folder / FILE, COMPILED, problem, {}, b"")
     stored = header["strings"]
-    if not has_names(header):  # formats 2 and 3 do not keep the order of strings created at run time, so drop those
+    # Checkpoint formats 2 and 3 do not record the order of the strings that were created at run time, so leave those
+    # strings out.
+    if not has_names(header):
         stored = stored[: len(stored) - len(computed_strings(stored, problem))]
     adopted = list(dict.fromkeys([*stored, *problem.strings]))
     if is_in_same_order(literal_strings(program), adopted, problem.strings):
@@ -90,9 +93,7 @@ class Checkpoints:
         self.needs_hits = options.coverage or bool(problem.possible)
         self.warnings: list[str] = []
         self.lacks_hits = False
-        """True if the checkpoint has no usable coverage counts. The only consequence is that vacuity is not
-        reported.
-        """
+        """True if the resumed checkpoint has no usable coverage counts. The check then gives no vacuity warnings."""
         self.creates_strings = False
         """True if the checkpoint's search was compiled with support for creating strings at run time.
 
@@ -123,7 +124,7 @@ class Checkpoints:
         return self._header is not None and not has_names(self._header)
 
     def adopt_layouts(self, layouts: Layouts) -> None:
-        """Update `layouts`, which says how each variable is encoded in bits, to the encodings in the checkpoint."""
+        """Make `layouts` encode each variable in the same bits as the search that wrote the checkpoint did."""
         if self._header is not None and has_names(self._header):
             adopt_layouts(layouts, self.problem, self._header["variables"], self._header["strings"])
 
@@ -168,8 +169,9 @@ class Checkpoints:
         label_numbers = renumbering(header.get("labels", labels), labels)
         stored_points = header.get("points")
         if not has_names(header) and unit.is_ordered and self.needs_hits and not self.problem.possible:
-            # This old checkpoint does not name its coverage counters, so assume that they are unchanged. The counts
-            # cannot be recomputed, because the model depends on evaluation order. No verdict depends on them.
+            # This checkpoint has an old format that does not name its coverage counters, so assume that they are
+            # numbered as now. The counts cannot be recomputed, because the model depends on evaluation order. A wrong
+            # assumption cannot change a verdict.
             stored_points = points
         point_numbers = None if stored_points is None else renumbering(stored_points, points)
         recomputes = (
@@ -207,9 +209,9 @@ def _byte_order(header: Mapping[str, Any]) -> str:
 
 
 def _has_same_strings(header: Mapping[str, Any], path: Path, unit: Unit) -> bool:
-    """Return whether every string of the checkpoint is certain to have the same number in the new generated code.
+    """Return whether the new C++ code is certain to number the TLA+ strings as the checkpoint does.
 
-    This includes the strings that the saved search created while it ran.
+    Saved states refer to strings by number. The test also covers strings that the saved search created while it ran.
     """
     stored = header["strings"]
     if _has_made_names(path):

@@ -103,7 +103,7 @@ def set_aside(checkpointing: Checkpointing, problem: Problem) -> list[str]:
         return []
     try:
         module = str(read_header(folder / FILE).get("module"))
-    except InputError:  # there is no checkpoint that could be resumed
+    except InputError:  # the folder has no readable checkpoint, so there is nothing to keep
         return []
     if module == problem.module.name or not re.fullmatch(r"\w+", module):
         return []
@@ -136,9 +136,9 @@ def has_names(header: Mapping[str, Any]) -> bool:
 
 
 def name_at(span: Span | None, *words: str | None) -> str:
-    """Return the name under which a checkpoint lists an action, a predicate or a coverage counter.
+    """Return the name that identifies an action, a predicate or a coverage counter in a checkpoint's header.
 
-    The name consists of `words` and the source location `span`.
+    The name consists of `words` followed by the source location `span`.
     """
     place = "" if span is None else f"{_name(span.source)}:{span.line}:{span.column}-{span.end_line}:{span.end_column}"
     return " ".join(filter(None, (*words, place)))
@@ -162,7 +162,10 @@ def renumbering(stored: Sequence[object], current: Sequence[object]) -> list[int
 
 
 def computed_strings(stored: Sequence[str], problem: Problem) -> Sequence[str]:
-    """Return the strings at the end of a checkpoint's string list that were computed and occur in no source file."""
+    """Return the strings that a saved search created at run time, given the checkpoint's list of all strings.
+
+    They are the entries of `stored` after the last one that occurs in a source file.
+    """
     read = {*problem.strings, *(text for source in problem.sources for _, text in tokens(source.text))}
     return stored[max((place + 1 for place, name in enumerate(stored) if name in read), default=0) :]
 

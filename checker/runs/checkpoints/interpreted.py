@@ -53,7 +53,10 @@ from .header import (
 
 SECONDS_PER_MINUTE = 60.0
 AUDITED_STATES = 1_000
-"""How many states of a checkpoint of format 2 or 3 have their successors recomputed, as a spot check on resuming."""
+"""The number of saved states whose successors are recomputed as a spot check when an old checkpoint is resumed.
+
+This applies to checkpoint formats 2 and 3.
+"""
 NOT_BEGUN = "no checkpoint was written: the search ended before all initial states were found"
 
 
@@ -244,11 +247,14 @@ def _restore_if_valid(
     is_suspect = needs_full_audit(header, problem, has_graph=contents["graph"] is not None)
     is_suspect = is_suspect or not is_in_same_order(values, strings, current)
     if is_suspect and coverage is not None and coverage.everything:
-        # The saved coverage counts may not fit this search, and recomputing them takes as long as starting again.
+        # This checkpoint may come from a version that checked the model differently, so its `--coverage` counts may be
+        # wrong. Recomputing them would take as long as a new search, so start a new search.
         return False
     if any(search.program.analysis.facts(expr).impure for expr in searched(problem)):
         if is_suspect:
-            return False  # checking the saved states again would repeat the model's side effects
+            # The saved states need to be checked again, but that would repeat the model's side effects. So do not
+            # resume the checkpoint.
+            return False
     elif is_suspect or not has_names(header):
         expanded = contents["position"][0] if is_suspect else min(contents["position"][0], AUDITED_STATES)
         if not _passes_audit(search, contents, states, new_identity(), expanded):
@@ -271,9 +277,9 @@ def _relabel(contents: dict[str, Any], labels: Sequence[int]) -> None:
 def _passes_audit(
     search: Search, contents: dict[str, Any], states: Sequence[State], identity: Identity, expanded: int
 ) -> bool:
-    """Recompute the successors of the first `expanded` saved states, as a check on a checkpoint.
+    """Check a checkpoint by recomputing the successors of its first `expanded` states.
 
-    Return whether this yields the saved states, in the saved order, and no new violation.
+    Return True if this reproduces the saved states in the saved order, and finds no new violation.
     """
     coverage = search.program.coverage
     hits = [] if coverage is None else list(coverage.hits)

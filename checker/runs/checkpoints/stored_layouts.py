@@ -24,9 +24,10 @@ def describe_layouts(layouts: Layouts, problem: Problem) -> dict[str, Descriptio
 
 
 def adopt_layouts(layouts: Layouts, problem: Problem, stored: Mapping[str, Description], names: list[str]) -> None:
-    """Update `layouts`, which says how each variable is encoded in bits, to the encodings that a checkpoint uses.
+    """Make `layouts` encode each variable in the same bits as the search that wrote a checkpoint did.
 
-    `stored` is the output of `describe_layouts` that the checkpoint saved. `names` lists its strings in order.
+    `stored` is the output of `describe_layouts` that was saved in the checkpoint. `names` is the checkpoint's list of
+    TLA+ strings, in their stored order.
     """
     inferred = describe_layouts(layouts, problem)
     for index, variable in enumerate(problem.module.variables):
