@@ -81,10 +81,10 @@ def build_problem(module: ResolvedModule, config: ModelConfig) -> Problem:
 
 
 def _needed_stand_ins(module: ResolvedModule, config: ModelConfig) -> list[tuple[str, str]]:
-    """List the (module, name) of each operator that the configuration overrides but that has no definition to override.
+    """List the (module, name) of each overridden operator that needs a placeholder definition.
 
-    These are built-in operators, and definitions reached through an INSTANCE in a LET. Each gets a placeholder
-    definition, which is overridden instead.
+    A configuration can override only a definition that it can name. A built-in operator has none, and neither has an
+    operator that is reached through `LET I == INSTANCE M`. The placeholder is overridden instead.
     """
     names = [(line.name, line.module) for line in (*config.assignments, *config.replacements)]
     rows = [key for name in names if (key := _builtin_key(module, *name)) is not None]
@@ -92,10 +92,11 @@ def _needed_stand_ins(module: ResolvedModule, config: ModelConfig) -> list[tuple
 
 
 def _let_keys(module: ResolvedModule, name: str, home: str | None) -> list[tuple[str, str]]:
-    """List the (module, name) keys of the placeholder definitions needed to override the definition `name`.
+    """List the (module, name) keys of the placeholder definitions through which `name` is overridden inside LETs.
 
-    An INSTANCE in a LET makes private copies of definitions, so an override can reach them only through a placeholder.
-    As in TLC, the imported copy `I!name` is overridden only by the form `name <- [Module] …`. `home` is that module.
+    `LET I == INSTANCE M` makes private copies of M's definitions. To override such a copy, the configuration overrides
+    a placeholder that the copy calls. As in TLC, the imported copy `I!name` is overridden only by the form
+    `name <- [M] …`. `home` is that M, or None for a plain `name <- …`.
     """
     keys: list[tuple[str, str]] = []
     if home is not None:
@@ -169,7 +170,7 @@ def _definition(problem: Problem, name: ConfigName, use: str, max_level: Level) 
 
 
 def _kind(module: ResolvedModule, name: str) -> str | None:
-    """Describe a name that is not a definition ("a constant", "a variable", ...). Return None if it is unknown."""
+    """Describe what `name` denotes if it is not a definition, such as "a variable". Return None if it is unknown."""
     if name in module.constants:
         return "a constant"
     if any(variable.name == name for variable in module.variables):
@@ -185,7 +186,10 @@ def _kind(module: ResolvedModule, name: str) -> str | None:
 
 
 def _lookup(problem: Problem, name: str, span: Span, use: str, *, is_value: bool = False) -> ir.Definition:
-    """Return the definition of `name`, or the one that overrides it. With `is_value`, accept a built-in name too."""
+    """Return the definition that a configuration means by `name`, with any override applied.
+
+    With `is_value`, the name may also be that of a built-in operator.
+    """
     module = problem.module
     if name not in module.definitions:
         row = module.operators.get(name)
@@ -274,7 +278,10 @@ def _assigned(problem: Problem, assignment: Assignment) -> Iterator[Key]:
 
 
 def _keys(problem: Problem, name: str, home: str | None, span: Span) -> Sequence[ir.Definition]:
-    """Return the definitions to override for `name`. `home` limits the lookup to one module."""
+    """Return the definitions that the configuration line `name <- …` or `name = …` overrides.
+
+    If the line has the form `name <- [M] …`, `home` is M, and the name is looked up only in that module.
+    """
     found = [_overridden(problem, name, span)] if home is None else _of_module(problem, name, home, span)
     return [*found, *(problem.module.stand_ins[key] for key in _let_keys(problem.module, name, home))]
 
@@ -386,7 +393,10 @@ def _check_acyclic(problem: Problem, config: ModelConfig) -> None:
 
 
 class _Cycle:
-    """Searches for a chain of references from a definition to `goal`, following the configuration's overrides."""
+    """Searches for a chain of references from a definition to `goal`, which is a definition, constant or variable.
+
+    Where the configuration overrides a name, the search continues in its replacement.
+    """
 
     def __init__(self, problem: Problem, goal: object) -> None:
         self.problem = problem
@@ -452,9 +462,9 @@ def _replace(problem: Problem, replacement: Replacement, replaced: dict[str, Rep
 
 
 def _check_independent(problem: Problem, replacement: Replacement, definition: ir.Definition) -> None:
-    """Reject `name <- definition` if the definition uses a name that an INSTANCE in a LET substitutes.
+    """Reject the override `name <- definition` if `LET I == INSTANCE M WITH x <- e` occurs and `definition` uses x.
 
-    For example, the definition must not use x if the specification has `LET I == INSTANCE M WITH x <- e`.
+    Here x is any constant or variable of the root module. Comitia does not support this combination.
     """
     for declared in (*problem.module.variables, *problem.module.constants.values()):
         if declared.span in problem.module.substituted_in_let and _Cycle(problem, declared).path(definition):
@@ -466,7 +476,7 @@ def _check_independent(problem: Problem, replacement: Replacement, definition: i
 
 
 def _given(problem: Problem, name: str) -> object | None:
-    """Return the value of a built-in name, or the value that the configuration assigns to `name`, or None."""
+    """Return the value that the configuration assigns to `name`, or None. A built-in name has its standard value."""
     if name in BUILT_IN_VALUES:
         return BUILT_IN_VALUES[name]
     constant, definition = problem.module.constants.get(name), problem.module.definitions.get(name)
@@ -578,9 +588,10 @@ def _restrictions(problem: Problem, config: ModelConfig) -> None:
 
 
 def _add_possible(problem: Problem, name: ConfigName) -> None:
-    """Add one predicate of TLC's _POSSIBLE statement to `problem`. Some state or step must satisfy the predicate.
+    """Add to `problem` one predicate of TLC's configuration statement _POSSIBLE.
 
-    It is checked as an extra constraint after all the others, as in TLC's `processConfigPossible`.
+    The statement requires that some state or step satisfies the predicate. The predicate is evaluated as an extra
+    constraint after all other constraints, as in TLC's `processConfigPossible`.
     """
     predicate = _named(problem, name, "_POSSIBLE", Level.ACTION).expr
     level = problem.levels.level_of(predicate)
@@ -593,7 +604,8 @@ def _add_possible(problem: Problem, name: ConfigName) -> None:
         start, consequent = (
             ir.Builtin(span, track, (ir.Literal(span, holds), ir.Literal(span, name.name))) for holds in (False, True)
         )
-        # This extra constraint gives the predicate a count of 0 if it has not been TRUE yet.
+        # The specification can read how often each _POSSIBLE predicate was TRUE. This extra constraint initialises that
+        # count to 0.
         constraints.append(Possible(name.name, start, name.span))
     possible = Possible(name.name, ir.Builtin(span, LANGUAGE_OPERATORS["=>"], (predicate, consequent)), name.span)
     problem.possible.append(possible)

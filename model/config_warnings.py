@@ -71,9 +71,9 @@ def _model_values(value: object) -> Iterator[str]:
 
 
 def _meaning(problem: Problem, name: str) -> str | None:
-    """Describe what `name` means in the module, for a warning that a model value shadows it.
+    """Describe what `name` means in the module, for the warning that a model value has the same name.
 
-    Return None if the module has no such name, or if the configuration assigns it the model value of the same name.
+    Return None if no warning is due: the module has no such name, or the configuration says `name = name`.
     """
     module = problem.module
     if name in module.constants:

@@ -27,8 +27,10 @@ class Possible(NamedExpr, frozen=False):
     """A predicate P from TLC's _POSSIBLE statement: at least one state or step of the model must satisfy it.
 
     P is checked as one more constraint, `P => TRUE`, which is stored in `expr`. This constraint excludes nothing, and
-    is evaluated only if all other constraints hold. The engine records when P is TRUE. If the specification can read
-    the count in POSSIBLE_REGISTER, the right side of `=>` is an update of that count instead of TRUE.
+    is evaluated only if all other constraints hold. The engine records when P is TRUE.
+
+    A specification may read how often P was TRUE from the TLCGet register POSSIBLE_REGISTER. In that case, the right
+    side of `=>` updates this count.
     """
 
     @property
@@ -81,9 +83,9 @@ class Problem(Struct, frozen=False):
 
     @property
     def counts_possible(self) -> bool:
-        """Test whether the specification may read POSSIBLE_REGISTER, the count of satisfied _POSSIBLE predicates.
+        """Test whether the specification may read, through TLCGet, how often each _POSSIBLE predicate was TRUE.
 
-        Keeping that count requires a search that visits the states in order.
+        If so, the search must keep these counts in POSSIBLE_REGISTER, and must therefore visit the states in order.
         """
         module = self.module
         return "_Possible" in module.module_names or not {POSSIBLE_REGISTER, "all:named"}.isdisjoint(module.strings)

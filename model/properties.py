@@ -26,7 +26,10 @@ def _bare(expr: ir.Expr) -> ir.Expr:
 
 
 def called_definition(problem: Problem, call: ir.Call) -> ir.Definition | None:
-    """Return the definition that a call invokes after the configuration's overrides, or None if it became a value."""
+    """Return the definition that `call` invokes, with the configuration's overrides applied.
+
+    Return None if the configuration assigns a value to the called name.
+    """
     value = problem.resolve(call.target)
     return value if isinstance(value, ir.Definition) else None
 
@@ -168,9 +171,9 @@ class _Part(Struct):
     is_conjunct: bool = False
 
     def named(self, definition: ir.Definition) -> _Part:
-        """Return the name under which to report a conjunct that calls `definition`.
+        """Return the name under which to report a violation of a PROPERTY conjunct that calls `definition`.
 
-        A definition with parameters does not give its name to the conjunct, because many properties may share it.
+        A definition with parameters is never used as that name, because many properties may call it.
         """
         return _Part(definition.name) if self.is_conjunct and not definition.params else self
 
@@ -250,10 +253,10 @@ def _quantified(node: ir.Quantifier, wrap: Wrap) -> Wrap:
 
 
 def _wrapped_step(square: ir.ActionSubscript, wrap: Wrap) -> ir.Expr:
-    r"""Wrap `[A]_v` in the quantifiers and LETs that enclose it in the property.
+    r"""Put the action `[A]_v` of a property `[][A]_v` back inside the quantifiers and LETs that enclosed it.
 
-    If v uses none of the names that they bind, wrap only A: `\A x : [A]_v` becomes `[\A x : A]_v`. Engines can cache
-    the results of that form.
+    If v uses none of their bound names, wrap only A: the result is `[\A x : A]_v` instead of `\A x : [A]_v`. Engines
+    can cache the results of the first form.
     """
     if set(free_names(square.subscript)) <= set(free_names(wrap(square.subscript))):
         return replace(square, action=wrap(square.action))

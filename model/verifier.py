@@ -39,7 +39,10 @@ class Use(NamedTuple):
 
 
 class Effects(NamedTuple):
-    """Lower bounds on an expression's TLA+ level, on the set of variables it reads, and on the set it reads primed."""
+    """The TLA+ level of an expression, the variables that it reads, and those that it reads under a prime.
+
+    Each is a lower bound: the true level may be higher, and the true sets larger.
+    """
 
     level: Level = Level.CONSTANT
     reads: frozenset[Use] = frozenset()
@@ -93,10 +96,10 @@ class Verifier:
         return found
 
     def verify_next_values(self, action: ir.Expr, own: Collection[ir.Variable]) -> None:
-        """Verify the action of an ENABLED in an instanced module, after `semantics.enabled` has rewritten it.
+        """Verify that, in an ENABLED of an instanced module, each variable of that module has its own next-state value.
 
-        `own` has the variables of that module. Each x' of these must have become a primed variable that stands for x
-        alone.
+        `action` is the operand of ENABLED after `semantics.enabled` has rewritten it, and `own` has the module's
+        variables. For each x in `own`, x' must have become a primed variable that no other variable shares.
         """
         owners: dict[object, ir.Variable | None] = {}
         for target, stands_for in self._evaluate(action).primed:
@@ -183,10 +186,10 @@ class Verifier:
         return self._operators.setdefault(definition, _Operator(definition.params, definition.body, {}))
 
     def _apply(self, operator: _Meaning, args: tuple[_Meaning, ...]) -> Effects:
-        """Compute the level of a call and the variables that it reads.
+        """Compute the TLA+ level of a call and the variables that it reads, and cache the result.
 
-        A recursive call is counted as a constant, so a cached result may be incomplete. The cache is therefore valid
-        only while one expression is verified.
+        A recursive call is treated as a constant, so the result may be too low. The cache is therefore valid only
+        during the verification of one expression.
         """
         if isinstance(operator, Effects):
             return operator

@@ -108,7 +108,8 @@ def _draft(path: Path, status: os.stat_result | None, *, is_durable: bool) -> It
     except OSError:
         if status is None:
             raise
-        handle, draft = tempfile.mkstemp(prefix=DRAFT_PREFIX)  # the file may be writable although its folder is not
+        # The target may be writable although its folder is not, so use the system's temporary folder.
+        handle, draft = tempfile.mkstemp(prefix=DRAFT_PREFIX)
     try:
         with os.fdopen(handle, "wb") as file:
             yield file

@@ -23,7 +23,7 @@ ENDS_OPERAND = (")", "]", "}", ">>", "@", "'", "^+", "^*", "^#")
 BEGINS_EXPRESSION = ("IF", "LET", "CASE", "CHOOSE", "SUBSET", "UNION", "DOMAIN", "LAMBDA", "ENABLED", "UNCHANGED")
 """Reserved words that start an expression. TLC reads any other reserved word as a model value."""
 NOT_REPLACED = ("=", "<-", "[", "]", "{", "}", "(", ")", ",", "<<", ">>", "!")
-"""Punctuation, which cannot appear as an operator symbol in a replacement."""
+"""Punctuation tokens, which cannot name an operator in a line of the CONSTANT section of a configuration."""
 
 
 class Constants:
@@ -130,10 +130,10 @@ class Constants:
         self._config.assignments.append(assignment)
 
     def _record_words(self, first: int, *, is_expression: bool) -> None:
-        """Record the names and strings of a value whose syntax TLC does not accept in a configuration.
+        """Record the names and strings in an assigned value that uses Comitia's extended syntax, such as `N = M + 1`.
 
-        Strings sort by first appearance, so these must be recorded too. The value's tokens run from index `first` to
-        the cursor.
+        String values sort by first appearance, so every appearance must be recorded. The value consists of the tokens
+        from index `first` to the cursor.
         """
         from ..syntax.build import unescape
 

@@ -74,20 +74,24 @@ class ModelConfig(Struct, eq=True, frozen=False):
     end: Span | None = None
     """The location of the end of the file. Errors about missing statements are reported there."""
     identifiers: list[str] = field(default_factory=list)
-    """The model values and strings of the configuration in order of first appearance, which is how TLC sorts them.
+    """The configuration's model values and strings, in order of first appearance, which is how TLC sorts them.
 
-    Strings inside values whose syntax TLC does not accept are in `expression_strings` instead.
+    Strings in values that only Comitia accepts, such as expressions, are in `expression_strings` instead.
     """
     model_values: list[str] = field(default_factory=list)
     """The model values among `identifiers`. Expressions may refer to them."""
     expression_names: list[str] = field(default_factory=list)
-    """The names inside assigned values whose syntax TLC does not accept, such as `M` in `N = M + 1`.
+    """The names in assigned values that only Comitia accepts, such as `M` in `N = M + 1`.
 
-    TLC sorts strings by first appearance, even as a name. These names count as appearing just before those of the root
-    module, as they would in TLC if the values were defined in a module that extends the root.
+    They affect the order of strings: TLC sorts a string by the first appearance of its text, even as an identifier.
+    These names count as appearing just before the root module's names. TLC would put them there if the values were
+    defined in a module that extends the root.
     """
     expression_strings: list[str] = field(default_factory=list)
-    """The strings inside assigned values whose syntax TLC does not accept. They sort after all modules' strings."""
+    """The strings in assigned values that only Comitia accepts, such as expressions.
+
+    In the order of string values, they come after the strings of all modules.
+    """
     warnings: list[str] = field(default_factory=list)
 
     @property

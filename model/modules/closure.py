@@ -158,7 +158,7 @@ def _instanced_by(closure: Closure, name: str) -> list[tree.Ident]:
 
 
 def _not_inherited(closure: Closure, module: tree.Module, wanted: list[tree.Ident]) -> list[tree.Ident]:
-    """Filter the module names in `wanted`: drop each that names an inner module of a module that `module` extends."""
+    """Return the module names in `wanted`, except those of the inner modules that `module` inherits through EXTENDS."""
     reached = [module]
     for one in reached:
         parents = (closure.modules.get(ident.name) for ident in one.extends)
@@ -227,7 +227,7 @@ def _instances(module: tree.Module) -> Iterator[tree.Ident]:
         if isinstance(unit, tree.Module):
             yield from instanced(unit)
         elif isinstance(unit, tree.Instance) or "INSTANCE" in unit.span.text:
-            # The syntax tree is walked only if its text contains "INSTANCE", which is rare, so this is cheap.
+            # Few definitions contain the text "INSTANCE", so testing for it avoids walking most syntax trees.
             yield from _instances_in(unit)
 
 

@@ -89,7 +89,10 @@ def library_module(name: str) -> LibraryModule:
 
 @cache
 def _homes() -> dict[str, str]:
-    """Map each operator to the bundled module that defines it. If several do, the shortest module name wins."""
+    """Map each operator name to the bundled TLA+ module that defines it.
+
+    If several modules define the name, choose the module with the shortest name.
+    """
     homes: dict[str, str] = {}
     for path in sorted(STANDARD_FOLDER.glob(f"*{SUFFIX}"), key=lambda path: (len(path.stem), path.stem)):
         for match in _DEFINITION.finditer(path.read_text(encoding="utf-8")):

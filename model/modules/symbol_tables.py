@@ -26,14 +26,20 @@ class Kind(Enum):
     VALUE = auto()
     """A definition without parameters."""
     OTHER = auto()
-    """A name of no other kind that an INSTANCE can import, such as an operator with parameters or a named theorem."""
+    """Any other name that an INSTANCE can import, such as an operator with parameters or a named theorem."""
     INSTANCE = auto()
-    """The `I` of `I == INSTANCE M`. If module N has it, `J == INSTANCE N` imports `I`, but `INSTANCE N` does not."""
+    """An instance name: the `I` of `I == INSTANCE M`.
+
+    If module N defines `I`, then `J == INSTANCE N` imports `I`, but an unnamed `INSTANCE N` does not.
+    """
     MODULE = auto()
 
 
 class Entry(NamedTuple):
-    """A symbol table entry. `module` and `position` determine when TLC evaluates the constant or definition."""
+    """One name in a module's symbol table.
+
+    TLC evaluates constants and definitions at start-up, in an order that `module` and `position` determine.
+    """
 
     kind: Kind
     module: str
@@ -142,8 +148,9 @@ class SymbolTables:
     def _entries(self, unit: tree.Unit, inner: Mapping[str, Table]) -> Iterator[tuple[str, Kind, Entry | None]]:
         """Yield (name, kind, origin) for each name that a declaration, definition or INSTANCE adds to a symbol table.
 
-        TLC may already have evaluated an imported name at start-up, as part of the module that defines it. `origin` is
-        then the name's entry in that module's table, and otherwise None.
+        TLC evaluates constants and parameterless definitions at start-up, module by module. If an imported name is
+        evaluated with the module that defines it, `origin` is its entry in that module's table. Otherwise `origin` is
+        None.
         """
         match unit:
             case tree.Variables():

@@ -81,7 +81,7 @@ def _words(text: str, start: int) -> Iterator[re.Match[str]]:
 def _is_label(tokens: list[re.Match[str]], at: int) -> bool:
     """Test whether `tokens[at]` is a PlusCal label.
 
-    Labels need not appear in the translation: the translator omits a process's label if it is the only one.
+    A label may be missing from the TLA+ translation: if a process has only one label, the translator omits it.
     """
     return at + 1 < len(tokens) and tokens[at + 1][0] == ":"
 
@@ -107,7 +107,7 @@ def _tokens(text: str, start: int) -> Iterator[re.Match[str]]:
 
 
 def _closing(tokens: list[re.Match[str]], at: int, opening: str, closing: str) -> int:
-    """Return the index of the token that closes the bracket `tokens[at]`, or `at - 1` if that is no opening bracket."""
+    """Return the index of the bracket that closes `tokens[at]`. If `tokens[at]` opens no bracket, return `at - 1`."""
     depth = 0
     for index in range(at, len(tokens)):
         depth += (tokens[index][0] == opening) - (tokens[index][0] == closing)

@@ -49,13 +49,14 @@ class Elaborator:
     def _instanced(self, symbol: Defined, original: Defined) -> ir.Definition:
         """Return the copy of a definition that an INSTANCE imports.
 
-        Calls inside the instanced module use the original, so a configuration can replace the copy without affecting
-        them.
+        Calls inside the instanced module use the original definition. A configuration can thus override the imported
+        copy without affecting those calls.
         """
         if symbol.definition is None:
             definition = self.definition(original)
             if definition.body is None:
-                # The original has no body to copy yet: it calls itself through an operator passed to the INSTANCE.
+                # The original definition is still being resolved, so it has no body to copy. This happens if it calls
+                # itself through an operator that is passed to the INSTANCE.
                 return definition
             symbol.definition = replace(definition, is_instanced=True)
             self.state.pending.append(symbol.definition)
@@ -149,7 +150,7 @@ class Elaborator:
         return definition
 
     def define_local(self, r: Resolver, symbol: Defined) -> None:
-        """Resolve a LET definition with the resolver of the enclosing definition."""
+        """Resolve the LET definition `symbol`, using the name resolver `r` of the definition that contains the LET."""
         if symbol.definition is None:
             self._create(symbol)
         assert symbol.definition is not None

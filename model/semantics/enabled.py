@@ -68,9 +68,9 @@ class _References:
             self.add(child)
 
     def own_variable(self, node: ir.Node) -> ir.Variable | None:
-        """Return the instanced module's variable x if `node` came from an INSTANCE substitution `x <- node`, else None.
+        """Return the instanced module's variable x if `node` is the `e` of a substitution `WITH x <- e`, else None.
 
-        With nested instances, prefer the variable of the innermost one.
+        With nested instances, prefer the variable of the innermost instance.
         """
         if not isinstance(node, ir.VariableRef | ir.LocalRef | ir.Call):
             return None
@@ -124,7 +124,10 @@ def _uses_next_state(node: ir.Node) -> bool:
 
 
 class _Rewriting:
-    """Replaces x' with an auxiliary variable, for each variable x in `separated`."""
+    """Rewrites the action of an ENABLED in an instanced module: x' becomes an auxiliary variable.
+
+    This applies to each variable x of that module that is in `separated`.
+    """
 
     def __init__(
         self, references: _References, separated: Set[ir.Variable], variable: Callable[[ir.Variable], ir.Variable]
@@ -142,7 +145,7 @@ class _Rewriting:
         return one if one in self.separated else None
 
     def is_affected(self, node: ir.Node, *, primed: bool) -> bool:
-        """Return True if the node may refer to x' for some variable x in `separated`."""
+        """Test whether `node` may contain an x' that this rewriting replaces with an auxiliary variable."""
         return (primed or self._primes.is_in(node)) and self._mentions.is_in(node)
 
     def rewrite(self, value: Any, *, primed: bool) -> Any:
@@ -157,8 +160,8 @@ class _Rewriting:
             case ir.Call() if target is not None and not target.is_recursive:
                 return self.rewrite(unfold(value, target), primed=primed)
             case ir.Call() if target is not None:
-                # A recursive operator cannot prime its parameters (see `levels`), so its arguments can be rewritten
-                # without looking at its body.
+                # Level checking forbids a recursive operator to prime its parameters. The arguments of the call can
+                # therefore be rewritten without looking at the operator's body.
                 arguments = self.rewrite(value.args, primed=primed)
                 return ir.Call(value.span, self._copy(target, primed=primed), arguments)
             case ir.OperatorRef() if target is not None and target.is_recursive:

@@ -204,9 +204,10 @@ def _label(r: Resolver, node: tree.Label, scope: Scope) -> ir.Expr:
 
 
 def _check_label(r: Resolver, node: tree.Label, scope: Scope) -> None:
-    """Check a TLA+ label `name(params) :: e`. It must be allowed at its position, and its name must be unique.
+    """Check that a TLA+ label `name(params) :: e` is allowed at its position and has a unique name.
 
-    Its parameters must be the variables that were bound since the enclosing label or definition.
+    The parameters must be exactly the bound variables that are introduced between the enclosing label or definition and
+    this label.
     """
     bound: set[str] = set()
     home: Scope | None = scope

@@ -58,9 +58,9 @@ def imported_instance(state: State, unit: tree.Instance, universe: Universe, nam
 
 
 def _imported_into_let(symbol: Symbol) -> Symbol:
-    """Copy a definition that an INSTANCE in a LET imports.
+    """Return the copy of a definition that `LET I == INSTANCE M` imports as `I!Op`.
 
-    A configuration can then replace the original without affecting the imported copy.
+    The copy is a separate symbol, so that a configuration can override M's original without affecting it.
     """
     if not isinstance(symbol, Defined) or symbol.universe.let_definitions is None:
         return symbol
@@ -92,8 +92,8 @@ def _universe(site: Site, unit: tree.Instance) -> Universe:
             let_definitions=outer.let_definitions,
             param_limits=dict(outer.param_limits),
         )
-    # This INSTANCE is in a LET. `frame` holds the parameters that the enclosing definition gets from instances, like
-    # `p` of `I(p) == INSTANCE M`. They are all `ir.Local`s, so the cast is safe.
+    # This INSTANCE is in a LET. If the LET is in a module with a parameterised instance `I(p) == INSTANCE M`, `frame`
+    # holds those parameters `p`. They are all `ir.Local`s, so the cast is safe.
     captured = cast("tuple[ir.Local, ...]", site.resolver.frame)
     return Universe(prefix, captured, unit.params, let_definitions=site.resolver.let_definitions)
 

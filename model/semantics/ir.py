@@ -292,7 +292,11 @@ class LeadsTo(Node):
 
 
 class Fairness(Node):
-    """`WF_v(A)` or `SF_v(A)`. The condition contains an implicit ENABLED, so it has the `own` field of `Enabled`."""
+    """`WF_v(A)` or `SF_v(A)`.
+
+    The condition contains an implicit ENABLED. In an instanced module, `own` holds that module's variables, whose
+    next-state values the ENABLED quantifies over.
+    """
 
     is_strong: bool
     subscript: Expr
@@ -355,7 +359,7 @@ class Assumption(Struct, frozen=False):
 def children(node: Node) -> list[Node]:
     """Return the direct children of a node in source order, including the bodies of a LET's definitions."""
     found: list[Node] = []
-    for name in names_of(node)[1:]:  # skip the span
+    for name in names_of(node)[1:]:  # the first field is the source span, not a child
         value = getattr(node, name)
         if isinstance(value, Node):
             found.append(value)

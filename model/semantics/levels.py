@@ -73,7 +73,7 @@ class Info(Struct, frozen=False):
     opaque: frozenset[Parameter] = frozenset()
     """The parameters that occur under a prime, ENABLED or a temporal operator.
 
-    Two arguments with equal current values may give different results for such a parameter.
+    For such a parameter, two arguments can give different results even if they are equal in the current state.
     """
 
     @property
@@ -158,9 +158,9 @@ class Levels:
         return self.info(argument)
 
     def track(self, params: Iterable[Parameter]) -> None:
-        """Register `params` as parameters, whose level is that of their arguments.
+        """Mark `params` as operator parameters, so that their TLA+ level depends on the arguments passed for them.
 
-        Any other local name is treated as a bound variable, which has constant level.
+        An unmarked local name is treated as a bound variable, which has constant level.
         """
         self._tracked.update(params)
 
@@ -210,7 +210,7 @@ class Levels:
                 return found
             self._estimates[definition] = found
             while len(self._known) > count:
-                # Discard the cached levels that were computed from this definition's previous estimate.
+                # The estimated level of this recursive definition rose. Discard cached results that used the old one.
                 self._known.popitem()
 
     def _check_unprimed(self, definition: ir.Definition, known: OperatorInfo) -> None:
@@ -288,7 +288,7 @@ class Levels:
 
 
 class _Application:
-    """Checks the arguments of one call against the level constraints on the called definition's parameters."""
+    """Checks that no argument of one call has a higher TLA+ level than the called definition allows for it."""
 
     def __init__(self, levels: Levels, node: ir.Call, target: ir.Definition, known: OperatorInfo) -> None:
         self.levels = levels

@@ -42,14 +42,20 @@ class Target(Struct, frozen=False):
     extra: tuple[ir.Argument, ...] = ()
     """For a subexpression name such as `Op(a)!1!(b)`, the arguments written inside the name: `a` and `b`."""
     is_selection: bool = False
-    """True for a subexpression name such as `Op!(b)` whose trailing arguments (`b`) were already put in `extra`."""
+    """True if the call's arguments belong to a subexpression selector, like `b` in `Op!(b)`.
+
+    They are then already stored in `extra`, and must not be passed again.
+    """
     open_params: tuple[ir.Local, ...] = ()
     """Fresh parameters that stand for omitted arguments of an instance.
 
     With `I(p) == INSTANCE M`, the name `I!Op` may be passed as an operator without an argument for `p`.
     """
     stands_for: tuple[ir.Variable, ...] = ()
-    """If the name reached this symbol through INSTANCE substitutions such as `x <- symbol`, the variables `x`."""
+    """If the name `x` was resolved to this symbol through `INSTANCE M WITH x <- symbol`, M's variable `x`.
+
+    Nested instances can give several such variables.
+    """
 
 
 def reference(r: Resolver, name: tree.Name, args: tuple[tree.Argument, ...], scope: Scope, span: Span) -> ir.Expr:
@@ -59,8 +65,8 @@ def reference(r: Resolver, name: tree.Name, args: tuple[tree.Argument, ...], sco
     if target.is_selection:
         args = ()
     if isinstance(symbol, ir.Node):
-        # The name is a constant for which an INSTANCE substitutes a literal, as in `N <- 3`. The literal already has
-        # the source location of this use of the name.
+        # The name is a constant that an INSTANCE replaces with a literal, as in `WITH N <- 3`. Return the literal
+        # unchanged: its source location already points at this use of N.
         check_arity(printed(name), 0, len(args), span, None)
         return symbol
     if isinstance(symbol, InstanceName):
@@ -90,7 +96,10 @@ def printed(name: tree.Name) -> str:
 def check_arity(
     name: str, expected: int, got: int, span: Span, declared: Span | None, *, is_value: bool = False
 ) -> None:
-    """Raise a SemanticError if the number of arguments is wrong. `is_value` adds a hint on applying functions."""
+    """Raise a SemanticError if an operator is called with the wrong number of arguments.
+
+    With `is_value`, the error has the hint that a function is applied with brackets: `f[x]`, not `f(x)`.
+    """
     if expected == got:
         return
     raise SemanticError(
@@ -312,7 +321,7 @@ def operator_argument(r: Resolver, target: Target, arity: int, span: Span) -> ir
 
 
 def apply(r: Resolver, target: Target, args: tuple[ir.Argument, ...], span: Span) -> ir.Expr:
-    """Build the IR that applies `target` to resolved arguments. The caller has checked their number."""
+    """Build the IR node for a use of the name `target` with `args`. The caller has checked the argument count."""
     symbol = target.symbol
     match symbol:
         case ir.Variable():
@@ -346,7 +355,7 @@ def _definition(r: Resolver, symbol: Defined | Substituted) -> ir.Definition:
 
 
 def _leading(symbol: Defined | Substituted, frame: Frame, span: Span) -> tuple[ir.Argument, ...]:
-    """Return the arguments of enclosing instances that a call of `symbol` must pass before its own arguments."""
+    """Return the instance arguments, like `a` in `I(a)!Op(b)`, that a call of `symbol` passes before its own."""
     universe = symbol.universe
     if not universe.params or (isinstance(symbol, Defined) and symbol.local_frame is not None):
         return ()

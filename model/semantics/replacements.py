@@ -24,8 +24,8 @@ Copy = tuple[ir.Definition, ir.Definition | None]
 def copies(elaborator: Elaborator, root: tree.Module, names: ModuleNames) -> Callable[..., list[Copy]]:
     """Return a function that lists the copies of a definition, one for each instance of its module.
 
-    For `definition <- replacement` in a configuration, the function pairs each copy with its own version of
-    `replacement`. That version is the root module's definition with the substitutions of the copy's INSTANCE applied.
+    If the configuration says `definition <- replacement`, each copy comes paired with the definition that overrides it.
+    This is the root module's `replacement`, with the WITH substitutions of that instance applied.
     """
 
     def found(definition: ir.Definition, replacement: str | None = None) -> Iterator[Copy]:
@@ -54,7 +54,8 @@ def in_module(elaborator: Elaborator) -> Callable[[str, str], list[ir.Definition
 
     def found(home: str, name: str) -> list[ir.Definition]:
         universes = (elaborator.state.root, elaborator.state.shared, *elaborator.state.instances)
-        if not any(home in one.modules for one in universes):  # module `home` is used only by an INSTANCE in a LET
+        # True if only a `LET I == INSTANCE home` uses the module.
+        if not any(home in one.modules for one in universes):
             universes = tuple(elaborator.state.standalone)
         symbols = [one.modules[home].scope.names.get(name) for one in universes if home in one.modules]
         definitions = [elaborator.definition(symbol) for symbol in symbols if isinstance(symbol, Defined)]

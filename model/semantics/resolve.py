@@ -94,8 +94,8 @@ def resolve(
         again = resolve(root, modules, home_of, companions, made)
         return replace(module, **{name: getattr(again, name) for name in resolved})
 
-    # The fields of `ResolvedModule` that hold IR. `with_stand_ins` resolves the module a second time and replaces only
-    # these fields. It keeps the others, because they do not change and the loader sets some of them later.
+    # These are the fields of `ResolvedModule` that hold IR. When `with_stand_ins` resolves the module a second time, it
+    # replaces only these fields. The other fields do not change, and the loader fills in some of them later.
     resolved: dict[str, Any] = {
         "constants": state.constants,
         "variables": state.variables,

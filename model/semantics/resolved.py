@@ -63,8 +63,8 @@ class ResolvedModule(Struct, frozen=False):
     define: Callable[[str, tree.Expr, Mapping[str, ir.Constant | ir.Local]], ir.Definition] = _no_scope
     """`define(name, body, more)` resolves `name == body` as if it were at the end of the root module.
 
-    `more` maps extra names that `body` may use to locals or constants. A constant in `more` is ignored if the module
-    already uses its name; a local never is. Raises SemanticError or UnsupportedError.
+    `more` gives `body` extra names, each mapped to a local or a constant. If the module already has such a name, an
+    extra local takes precedence, but an extra constant is ignored. Raises SemanticError or UnsupportedError.
     """
     copies: Callable[..., list[tuple[ir.Definition, ir.Definition | None]]] = _no_copies
     """Lists a definition's copies, one per instance of its module, each with the definition that replaces it.
@@ -74,9 +74,9 @@ class ResolvedModule(Struct, frozen=False):
     in_module: Callable[[str, str], list[ir.Definition]] = _no_definitions
     """`in_module(module, name)` lists the copies of definition `name`, one per instance of `module`, even if LOCAL."""
     instanced_in_let: Collection[tuple[str, str]] = ()
-    """The definitions that an INSTANCE in a LET uses, by module and name."""
+    """The (module, name) of each definition that is reached through a `LET I == INSTANCE M`."""
     substituted_in_let: Collection[Span | None] = ()
-    """The source locations of the constants and variables that an INSTANCE in a LET replaces with something else."""
+    """The declaration site of each constant or variable x that some `LET I == INSTANCE M WITH x <- e` replaces."""
     stand_ins: Mapping[tuple[str, str], ir.Definition] = field(default_factory=dict)
     """Placeholder definitions, by module and name, that give the configuration something to override.
 

@@ -26,9 +26,9 @@ class _Path(Struct, frozen=False):
 
     node: Any
     is_open: bool
-    """True if the name omits all arguments because it is passed as an operator, as in `F(Op!@)`.
+    """True if a subexpression name is passed as an operator and so has no arguments, like `Op!@` in `F(Op!@)`.
 
-    The omitted arguments are those of `Op` and the values of the bound variables that the selectors pass.
+    It omits both the arguments of `Op` and the values of the variables bound around the subexpression.
     """
     lets: list[tree.Let] = field(default_factory=list)
     bound: list[tree.Ident] = field(default_factory=list)

@@ -43,7 +43,7 @@ class Site(Struct, frozen=False):
 
     @property
     def is_checked(self) -> bool:
-        """True if name clashes are reported and definitions are resolved immediately."""
+        """True if definitions in this module or LET are resolved at once, not lazily, and name clashes are reported."""
         return self.universe.is_checked if self.resolver is None else self.resolver.is_checked
 
     def add(self, name: str, symbol: Symbol, span: Span, is_local: bool) -> None:

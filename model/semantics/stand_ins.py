@@ -22,9 +22,9 @@ Key = tuple[str, str]
 For `name <- [M] …` in the configuration, the module is M. Otherwise it is the module that defines the operator.
 """
 IMPORTED = "!"
-"""A prefix for the name in a `Key`, for a definition `Op` that is reached through `LET I == INSTANCE M`.
+"""A prefix that distinguishes two placeholder definitions for an `Op` reached through `LET I == INSTANCE M`.
 
-With the prefix, the key identifies the imported copy `I!Op`. Without it, the key identifies the `Op` that M calls.
+The key (M, "!Op") identifies the imported copy `I!Op`. The key (M, "Op") identifies the `Op` that M itself calls.
 """
 
 
@@ -61,9 +61,9 @@ def _row_of(key: Key) -> Operator:
 
 
 def stand_in(stand_ins: Mapping[Key, ir.Definition], row: Operator, span: Span) -> ir.Definition | None:
-    """Return the placeholder definition to call for the built-in operator that is used at `span`.
+    """Return the placeholder definition through which the configuration overrides the built-in operator `row`.
 
-    Return None if the configuration does not override the operator in that module.
+    Return None if the operator is not overridden in the module that contains its use at `span`.
     """
     if not stand_ins or row.module is None:
         return None

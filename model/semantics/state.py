@@ -38,10 +38,9 @@ class State:
         See `ResolvedModule.stand_ins`.
         """
         self.instanced_in_let: dict[tuple[str, str], tuple[tree.Parameter, ...]] = {}
-        """The parameters of the definitions that an INSTANCE in a LET uses, by module and name."""
+        """Maps the (module, name) of each definition reached through `LET I == INSTANCE M` to its parameters."""
         self.substituted_in_let: set[Span | None] = set()
-        """The source locations of the constants and variables that an INSTANCE in a LET replaces with something else.
-        """
+        """The declaration site of each constant or variable x that some `LET I == INSTANCE M WITH x <- e` replaces."""
         self.root = Universe("", is_checked=True)
         self.shared = Universe("", is_checked=True)
         self.variables: list[ir.Variable] = []
@@ -52,8 +51,7 @@ class State:
         """The contexts in which instanced modules were resolved without substitutions, to check them for errors."""
         self.warnings: list[str] = []
         self.recursive_functions: dict[ir.Local, bool] = {}
-        r"""The definitions `f[x \in S] == …` that are being resolved. The value becomes True if the body refers to `f`.
-        """
+        r"""Maps the name `f` of each definition `f[x \in S] == …` being resolved to True once its body uses `f`."""
         self.labels: dict[Scope, set[str]] = {}
         """For each definition or label, the names of the labels seen directly inside it. Used to detect duplicates."""
         self.selections: dict[tuple[Defined, str], Defined] = {}
@@ -61,7 +59,7 @@ class State:
         self.pending: list[ir.Definition] = []
         """The resolved definitions whose levels have not been checked yet."""
         self.constant_modules: dict[tree.Module, bool] = {}
-        """For each instanced module that has been checked without substitutions, True if it is a constant module."""
+        """Maps each instanced module checked so far to True if it has no variables and only constant definitions."""
 
     def check_levels(self) -> None:
         """Check the levels of all definitions resolved since the last call."""
@@ -96,8 +94,8 @@ class State:
     def require_module(self, ident: tree.Ident) -> None:
         """Raise a SemanticError unless `ident` names a module that was read from a file.
 
-        The caller has already tried the inner modules in scope. Any other name must belong to an inner module that is
-        defined too late, and the error says so.
+        The caller has already ruled out the inner modules in scope. The only other possibility is an inner module that
+        is defined after this use, so the error reports that.
         """
         if ident.name not in self.modules:
             raise SemanticError(

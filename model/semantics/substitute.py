@@ -37,10 +37,10 @@ def substitute(
 
 
 def _standing_for(value: ir.Argument, parameter: ir.LocalRef) -> ir.Argument:
-    """Return the argument `value`, prepared to replace the reference `parameter`.
+    """Return the argument `value`, marked with the INSTANCE substitutions of the `parameter` that it replaces.
 
-    If the reference came from an INSTANCE substitution `x <- parameter`, its field `stands_for` lists the variable x.
-    Carry that list over to the argument, because the module `enabled` needs it to rewrite ENABLED.
+    With `INSTANCE M WITH x <- p`, a reference to the parameter p lists M's variable x in its field `stands_for`. The
+    argument must keep that list, so that ENABLED in M can still be rewritten in terms of x.
     """
     if not parameter.stands_for or isinstance(value, ir.Lambda | ir.OperatorRef):
         return value

@@ -31,10 +31,10 @@ class Universe(Struct, frozen=False):
     prefix: str
     """The prefix of the names that are defined in this module instance: `""`, `"I!"` or `"I!J!"`."""
     captured: tuple[ir.Local, ...] = ()
-    """For an INSTANCE in a LET, the parameters that the definition around the LET gets from enclosing instances.
+    """For an INSTANCE in a LET, the parameters of the instances that enclose the LET.
 
-    An example is `p` of `I(p) == INSTANCE M`, if the LET is in M. The definitions that the inner INSTANCE imports refer
-    to `p` directly, instead of receiving it as an argument.
+    For example, this holds `p` if `I(p) == INSTANCE M` and module M contains `LET J == INSTANCE N`. The definitions
+    `J!Op` refer to `p` directly, instead of receiving it as an argument.
     """
     params: tuple[tree.Parameter, ...] = ()
     """The instance parameters, like `p` in `I(p) == INSTANCE M`, which every definition takes before its own."""
@@ -96,11 +96,11 @@ class Defined(Struct, frozen=False):
     definition: ir.Definition | None = None
     is_resolved: bool = False
     local_frame: Frame | None = None
-    """For a LET definition, the instance arguments of the definition that contains the LET. Otherwise None."""
+    """For a LET definition, the arguments of the enclosing instances, like `p` in `I(p) == INSTANCE M`. Else None."""
     original: Defined | None = None
     """If this symbol is a copy that an INSTANCE imports, the symbol that it was copied from."""
     is_imported: bool = False
-    """True if this symbol is a copy of a definition that an INSTANCE in a LET imports."""
+    """True if this symbol is the copy `I!Op` that `LET I == INSTANCE M` makes of M's definition `Op`."""
 
 
 class Substituted(Struct, frozen=False):
@@ -116,7 +116,7 @@ class Substituted(Struct, frozen=False):
     span: Span
     module: str
     variable: ir.Variable | None
-    """For a variable, the IR object by which an ENABLED in the instanced module refers to it. None for a constant."""
+    """The instanced module's own variable x in `WITH x <- e`, which ENABLED quantifies over. None for a constant."""
     definition: ir.Definition | None = None
 
     @property
@@ -179,8 +179,8 @@ class Scope:
         self.redefinable: frozenset[str] = frozenset()
         """The names in this scope that may be defined again without an error.
 
-        These are of two kinds: names that a module bundled with Comitia re-exports from another module, and the `I` of
-        an `I == INSTANCE M` that was itself imported by an INSTANCE.
+        One kind is a name that a module bundled with Comitia re-exports, like Min in SequencesExt. The other kind is an
+        imported instance name: the `I` that `INSTANCE N` brings in if N contains `I == INSTANCE M`.
         """
 
     def define(self, name: str, symbol: Symbol, *, is_redefinable: bool = False) -> None:

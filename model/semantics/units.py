@@ -77,7 +77,7 @@ def _resolve_module(e: Elaboration, name: str, universe: Universe) -> ModuleName
 
 
 def _resolve_named(e: Elaboration, name: str, universe: Universe) -> ModuleNames:
-    """Resolve module M of `I == INSTANCE M`. The result is not shared, as its names get the prefix `I!`."""
+    """Resolve the module M of `I == INSTANCE M` afresh. The result is not shared, as its names start with `I!`."""
     found = elaborate_module(e, e.state.modules[name], universe, *outermost())
     universe.modules[name] = found
     return found
@@ -303,7 +303,8 @@ def _define_recursive(
         symbol.definition.params = symbol.definition.params[:own] + fresh
         symbol.definition.span = unit.span
     del site.undefined[name]
-    # Like SANY, ignore a LOCAL on this definition: its RECURSIVE declaration has already exported the name.
+    # Like SANY, ignore LOCAL on the definition of a RECURSIVE operator. The RECURSIVE declaration has already exported
+    # the name.
     symbol.params, symbol.span, symbol.unit = params, unit.span, unit
     _resolve(site, symbol)
 
@@ -366,8 +367,8 @@ def _instance(site: Site, unit: tree.Instance) -> None:
     found = _resolve_instance(site, unit)
     if unit.name is None:
         for name, symbol in found.exported.items():
-            # An instance name is imported but may be redefined. If the instanced module has `I == INSTANCE M`, SANY
-            # imports the definitions `I!Op`, but still allows `I` to be defined again.
+            # If module N contains `I == INSTANCE M`, then `INSTANCE N` imports the definitions `I!Op`. As in SANY, the
+            # importing module may still define `I` again.
             if not isinstance(symbol, InstanceName) and not _is_reexport(site, unit.module.name, symbol):
                 site.add(name, symbol, unit.span, unit.is_local)
             elif site.scope.lookup(name) is None:
@@ -375,7 +376,7 @@ def _instance(site: Site, unit: tree.Instance) -> None:
                 site.scope.define(name, symbol, is_redefinable=True)
         return
     earlier = site.scope.names.get(unit.name.name)
-    # If `I` already names an instance, `I!Op` keeps referring to that one, even if `I` was marked as redefinable.
+    # If `I == INSTANCE M` redefines an imported instance name `I`, then `I!Op` still refers to the earlier instance.
     if isinstance(earlier, InstanceName):
         site.scope.define(unit.name.name, earlier)
     site.add(unit.name.name, found, unit.name.span, unit.is_local)

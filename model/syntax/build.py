@@ -60,9 +60,10 @@ def ident(token: Token) -> tree.Ident:
 
 
 def spanned(method: Callable[[Any, Children, Span], Any]) -> Callable[[Any, Children], Any]:
-    """Decorate a `Builder` method so that it receives its children as plain nodes, plus the span that they cover.
+    """Decorate a grammar callback so that it receives its children as plain syntax nodes, plus their source span.
 
-    The decorator removes the `Operand` wrappers that record parentheses. The span includes those parentheses.
+    A parenthesised child arrives wrapped in an `Operand`. The decorator unwraps it, but includes the parentheses in the
+    span.
     """
 
     @wraps(method)
@@ -83,7 +84,7 @@ def across(children: Children) -> Span:
 
 
 def name_of(steps: list[NameStep]) -> tree.Name:
-    """Build the compound name of `steps`, without the arguments of the last step."""
+    """Build the node for a compound name such as `I(a)!Op(b)` from its parts, leaving out the last arguments (`b`)."""
     path = tuple(step.selector() for step in steps[:-1])
     last = steps[-1]
     return tree.Name(steps[0].span.to(last.name_span) if path else last.name_span, path, last.name)
@@ -476,10 +477,10 @@ class Builder:
 
 
 def suffixed(operand: Operand | tree.Expr, node: tree.FunctionApplication | tree.Dot) -> Any:
-    """Return `node`, which is `operand[…]` or `operand.field`.
+    """Return the finished `node` for `operand[…]` or `operand.field`, keeping the data for precedence checks.
 
-    If the operand ends in a postfix operator, wrap the node in an `Operand` that records that operator for the
-    precedence check.
+    If `operand` ends in a postfix operator, as in `x'[i]`, the node is wrapped in an `Operand` that records the
+    operator.
     """
     postfix = operand.postfix if isinstance(operand, Operand) else None
     return Operand(node, node.span, postfix) if postfix is not None else node

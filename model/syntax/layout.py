@@ -77,7 +77,7 @@ SELECTORS = SYMBOLS | kinds("AT COLON LANGLE NUMBER RANGLE")
 """Tokens that select a subexpression when they follow `!`."""
 
 BEFORE_STEP = ENDS_OPERAND | kinds("OBVIOUS OMITTED PROOF QED")
-"""A name such as `<1>2` begins a proof step if it follows one of these tokens. Otherwise it refers to a step."""
+"""A token such as `<1>2` begins a proof step if it follows one of these token types. Otherwise it cites a step."""
 
 NAME_CONTEXT = kinds("BEGIN_MODULE DOT EXTENDS INSTANCE")
 """A reserved word counts as an ordinary name if it follows one of these tokens, or if it precedes `|->`."""
@@ -101,7 +101,10 @@ CLOSED_BY = {
 
 
 class Frame:
-    """An open construct: its kind, the output token that opened it, and that token's index in the input."""
+    """A bracket, IF, LET, bulleted list or similar construct that is not closed yet.
+
+    It records its kind, its opening token, and that token's index in the lexer's output.
+    """
 
     __slots__ = ("bullet", "column", "follows_operand", "has_except", "index", "kind", "outer_list", "token")
 
@@ -139,7 +142,7 @@ class Layout:
         self.list: Frame | None = None
         """The innermost bulleted list that is still open."""
         self.previous = ""
-        """The token type that this pass gave to the previous input token."""
+        """The type of the previous token, after any ambiguity in it was resolved."""
         self.ended_lists: dict[Token, Token] = {}
         """Maps each token that ended bulleted lists to the first bullet of the outermost such list.
 
@@ -209,8 +212,9 @@ class Layout:
         return self.frames[-1] if self.frames else None
 
     def leave_lists(self, token: Token) -> None:
-        """Close each list whose bullets are in or right of `token`'s column, unless `token` is its next
-        bullet.
+        """Close each bulleted list that `token` ends by not being indented past the list's bullets.
+
+        A list stays open if `token` is its next bullet.
         """
         while self.list is not None and self.column(token) <= self.list.column:
             frame = self.frames[-1]
@@ -223,7 +227,7 @@ class Layout:
             self.pop(token)
 
     def misaligned(self, token: Token, innermost: Frame, frame: Frame) -> ParseError:
-        """Build the error for a token whose column ends a bulleted item in which a bracket, IF or LET is open."""
+        """Build the error for a token indented so little that it ends a list item inside an open bracket, IF or LET."""
         bullet, opener = innermost.bullet, frame.token.text
         return ParseError(
             f"a list item ends here, and its `{opener}` is still open",
@@ -243,7 +247,7 @@ class Layout:
             self.put("SELECTOR", token)
         elif kind == "IDENT":
             if previous in ENDS_OPERAND:
-                # A name cannot follow an operand in an expression, so it starts a new definition.
+                # Within an expression, a name never directly follows an operand. So this name starts a new definition.
                 self.close_soft(token)
             self.put(kind, token)
         elif (
@@ -301,8 +305,8 @@ class Layout:
     def close(self, index: int, token: Token) -> None:
         r"""Emit a closing token, such as `)` or THEN, and close the construct that it matches.
 
-        A mismatch is left for the parser to report. A `:` or `->` may close nothing, as in `{x \in S : P}`, `[a : S]`
-        and `[S -> T]`. It then determines the token type of the enclosing bracket.
+        A mismatch is left for the parser to report. A `:` or `->` need not close anything. Such a token shows instead
+        what the enclosing bracket opens: `{x \in S : P}`, `[a : S]` or `[S -> T]`.
         """
         kind = token.type
         hard = self.close_soft(token)

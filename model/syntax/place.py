@@ -67,16 +67,14 @@ class Place:
         return self.tokens[index] if 0 <= index < len(self.tokens) else None
 
     def declaration(self) -> Token | None:
-        """Return the CONSTANT, VARIABLE or EXTENDS token whose name list precedes the unexpected token, or None."""
+        """Return the keyword CONSTANT, VARIABLE or EXTENDS if the unexpected token follows its names, else None."""
         offset = -1
         while is_a(self.near(offset), "IDENT", "COMMA"):
             offset -= 1
         return self.near(offset) if offset < -1 and is_a(self.near(offset), "CONSTANT", "VARIABLE", "EXTENDS") else None
 
     def wants_bound(self) -> bool:
-        """Test whether the parser expects the `\\in` after a bound variable, and not `\\in` as one of many infix
-        operators.
-        """
+        r"""Test whether the parser expects the `\in` of a binding such as `\A x \in S`, and no other infix operator."""
         return "MEMBER" in self.accepts and "INFIX" not in self.accepts
 
     def begins_line(self) -> bool:

@@ -19,10 +19,10 @@ JUNCTIONS = ("/\\", "\\/")
 
 
 class Operand:
-    """Wraps an expression that is parenthesised or ends in a postfix operator.
+    """Wraps an expression that is parenthesised or ends in a postfix operator, for the precedence check.
 
-    `span` includes the parentheses. `postfix` is the first postfix operator outside parentheses; its precedence may
-    conflict with that of a prefix operator.
+    `span` includes the parentheses. `postfix` is the first postfix operator outside parentheses. It is recorded because
+    its precedence may conflict with that of a prefix operator before the expression.
     """
 
     __slots__ = ("node", "postfix", "span")
@@ -44,8 +44,8 @@ def unwrap(child: Any) -> Any:
 class _Folder:
     r"""Builds an expression tree with the shunting-yard algorithm.
 
-    An operand on the stack that was built by an n-ary operator such as `/\` records that operator. A further `/\` then
-    extends the same node, so `a /\ b /\ c` becomes one node.
+    Each operand on the stack records the n-ary operator, if any, that built it. This lets a second `/\` extend the node
+    of the first, so that `a /\ b /\ c` becomes one node.
     """
 
     def __init__(self) -> None:

@@ -58,7 +58,7 @@ def quantifier(interpreter: Interpreter, node: ir.Quantifier, env: Env) -> Env |
 
 
 def _instances(interpreter: Interpreter, node: ir.Quantifier, env: Env) -> list[Value] | None:
-    """Return the elements that a single bound variable ranges over, if they are known and few, else None."""
+    r"""Return the elements of S in `\A x \in S : A`, if S is small and constant and only x is bound, else None."""
     bound = node.bounds[0]
     source = interpreter.value(bound.set, env)
     if len(node.bounds) > 1 or len(bound.locals) > 1 or bound.is_tuple or type(source) is not SetType:
@@ -67,7 +67,7 @@ def _instances(interpreter: Interpreter, node: ir.Quantifier, env: Env) -> list[
 
 
 def _each(interpreter: Interpreter, node: ir.Quantifier, instances: Sequence[Value], env: Env) -> Env | None:
-    """Analyse the quantifier's body for each element in turn, as a conjunction."""
+    r"""Analyse the action `\A x \in S : A` as a conjunction, with one copy of A for each element of S."""
     name = node.bounds[0].locals[0]
     found: Env | None = env
     for value in instances:
@@ -89,7 +89,7 @@ def case(interpreter: Interpreter, node: ir.Case, env: Env) -> Env | None:
 def cases(
     interpreter: Interpreter, arms: Sequence[tuple[ir.Expr, ir.Expr]], other: ir.Expr | None, env: Env
 ) -> Env | None:
-    """Analyse an IF or CASE action. Each arm runs where its condition is TRUE and all earlier ones are FALSE."""
+    """Analyse an IF or CASE action. For each arm, assume that its condition is TRUE and all earlier ones are FALSE."""
     found: list[Env | None] = []
     left: Env | None = env
     for condition, body in arms:
@@ -141,7 +141,10 @@ def _enter_lazy(interpreter: Interpreter, lazy: Lazy, env: Env) -> Env | None:
 
 @actions(ir.FunctionApplication)
 def application(interpreter: Interpreter, node: ir.FunctionApplication, env: Env) -> Env | None:
-    """Analyse `f[x]` as the action A if f resolves to a constructor `[y \\in S |-> A]`."""
+    r"""Analyse a function application `f[x]` that is used as an action.
+
+    If f is defined as `[y \in S |-> A]`, analyse the action A with y bound to x.
+    """
     function, scope = _resolved(interpreter, node.function, env)
     if not isinstance(function, ir.FunctionConstructor):
         return interpreter.guard(node, env)[0]
@@ -231,7 +234,7 @@ def relation(interpreter: Interpreter, node: ir.Builtin, env: Env) -> Env | None
 
 
 def assignable(interpreter: Interpreter, node: ir.Argument, env: Env) -> int | None:
-    """Return the index of the variable whose next-state value `node` denotes, or None."""
+    """Return the index of the state variable x if `node` denotes `x'`, and so can be assigned. Else return None."""
     if isinstance(node, ir.Prime):
         return variable_of(interpreter, node.expr, env)
     if env.primed:
@@ -241,7 +244,7 @@ def assignable(interpreter: Interpreter, node: ir.Argument, env: Env) -> int | N
 
 
 def variable_of(interpreter: Interpreter, node: ir.Argument, env: Env) -> int | None:
-    """Return the index of the variable that `node` denotes, directly or through parameters and definitions, or None."""
+    """Return the index of the state variable that `node` names, even through parameters and definitions, or None."""
     if isinstance(node, ir.VariableRef):
         return node.variable.index
     inner = _behind_name(interpreter, node, env)

@@ -40,7 +40,7 @@ Args = Sequence[ir.Argument]
 Rule = Callable[[Interpreter, ir.Builtin, Env], Type]
 Key = tuple[str | None, str]
 UNIVERSE_LIMIT: Final = 1 << 12
-"""A set has no more elements than its element type has values. Those values are counted only up to this limit."""
+"""The cap on counting a set's possible elements. Type inference uses this count to bound `Cardinality(S)`."""
 
 
 @values(ir.Builtin)
@@ -75,7 +75,10 @@ def _constant(t: Type) -> Rule:
 
 
 def _tagged(rule: Callable[..., Type]) -> Rule:
-    """Like `_types`, for a function that also needs the tags: the fields that tell variants of a record apart."""
+    """Turn a function from argument types to a result type into the type rule of a built-in operator.
+
+    The function also receives the records' tags: the fields, like `type` in a message, that tell variants apart.
+    """
     return lambda interpreter, node, env: rule(
         *[interpreter.value(arg, env) for arg in node.args],  # type: ignore[arg-type]
         interpreter.tags,

@@ -15,13 +15,14 @@ Name = ir.Local | ir.Definition
 
 
 class Lazy(Struct, frozen=False):
-    """An operator argument or a parameterless LET definition, evaluated on demand in its own environment.
+    """An operator argument or a parameterless LET definition, whose type is computed on demand.
 
-    A guard such as `arg > 0` narrows the expression's type. It creates a new `Lazy` with the same `origin`, and stores
-    the narrower type in `types`: under the key False for the current state, and True for the next state.
+    `env` is the environment in which the expression was written. A guard such as `arg > 0` narrows the expression's
+    type by creating a new `Lazy` with the same `origin`. The narrower type is in `types[False]` for the current state,
+    and in `types[True]` for the next state.
 
-    `found` caches the expression's type together with the environment in which it was computed. The environment is
-    needed because another path through the action may give the variables other next-state values.
+    `found` caches the computed type together with the environment that was used. The type may not hold in another
+    environment, because each path through an action can assign different next-state values.
     """
 
     expr: ir.Expr
@@ -85,10 +86,10 @@ class Env(Struct, frozen=False):
         return self.changed(locals=locals_)
 
     def leaving(self, inner: Env) -> Env:
-        """Return the environment after leaving the nested scope `inner`.
+        """Return the type environment to use after leaving a nested scope, such as a LET or a quantifier's body.
 
-        The names that only `inner` binds are dropped. The remaining local names and the state variables keep the types
-        that they have in `inner`.
+        `inner` is the environment at the end of that scope. Names bound only in the scope are dropped. All other local
+        names, and the state variables, keep the types that they have in `inner`.
         """
         names = {name: inner.locals[name] for name in self.locals}
         return inner.changed(locals=names, primed=self.primed, everywhere=self.everywhere)

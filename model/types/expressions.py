@@ -160,9 +160,9 @@ def bind_elements(interpreter: Interpreter, bound: ir.Bound, element: Type, name
 
 
 def element_after(bound: ir.Bound, element: Type, env: Env | None) -> Type:
-    r"""Return the type of the elements that pass a set filter `{x \in S : P}`.
+    r"""Return the element type of a set filter `{x \in S : P}`.
 
-    `env` is the environment in which P is TRUE, so the type of x in it is already narrowed.
+    `env` holds the types that follow from P being TRUE, so it already has the narrowed type of x.
     """
     if env is None:
         return NEVER
@@ -207,9 +207,9 @@ def set_map(interpreter: Interpreter, node: ir.SetMap, env: Env) -> Type:
 
 
 def _one_or_none(interpreter: Interpreter, bounds: Sequence[ir.Bound], env: Env, value: Value) -> Type:
-    """Return the type of a set map `{e : x \\in S}` in which e is always `value`.
+    r"""Return the type of a set `{e : x \in S}` whose `e` is always `value`.
 
-    The result is the set `{value}`, or also `{}` if S may be empty.
+    The type contains the set `{value}`. It also contains `{}` if S may be empty.
     """
     sources = [interpreter.value(bound.set, env) for bound in bounds]
     one = exact_set(frozenset((value,)))
@@ -262,8 +262,8 @@ def _exact_product(factors: Sequence[Value]) -> Type:
 def make_record(interpreter: Interpreter, fields: Sequence[tuple[str, Type]]) -> Type:
     """Return the type of a record with these field types.
 
-    The field types are also logged in the interpreter. Inference later uses the log to choose the field, like `type` in
-    a message, that tells the variants of such records apart.
+    Also add the field types to `interpreter.fields_seen`. Type inference later uses them to choose the field that tells
+    such records' variants apart, like `type` in a message.
     """
     types = dict(fields)
     domain = domain_of(frozenset(types))

@@ -60,7 +60,7 @@ def _apply_part(part: Type, key: Type) -> Type:
 
 
 def matching(part: StructType, key: Type) -> list[tuple[Value, Type]]:
-    """List the keys of the function type `part` that belong to the type `key`, each with its result type."""
+    """List the (key, result type) pairs that `f[k]` can select, if f has the type `part` and k has the type `key`."""
     value = exact_value(key)
     if value is not UNKNOWN:
         result = part.at(value)
@@ -237,8 +237,8 @@ def concatenate(a: Type, b: Type) -> Type:
     if _may_be_string(a) and _may_be_string(b):
         left, right = exact_value(a), exact_value(b)
         joined = left + right if type(left) is str and type(right) is str else None
-        # TLC orders strings by when they are first created. If the joined string does not exist yet, listing it in a
-        # type would give it a place in that order too early, so use the type of all strings.
+        # TLC orders strings by first creation, and naming a string in a type would count as creating it. So if the
+        # concatenated string does not exist yet, use the type of all strings.
         found.append(StrType(frozenset((joined,))) if joined is not None and has_rank(joined, string_count()) else STR)
     for left in sequences(a):
         for right in sequences(b):

@@ -25,7 +25,10 @@ NOWHERE: Final[Outcome] = (None, None)
 
 @guards(ir.Junction)
 def junction(interpreter: Interpreter, node: ir.Junction, env: Env) -> Outcome:
-    """Analyse each item where all earlier ones were TRUE (for `/\\`) or FALSE (for `\\/`)."""
+    r"""Analyse a conjunction or disjunction as a guard, from left to right with short-circuit evaluation.
+
+    For each operand, assume that all earlier ones were TRUE (in `/\`) or FALSE (in `\/`).
+    """
     on: Env | None = env if node.is_and else env.anywhere()
     decided: list[Env | None] = []
     for item in node.items:
@@ -52,7 +55,7 @@ def case(interpreter: Interpreter, node: ir.Case, env: Env) -> Outcome:
 def cases(
     interpreter: Interpreter, arms: Sequence[tuple[ir.Expr, ir.Expr]], other: ir.Expr | None, env: Env
 ) -> Outcome:
-    """Analyse an IF or CASE formula. Each arm applies where its condition is TRUE and all earlier ones are FALSE."""
+    """Analyse an IF or CASE formula. For each arm, assume that its condition is TRUE and all earlier ones are FALSE."""
     outcomes: list[Outcome] = []
     left: Env | None = env.anywhere()
     for condition, body in arms:
@@ -112,7 +115,7 @@ def _is_inhabited(t: Type) -> bool:
 
 
 def _everywhere(bounds: Sequence[ir.Bound], sets: Sequence[Type]) -> dict[ir.Local, frozenset[Value]]:
-    """Map each bound variable to the set that it ranges over, if that set is a known constant."""
+    r"""Map each variable x of a quantifier's bounds `x \in S` to the set S, where S is a known constant."""
     found: dict[ir.Local, frozenset[Value]] = {}
     for bound, source in zip(bounds, sets, strict=True):
         if not bound.is_tuple and type(source) is SetType and source.exact is not None:
@@ -152,9 +155,10 @@ Entered = tuple[ir.Expr, Sequence[ir.Local], Env]
 
 
 def enter(interpreter: Interpreter, node: ir.Call, env: Env) -> Entered | None:
-    """Return the body, parameters and scope of the definition that a formula calls.
+    """Return the body, parameters and type environment of the definition that a guard calls.
 
-    Return None if the body cannot be analysed as a guard, so that only the call's result type is known.
+    The caller can then analyse the body to narrow types. Return None if that is not possible, as for a recursive
+    definition; only the call's result type is then used.
     """
     args = [interpreter.argument(arg, env) for arg in node.args]
     if isinstance(node.target, ir.Local):

@@ -39,7 +39,7 @@ from .types import (
 )
 
 RULES: Final = (actions, expressions, guards, builtin_rules)
-"""Importing these modules registers the interpreter's rules."""
+"""The modules with the type rules. They are imported only to register those rules with the abstract interpreter."""
 
 MAX_PASSES: Final = 100
 """The number of passes over Init and Next after which a variable whose type still grows becomes Any."""
@@ -167,10 +167,10 @@ _Class = tuple[frozenset[Value], tuple[Type, ...]]
 
 
 def _classes(place: int, made: Iterable[tuple[Type, ...]]) -> list[_Class]:
-    """Partition the strings and model values that one record field can hold.
+    """Group the strings and model values of one record field, to see if the field can tell record variants apart.
 
-    Two values are in the same group if one record constructor can give the field either of them. Return each group with
-    the types of the other fields. Return [] if the field holds any other kind of value, or too many values.
+    Two values are in the same group if a single record constructor can give the field either value. Return each group
+    with the types of the record's other fields. Return [] if the field holds another kind of value, or too many values.
     """
     classes: list[_Class] = []
     for results in made:
@@ -252,10 +252,10 @@ class _Analysis:
         return self.interpreter.widened(old, new, self.passes, variable.span)
 
     def _narrow(self, smaller: tuple[Type, ...]) -> tuple[Type, ...] | None:
-        """Try to undo excess widening by replacing the variables' types with `smaller`.
+        """Try to replace the state variables' widened types with the more precise types `smaller`.
 
-        The replacement is kept only if Init and Next produce no value outside `smaller`. In that case, return the types
-        that they produce. Otherwise return None.
+        The attempt succeeds if Init and Next produce no value outside `smaller`. In that case, return the types that
+        they produce. Otherwise restore the old types and return None.
         """
         previous = self.interpreter.variables
         smaller = tuple([new if find_any(old) is None else old for old, new in zip(previous, smaller, strict=True)])
@@ -269,7 +269,7 @@ class _Analysis:
         return None
 
     def step(self) -> tuple[Type, ...]:
-        """Return the variable types that Init and Next produce from the current approximation."""
+        """Run one fixpoint iteration: analyse Init and Next, and return the types that they assign to the variables."""
         self.passes += 1
         first = self._after(self.problem.init, self.start(primed=True))
         if self.problem.next is None or NEVER in self.interpreter.variables:
@@ -277,8 +277,8 @@ class _Analysis:
         source: Env | None = self.start(primed=False)
         for constraint in self.problem.constraints:
             source = source and self.interpreter.guard(constraint.expr, source)[0]
-        # Only states that satisfy the constraints are explored, so Next starts from the types that they narrowed. The
-        # constraints' local names are dropped.
+        # Only states that satisfy every CONSTRAINT are explored. So analyse Next with the variable types as narrowed by
+        # the constraints, but without the local names that the constraints bound.
         if source is None:
             return first
         return tuple(map(join, first, self._after(self.problem.next, source.changed(locals={}))))

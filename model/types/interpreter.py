@@ -57,7 +57,7 @@ MAX_ROUNDS: Final = 60
 """The number of iterations after which a fixpoint computation gives up."""
 
 SMALL_UNIVERSE: Final = 1 << 12
-"""A constant definition is evaluated to get its exact type only if its sets can have at most this many elements."""
+"""The size limit for the sets in a constant definition that type inference evaluates to get an exact type."""
 
 TOO_DEEP: Final = "the expression is nested too deeply"
 NO_END: Final = "the types of a recursive definition do not converge"
@@ -129,7 +129,7 @@ class Interpreter:
         self._let_bound: set[ir.Definition] = set()
 
     def forget(self) -> None:
-        """Clear the cached results of definitions, so that each is analysed and recorded again."""
+        """Clear the cached result types of calls, so that the next pass analyses every definition's body again."""
         self._known.clear()
 
     # --- names --------------------------------------------------------------------------------------------------------
@@ -160,7 +160,7 @@ class Interpreter:
             return self._constants[definition]
         if definition in self._let_bound or definition in self._valueless:
             return None
-        # Mark the definition as having no value for now, so that a self-reference does not recurse.
+        # Mark the definition as not evaluable while its body is analysed, so that a self-reference cannot loop.
         self._valueless.add(definition)
         none: tuple[Type | None, ...] = (None,) * len(self.variables)
         inferred = self.value(definition.body, Env({}, self.variables, none))
@@ -276,7 +276,7 @@ class Interpreter:
             if definition.is_recursive:
                 names[definition] = Scope(inner)
             elif not definition.params:
-                # `inner` shares the dictionary `names`, so it will also see the definitions that this loop adds later.
+                # The LET's environment `inner` shares the dictionary `names`, so it also gets later definitions.
                 names[definition] = Lazy(definition.body, inner)
         return inner
 

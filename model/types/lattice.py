@@ -218,8 +218,9 @@ def _are_too_many(structs: list[StructType]) -> bool:
 def _as_maps(maps: list[MapType], structs: list[StructType], sequence: Type | None) -> list[Type]:
     """Merge function types into one `MapType`, the type of functions whose domain varies.
 
-    `structs` has the function types with a known domain. One that has a key outside the map's key type is returned
-    separately. If too many would be separate, they are all merged too.
+    The types in `structs` have fixed domains. Such a type is merged only if all its keys belong to the key type of the
+    `MapType`; otherwise it is returned as a separate alternative. If there would be too many alternatives, all are
+    merged.
     """
     keys = [part.key for part in maps]
     results = [part.result for part in maps]
@@ -289,7 +290,7 @@ def struct(domain: Domain, results: tuple[Type, ...], tag: Value | None) -> Type
 
 
 def function_over(keys: Type, result: Type, tags: Tags = NO_TAGS) -> Type:
-    """Return the type of the functions whose domain is a set of type `keys` and whose values have type `result`."""
+    r"""Return the type of `[x \in S |-> e]`, where the set S has type `keys` and `e` has type `result`."""
     found: list[Type] = []
     for part in parts_of(keys):
         if type(part) is AnyType:
@@ -445,7 +446,7 @@ def _is_in_sets(value: Value, t: SetType) -> bool:
 
 
 def _infinite_within(values: LazySet, element: Type) -> bool:
-    """Test whether the definition of an infinite set shows that its elements have type `element`."""
+    """Test whether all elements of an infinite set, such as Nat, are known to have the type `element`."""
     return leq(elements_of(type_of(values)), element)
 
 
@@ -478,10 +479,10 @@ def leq(a: Type, b: Type) -> bool:
 
 
 def _tagged(parts: tuple[Type, ...], by: Type) -> Iterator[Type]:
-    """Yield the types in `parts`, splitting record types into variants so that they line up with those of `by`.
+    """Yield the types in `parts`, with each record type split into variants as it is in the union type `by`.
 
-    A tag is the field, like `type` in a message, whose value tells the variants apart. A record type without a tag is
-    split by the tag that `by` uses for records with the same fields.
+    Variants differ in the value of a tag field, like `type` in a message. If a record type has no tag field, it gets
+    the one that `by` uses for records with the same fields.
     """
     tags = {part.domain: part.tag for part in parts_of(by) if type(part) is StructType and part.tag is not None}
     for part in parts:

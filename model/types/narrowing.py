@@ -66,7 +66,7 @@ def _narrow_name(interpreter: Interpreter, name: ir.Local | ir.Definition, env: 
 
 
 def _narrow_named(interpreter: Interpreter, bound: Lazy, env: Env, change: Change) -> Env | None:
-    """Narrow the state variables behind a tested LET name: with `LET m == x[i]`, a test on `m` narrows `x`."""
+    """Narrow the type of the expression that a LET name stands for: with `LET m == x[i]`, a test on `m` narrows `x`."""
     scope = env.changed(locals=bound.env.locals, primed=env.primed or bound.env.primed)
     found = narrow(interpreter, bound.expr, scope, change)
     return found and found.changed(locals=env.locals, primed=env.primed)
@@ -88,7 +88,7 @@ def _narrow_variable(index: int, env: Env, change: Change) -> Env | None:
 
 
 def _narrow_definition(interpreter: Interpreter, node: ir.Call, env: Env, change: Change) -> Env | None:
-    """After a test on a definition such as `D == x[i].f`, narrow the variable that its body reads."""
+    """Narrow the type of the variable that a tested definition reads: with `D == x[i].f`, `D > 0` narrows `x`."""
     target = interpreter.resolve(node.target)
     paths = ir.VariableRef | ir.FunctionApplication | ir.Prime | ir.Call
     if isinstance(target, ir.Definition) and not target.params and isinstance(target.body, paths):
@@ -105,10 +105,11 @@ def _each_key(node: ir.Expr, env: Env) -> frozenset[Value] | None:
 
 
 def narrow_at(function: Type, key: Type, each: frozenset[Value] | None, change: Change) -> Type:
-    r"""Narrow the type `function` after a test on `function[key]`: keep the union's alternatives that may pass it.
+    r"""Narrow the type of a function f, given that `f[k]` passed a test such as `f[k] > 0`.
 
-    For a test such as `\A i \in S : f[i] > 0`, `each` is the set S, and the result type at every key in S is narrowed
-    too. Otherwise `each` is None.
+    `function` and `key` are the types of f and k. If `function` is a union, keep the alternatives that can pass the
+    test. If the test holds for all keys in a set S, as in `\A k \in S : f[k] > 0`, then `each` is S, and the result
+    type at each of those keys is narrowed too. Otherwise `each` is None.
     """
     if type(function) is not UnionType:
         return _narrow_part(function, key, each, change)

@@ -52,7 +52,7 @@ def _widened(old: Type, new: Type, thresholds: tuple[int, ...]) -> Type:
 
 
 def _part_key(part: Type) -> object:
-    """Return a key that pairs each alternative of the old union type with the corresponding one of the new."""
+    """Return a key that identifies an alternative of a union type, so that widening can match old and new ones."""
     return (part.domain, part.tag_value) if type(part) is StructType else type(part)
 
 

@@ -85,7 +85,7 @@ def model_value(name: str) -> ModelValue:
 
 
 ATOMS: Final = frozenset({int, str, Bool, ModelValue})
-"""The types of values that contain no other values. Each such value has only one representation."""
+"""The Python types of the atomic TLA+ values. Unlike a set or function, such a value has no lazy form."""
 ATOMIC: Final = frozenset({int, str, Bool})
 """The Python types for which any two values of the same type are comparable in TLC.
 
@@ -99,7 +99,7 @@ class LazyFunctionBase:
     __slots__ = ()
 
     is_written_out = False
-    """True if TLC would hold this function in expanded form."""
+    """True if TLC would store this function as an explicit table of values, although Comitia keeps it lazy."""
 
     def expand(self) -> Value:
         """Evaluate the function on its whole domain and return it as a flat tuple."""

@@ -86,9 +86,9 @@ __all__ = [
 def written_out(value: Value) -> Value:
     r"""Return `value` with every finite lazy set and lazy function in it expanded, at any depth.
 
-    Equal values can behave differently if one is lazy: `5 \in [a: {1}, b: {}]` is an error, but `5 \in {}` is FALSE. A
-    cache key stands for all values that are equal to it, so such values are expanded before they are stored. Results
-    then do not depend on which representation was seen first.
+    Values are expanded before they are stored in a cache. A cache treats equal values as interchangeable, but a lazy
+    value can behave differently from its expansion: `5 \in [a: {1}, b: {}]` is an error, while `5 \in {}` is FALSE.
+    Without expansion, results would depend on which form was cached first.
     """
     kind = type(value)
     if kind in ATOMS:
@@ -193,7 +193,9 @@ def function(mapping: dict[Value, Value]) -> Value:
     """Build the TLA+ function with these keys and values."""
     keys = frozenset(mapping)
     if keys not in interned_domains:
-        for key in mapping:  # give new strings their place in TLC's order now; the sort would do so in hash order
+        # Register new strings in TLC's order of first appearance now. Sorting the keys would register them in hash
+        # order.
+        for key in mapping:
             if type(key) is str:
                 rank_of(key)
     domain = domain_of(keys)

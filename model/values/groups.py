@@ -38,7 +38,7 @@ class Partition:
         self.groups: dict[Value, Group] = {}
 
     def compares(self, value: Value) -> bool:
-        """Test whether `value` is certainly comparable with the field values in this partition."""
+        """Test whether `value` can be compared, without a type error, with the field by which the records are split."""
         return python_type(value) is self.kind and (self.kind is not tuple or self.kinds.admit(value))
 
 
@@ -94,11 +94,11 @@ class Group:
         return elements[first : len(elements) if high is None else bisect_right(numbers, high)]
 
     def passing(self, tests: Sequence[Test]) -> tuple[list[Value], list[Path]]:
-        """Use the indexes to find the candidates for `tests`, a conjunction of tests like `m.type = "vote"`.
+        """Look up the records that may satisfy `tests`, a conjunction of field tests like `m.type = "vote"`.
 
-        The tests apply in order. The first result has every record that passes them or makes them raise an error, and
-        possibly others. The second result identifies each group that was read, by its (field, value) pairs. The
-        candidates can change only if one of those groups changes.
+        The tests apply in order. Return (records, paths). `records` includes every record that passes the tests or
+        makes them raise an error, and possibly others. `paths` identifies each group of records that was read, by its
+        (field, value) pairs. The result stays valid until one of those groups changes.
         """
         groups: list[Group] = [self]
         paths: list[Path] = [()]
@@ -145,9 +145,10 @@ def _add_to_range(ranges: tuple[list[int], list[Value]], element: Value, field: 
 
 
 def _in_range(groups: list[Group], field: str, tests: Sequence[Test]) -> list[Value] | None:
-    """Return the records of `groups` that pass the range tests at the start of `tests`.
+    """Return the records in `groups` that pass the leading range tests on `field` in `tests`.
 
-    A range test compares `field` with an integer, as in `m.term > 3`. Return None if no index can answer these tests.
+    A range test compares the field with an integer, as in `m.term > 3`. Return None if `tests` does not start with such
+    a test, or if the field cannot be indexed.
     """
     low: int | None = None
     high: int | None = None

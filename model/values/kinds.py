@@ -29,13 +29,13 @@ class Kinds:
         A shape is a function's domain followed by the types of its values. A known shape need not be checked again.
         """
         self.buffers: WeakKeyDictionary[object, int] = WeakKeyDictionary()
-        """Maps each storage buffer, which long sequences share, to the number of its entries checked so far."""
+        """Maps each buffer of sequence entries to the number of entries already checked for comparability.
+
+        Long sequences share such buffers, so their common entries are checked only once.
+        """
 
     def admit(self, value: Value) -> bool:
-        """Merge the structure of `value` into this one.
-
-        Return True if `value` is surely comparable with all earlier ones.
-        """
+        """Record the structure of `value`. Return True if it is certainly comparable with all values added before."""
         kind = python_type(value)
         if self.kind is not kind:
             if self.kind is not None or kind not in (int, str, Bool, tuple, frozenset):

@@ -34,18 +34,18 @@ from .notation import render, shortened
 
 
 class Order:
-    """The cached sort order of a set's elements, shared by all sets that are equal to that set.
+    """The cached sort order of a set's elements, shared by all equal sets.
 
-    Equal sets may hold equal elements in different representations, such as `[a: {1}, b: {}]` and `{}`, which operators
-    can distinguish. So the cache stores only the position of each element. The result of sorting a set always holds the
-    objects of that set, not those of an equal one.
+    The order is applied as a list of positions, so that sorting a set returns that set's own element objects. This
+    matters because equal elements can have different representations, such as `[a: {1}, b: {}]` and `{}`, and some
+    operators behave differently on the two.
     """
 
     __slots__ = ("_places", "elements", "in_order", "objects")
 
     def __init__(self, elements: frozenset[Value], in_order: tuple[Value, ...] | None = None) -> None:
         self.elements = elements
-        """The set that was sorted most recently. `in_order` holds the very same element objects, sorted."""
+        """The most recently sorted of the equal sets that share this order. `in_order` holds its element objects."""
         self.in_order = sort(elements) if in_order is None else in_order
         self.objects = frozenset(map(id, self.in_order))
         self._places: dict[Value, int] = {}
@@ -68,7 +68,7 @@ _rank: dict[str, int] = {}
 _sorted: dict[frozenset[Value], tuple[Value, ...]] = {}
 """Caches the sorted elements of sets of integers, strings, Booleans and model values.
 
-These sets need no `Order` object, because such values have only one representation.
+Equal values of these kinds are interchangeable, so the elements themselves are cached, not their positions.
 """
 _orders: dict[frozenset[Value], Order] = {}
 _keys: dict[Value, object] = {}
@@ -103,7 +103,7 @@ def rank_of(name: str) -> int:
 
 
 def ranked(text: str) -> str:
-    """Return a string that has just been built. If it is new, first put it at the end of the order of strings."""
+    """Give a newly built string its position in TLC's order of strings, if it has none yet, and return it."""
     rank_of(text)
     return text
 
@@ -204,7 +204,7 @@ def ordered(elements: Value) -> tuple[Value, ...]:
 
 
 def remember_order(order: Order) -> tuple[Value, ...]:
-    """Cache the given, already sorted, order of a set's elements so that `ordered` need not sort them. Return them."""
+    """Cache the known `order` of a set's elements, so that they are never sorted. Return the elements in order."""
     _make_room()
     _orders[order.elements] = order
     return order.in_order

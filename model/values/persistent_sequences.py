@@ -42,9 +42,9 @@ class Buffer:
 
     def __init__(self, items: Iterable[Value]) -> None:
         self.items: list[Value] = [None, *items]
-        """The entries, starting at index 1."""
+        """The sequence entries, indexed from 1 as in TLA+. Item 0 is unused."""
         self.mixed = [_mix(_PRIME_5, LONG_DOMAIN_HASH)]
-        """Item n is the intermediate state of the tuple hash after the first n entries. Filled on demand."""
+        """Item n is the running state of Python's tuple hash after the first n sequence entries. Filled on demand."""
         self.places: dict[Value, list[int]] = {}
         """Maps each value in the buffer to the indices where it occurs. Only the first `placed` entries are covered."""
         self.groups = Group()
@@ -55,14 +55,14 @@ class Buffer:
         return len(self.items)
 
     def mixed_up_to(self, size: int) -> int:
-        """Return the running hash state of the first `size` entries."""
+        """Return the running state of Python's tuple hash after the first `size` sequence entries."""
         mixed = self.mixed
         for item in self.items[len(mixed) : size + 1]:
             mixed.append(_mix(mixed[-1], hash(item)))
         return mixed[size]
 
     def passing(self, tests: Sequence[Test]) -> list[Value]:
-        """Return the candidates among the entries for `tests`, a conjunction of tests like `e.type = "vote"`.
+        """Return the sequence entries that may satisfy `tests`, a conjunction of tests like `e.type = "vote"`.
 
         The result has every entry that passes the tests or makes them raise an error, and possibly others.
         """
@@ -118,10 +118,10 @@ class PersistentSequence(LazyFunction):
         return next((at for at, (one, two) in enumerate(pairs) if one is not two), common)
 
     def places(self, indices: range, tests: Sequence[Test]) -> Iterable[int]:
-        """Return those of `indices` at which this sequence's entry may pass `tests`, such as `e.type = "vote"`.
+        """Filter `indices`, keeping each i for which `s[i]` may pass `tests`, such as `s[i].type = "vote"`.
 
-        The indices come in any order. They cover every entry that passes the tests or makes them raise an error, and
-        possibly others.
+        Here s is this sequence. The result is in any order. It includes every index whose entry passes the tests or
+        makes them raise an error, and possibly others.
         """
         if not tests or len(indices) < LONG_SEQUENCE or indices[0] < 1 or indices[-1] > self._size:
             return indices
@@ -149,7 +149,7 @@ class PersistentSequence(LazyFunction):
         return self._size + 1
 
     def __getitem__(self, index: Any) -> Any:
-        if type(index) is int and 0 < index <= self._size:  # the hot path
+        if type(index) is int and 0 < index <= self._size:  # the most frequent case: `s[i]` with i in range
             return self.buffer.items[index]
         if index == 0:
             return _Indices(self._size)

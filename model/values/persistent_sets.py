@@ -76,7 +76,7 @@ class _Family:
         self.groups: Group | None = None
         """An index that finds elements by the values of their record fields. It is built on demand."""
         self.reads: Reads | None = None
-        """If not None, every read of a set that uses this storage is recorded in this object."""
+        """If not None, a log of the elements that evaluations read from the sets that share this storage."""
         for element in elements:
             self.add(element, 0)
 
@@ -157,10 +157,10 @@ class PersistentSet(LazySet):
         return found
 
     def _next_version(self) -> tuple[_Family, int]:
-        """Allocate a version number for a set derived from this one.
+        """Return the storage and the version number for a new set that is derived from this one.
 
-        Copy the elements to new storage if this set is not the newest version in its storage, or if most of the stored
-        elements have been removed.
+        The storage is normally shared. It is copied if another set was already derived from this one, or if most of the
+        stored elements have been removed.
         """
         family = self._family
         if self._version != family.latest or family.removed > self._size + COMPARED_ELEMENTS:
@@ -194,7 +194,7 @@ class PersistentSet(LazySet):
         return [element for element in found if family.has(element, self._version)]
 
     def changed_since(self, earlier: PersistentSet) -> list[Value] | None:
-        """Return the symmetric difference with `earlier`, or None if this set was not derived from it."""
+        """Return the elements added or removed since the set `earlier`, or None if this set is not derived from it."""
         self._record_full_read()
         family = self._family
         if earlier._family is not family or earlier._version > self._version:
@@ -212,7 +212,7 @@ class PersistentSet(LazySet):
         return self._family.has(element, self._version)
 
     def note(self, reads: Reads | None) -> None:
-        """Record in `reads` all later reads of this set and of those that share its storage. Pass None to stop."""
+        """Start logging, in `reads`, every read of this set and of the sets that share its storage. None stops it."""
         self._family.reads = reads
 
     def _record_full_read(self) -> None:

@@ -75,10 +75,10 @@ def difference(a: Value, b: Value) -> Value:
 
 
 def _is_vacuous(symbol: str, side: Value, other: Value) -> bool:
-    r"""Check the operands `side` and `other` of a set operator. Return True if `other` is an ignored non-set.
+    r"""Test whether a set operator ignores its operand `other`, which is not a set, because `side` is empty.
 
-    If `side` is empty, TLC never inspects `other`, so `{} \cap 5` is no error. If `side` is not empty, an `other` that
-    is not a set raises an error.
+    TLC never inspects the other operand in that case, so `{} \cap 5` is no error. If `side` is not empty and `other` is
+    not a set, raise an error.
     """
     require_sets(symbol, side)
     if is_set(other):

@@ -57,7 +57,7 @@ class LazySet(LazySetBase):
     __slots__ = ("_expanded",)
 
     is_written_out = False
-    """True if TLC would hold this set in expanded form, and so applies operators to it eagerly."""
+    """True if TLC would store this set as an explicit list of elements, and so apply operators to it eagerly."""
 
     def __init__(self) -> None:
         self._expanded: frozenset[Value] | None = None
@@ -140,7 +140,7 @@ def not_enumerable(value: Value) -> EvaluationError:
 
 
 def _as_function(value: Value, values: LazySet) -> Value | None:
-    r"""Return `value` as an expanded function, in preparation for testing `value \in values` on a set of functions.
+    """Expand `value` so that it can be tested for membership in `values`, a set of functions.
 
     Return None for an untyped model value, which is never a member. Raise TLC's error for any other non-function.
     """
@@ -437,7 +437,7 @@ class Union(LazySet):
         self.base = base
 
     def _parts(self) -> Iterator[Value]:
-        """Yield the elements of `base` in order, checking that each is a set."""
+        """Yield the member sets of S in `UNION S`, in TLC's order. Raise an error for a member that is not a set."""
         for part in ordered(self.base):
             if not is_set(part):
                 raise no_union(part)
@@ -450,8 +450,8 @@ class Union(LazySet):
         return iter(united(self._parts()))
 
     def is_finite(self) -> bool:
-        # Iterate over `base` unsorted if possible, because sorting would expand every set in it. The order affects only
-        # which error is reported.
+        # Visit the sets in `UNION base` unsorted if possible, because sorting would expand each of them. The order
+        # affects only which error is reported.
         is_plain = type(self.base) is frozenset and all(map(is_set, self.base))
         return all(map(is_finite, self.base if is_plain else self._parts()))
 
@@ -474,7 +474,7 @@ class Combined(LazySet):
         self.symbol = symbol
         self.parts = parts
         self.source = source
-        """The set whose elements are filtered by `test` to give this set. None if this set is the union of `parts`."""
+        r"""For a filter `{x \in S : test}`, the set S. None if this set is the union of `parts`."""
         self.test = test
 
     def __reduce__(self) -> tuple[type[frozenset[Value]], tuple[Value]]:
@@ -517,7 +517,8 @@ def is_filter(value: Value) -> TypeGuard[Combined]:
 
 def filtered(source: Value, test: Callable[[Value], bool]) -> Value:
     """Build the lazy filter `{x \\in source : test}` over a lazy set."""
-    is_finite(source)  # Called only for its error: if `source` is built from a non-set, fail now and not on first use.
+    # The result is unused. The call raises an error now, not on first use, if `source` is built from a non-set.
+    is_finite(source)
     return Combined(":", (source,), source, test)
 
 
