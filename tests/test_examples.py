@@ -18,7 +18,8 @@ HONEST = ("ada", "ben", "cyd")
 def is_over(acts: list[str]) -> bool:
     """Return True if an agent of the example program has finished, judging by `acts`, the lines that it printed.
 
-    It must have printed eight "does" lines. In between, it must have undone all steps taken so far except the first.
+    The agent prints "does" for each step that it takes, and "undoes" for each step that it rolls back. A finished agent
+    has taken eight steps. At one point on the way, it rolled back all of its steps so far except the first.
     """
     done = [act for act in acts if act.startswith("does")]
     undone = len(acts) - len(done)

@@ -124,7 +124,7 @@ def is_in(module, *folders):
 
 
 def layer_of(module):
-    """Return the number of the import layer that a module belongs to, and the folder or module listed there for it."""
+    """Return (layer number, entry) for a module. The entry is the item of that import layer that covers the module."""
     for number, entries in enumerate(IMPL_LAYERS if is_in(module, "impl") else LAYERS):
         for entry in entries:
             if is_in(module, entry):
@@ -203,7 +203,7 @@ def test_every_module_is_used():
 def test_every_package_is_installed():
     project = tomllib.loads((ROOT / "pyproject.toml").read_text(encoding="utf-8"))
     found = {f"comitia.{module.replace('/', '.')}" for module, path in MODULES.items() if path.name == "__init__.py"}
-    # The packages are listed, because setuptools cannot discover them through `package-dir`.
+    # pyproject.toml must list every package, because setuptools cannot discover packages through `package-dir`.
     assert set(project["tool"]["setuptools"]["packages"]) == found - {"comitia.model.comitia"} | {"comitia"}
 
 

@@ -19,8 +19,9 @@ def pytest_addoption(parser):
 
 
 def rotation(config):
-    """Return the number that decides which cases of sampled tests run: `--rotation`, or else part of the commit
-    hash.
+    """Return the number that selects which cases run for the tests marked `sampled`.
+
+    The number is the value of `--rotation`, or else is taken from the hash of the current commit.
     """
     if config.getoption("--rotation") is not None:
         return config.getoption("--rotation")

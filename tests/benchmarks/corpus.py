@@ -28,7 +28,7 @@ import click
 from ..differential.examples import examples
 
 MANIFEST_SECONDS = range(5, 301)
-"""Models of tlaplus/Examples get a trial only if their recorded running time is in this range."""
+"""A model of tlaplus/Examples is tried for the benchmark only if its manifest gives a running time in this range."""
 START_SECONDS = 20
 """The time that a trial may spend on start-up and compilation, in addition to its search."""
 COMMENTS = re.compile(r"\\\*[^\n]*|\(\*.*?\*\)", re.DOTALL)
@@ -116,7 +116,7 @@ def is_candidate(found: dict[str, Any]) -> bool:
 
 
 def candidates(corpus: Path, survey: Path) -> Iterator[Model]:
-    """Yield the models that passed their trial in a survey."""
+    """Yield the models that passed their short trial run, according to the results in the JSON file `survey`."""
     found = json.loads(survey.read_text(encoding="utf-8"))
     for model in models_in(corpus):
         if model.name in found and is_candidate(found[model.name]):
@@ -129,7 +129,7 @@ def candidates(corpus: Path, survey: Path) -> Iterator[Model]:
 @click.option("--seconds", default=50.0, show_default=True, help="The time limit of each search.")
 @click.option("--jobs", default=1, show_default=True, help="Trials at the same time.")
 def main(corpus: Path, out: Path, seconds: float, jobs: int) -> None:
-    """Run a trial of every model that is not yet in the survey."""
+    """Give each model a short trial run, unless the output JSON file already has its result."""
     survey = json.loads(out.read_text(encoding="utf-8")) if out.exists() else {}
     models = [model for model in models_in(corpus) if model.name not in survey]
     with ThreadPoolExecutor(jobs) as pool:

@@ -149,7 +149,11 @@ def summary(rows: list[Row]) -> str:
 
 
 def report(rows: list[Row], least_seconds: float) -> Iterator[str]:
-    """Yield the report: tables of the models that TLC finishes in `least_seconds` or more, then all mismatches."""
+    """Yield the lines of the benchmark report.
+
+    Its tables show the models on which TLC takes `least_seconds` or more. After them, it lists every model on which TLC
+    and Comitia disagree.
+    """
     agreed = [row for row in rows if not row.differs and row.tlc.verdict != "timeout"]
     long = sorted((row for row in agreed if row.tlc.seconds >= least_seconds), key=lambda row: -row.tlc.seconds)
     for has_properties in (False, True):

@@ -23,7 +23,7 @@ FREQUENT_PROGRESS = "-Dtlc2.TLC.progressInterval=10"
 It is not used for models with temporal properties, since TLC may check those at each report.
 """
 WARM_SECONDS = 20
-"""A run of TLC is never stopped as too slow in its first this many seconds, while Java's JIT compiler warms up."""
+"""The seconds that Java's JIT compiler gets to warm up. During that time, TLC is never stopped for being too slow."""
 PACE_MARGIN = 2
 """When predicting a timeout, assume that TLC may still get this many times faster than its best rate so far."""
 FEW_STATES = 1000
@@ -51,7 +51,10 @@ class Run:
 
 
 def is_hopeless(reports: Sequence[tuple[float, int]], generated: int, timeout: float) -> bool:
-    """Return True if TLC is too slow to reach `generated` states in time. Reports are (seconds, states) pairs."""
+    """Return True if TLC is too slow to generate `generated` states within `timeout` seconds.
+
+    `reports` holds TLC's progress so far, as (elapsed seconds, generated states) pairs.
+    """
     if generated < FEW_STATES:
         return False
     seconds, reached = reports[-1]

@@ -79,7 +79,7 @@ class Row(NamedTuple):
 
 
 def lines(protocol: str, events: int) -> list[str]:
-    """Return the header and the first `events` events of a fault-free run."""
+    """Return the JSON lines of a trace of a fault-free simulated run: the header, then the first `events` events."""
     header, *recorded = RUNS[protocol](events).recorder.lines()[: events + 1]
     return [json.dumps({**json.loads(header), "events": len(recorded)}), *recorded]
 

@@ -34,9 +34,10 @@ MODELS = (
 
 @dataclass
 class Times:
-    """The search times of one model in seconds, with one entry per round.
+    """The search times of one model in seconds, with one entry per benchmark round.
 
-    `one` is with one worker and `several` with several. `beside` is with one worker while other searches run too.
+    `one` times a single-worker search, and `several` a multi-worker search. `beside` times single-worker searches that
+    run at the same time as each other.
     """
 
     one: list[float] = field(default_factory=list)

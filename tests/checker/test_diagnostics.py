@@ -24,9 +24,9 @@ MIN_CASES = 150
 MAX_LINES, MAX_COLUMNS = 24, 260
 EXPECTED, TLC = "expected", "tlc"
 CONFIG_ERROR, GENERAL_ERROR = "exit code 151", "exit code 255"
-"""TLC exits with 151 if a configuration does not match its module, and with the general 255 if it cannot parse it."""
+"""TLC's exit codes for a bad `.cfg` file: 151 if it does not match the module, 255 if it has a syntax error."""
 DIFFERS = "TLC differs: "
-"""In the description at the top of a test case, this prefix starts the reason why Comitia's exit code is not TLC's."""
+"""The prefix of a line in a test case's description. The line explains why Comitia's and TLC's exit codes differ."""
 
 every_case = pytest.mark.parametrize(
     "path", CASES, ids=[str(path.relative_to(FOLDER).with_suffix("")) for path in CASES]

@@ -87,6 +87,6 @@ def test_a_symbol_that_the_module_defines_for_itself(tmp_path: Path, monkeypatch
 
 @pytest.mark.parametrize(("model", "is_used"), [("raft/small", True), ("raft/single", False)])
 def test_a_trivial_symmetry_set_is_omitted(model: str, is_used: bool) -> None:
-    """TLC 2.15 fails on a symmetry set that has only one permutation."""
+    """`comitia export` omits SYMMETRY if the set has only one permutation, because TLC 2.15 fails on such a set."""
     config = next(text for name, text in exported(find_target(model)).texts.items() if name.endswith(".cfg"))
     assert ("SYMMETRY" in config) == is_used

@@ -1,4 +1,4 @@
-"""Tests `comitia kills`, which tabulates how deliberately injected bugs are detected and can write that to a file."""
+"""Tests `comitia kills`, which prints a table of how each injected bug is detected, or writes the table to a file."""
 
 from __future__ import annotations
 

@@ -216,7 +216,7 @@ EXTREMES = {
     "long value": ("[i \\in 1..3000 |-> i].g", None),
     "recursion": ("F[0]", "the evaluation recurses too deeply"),
 }
-"""Expressions that exceed a limit, each with its expected message (None accepts any message)."""
+"""Expressions of extreme size or depth, each with the error message that it must cause (None accepts any)."""
 
 
 @pytest.mark.slow(quick=1)

@@ -21,7 +21,10 @@ def infix(operator: str, operand: str) -> str:
 
 
 def nested(opening: str, core: str, closing: str = "") -> str:
-    """Nest `core` LEVELS times. A `%` in `opening` is replaced with the level number."""
+    """Return the text `core`, wrapped in LEVELS layers of `opening` and `closing`.
+
+    A `%` in `opening` is replaced with the number of the layer.
+    """
     return "".join(opening.replace("%", str(level)) for level in range(LEVELS)) + core + closing * LEVELS
 
 

@@ -1,6 +1,7 @@
-"""`x'` has its value in the successor being generated, even when it is read through a parameter or a long definition.
+"""Tests that reading `x'` always gives the value of x in the successor that is currently being generated.
 
-The expected counts come from TLC.
+This must also hold if `x'` is read through an operator parameter, or inside a definition that is too long to inline.
+The expected state counts come from TLC.
 """
 
 from __future__ import annotations

@@ -241,7 +241,7 @@ def test_a_limit_can_be_raised(folder: Path) -> None:
 def test_an_interrupted_check_is_resumed(folder: Path) -> None:
     """The test sends the interrupt once the progress line shows that the search has started."""
     write_model(folder, LARGE_CONFIG, LARGE)
-    engine = ("--engine", "interpreted")  # with `auto`, the engine would depend on the machine's speed
+    engine = ("--engine", "interpreted")  # `auto` would pick an engine depending on the machine's speed
     terminal, inside = pty.openpty()
     command = [*COMMAND, "check", "Large.tla", *engine, "--checkpoint", "kept", "--json", "part.json"]
     process = subprocess.Popen(command, stdout=subprocess.PIPE, stderr=inside, text=True)

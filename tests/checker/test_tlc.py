@@ -74,9 +74,9 @@ def test_verdicts(tmp_path: Path, config: str, verdict: Verdict, violated: str |
 
 
 def test_a_temporal_property_that_a_finite_behaviour_violates() -> None:
-    """A finite behaviour may violate a temporal property. That must be parsed as a property violation.
+    """The parser of TLC's output reports a property violation even if the counterexample is a finite behaviour.
 
-    Newer versions of TLC name the property in their output, but use the exit code for a violated invariant.
+    In that case, newer versions of TLC name the temporal property but exit with the code for a violated invariant.
     """
     output = "@!@!@STARTMSG 2116:1 @!@!@\nTemporal property Once was violated.\n@!@!@ENDMSG 2116 @!@!@\n"
     result = tlc.parse_output(output, 12, 0.1)

@@ -36,7 +36,10 @@ Inv ≜
 
 
 def test_all_unicode_symbols(tmp_path: Path) -> None:
-    """Operators without a built-in meaning are defined with the Unicode symbol and called with the ASCII one."""
+    """The Unicode and ASCII spellings of a user-definable infix operator name the same operator.
+
+    The test defines each such operator with its Unicode symbol, and calls it with its ASCII symbol.
+    """
     own = {
         sign: name for sign, name in SPELLINGS.items() if not sign.isascii() and name in INFIX and name not in BUILT_IN
     }

@@ -1,4 +1,4 @@
-"""Mistakes in options get a located message or a warning, and lose no data."""
+"""A mistake in the command-line options gives a warning or an error with a location, and never destroys data."""
 
 import comitia
 import pytest

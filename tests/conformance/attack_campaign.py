@@ -39,7 +39,8 @@ def run_campaign(protocol: str, seeds: range) -> Campaign:
     if isinstance(attacked, pbft.Campaign):
         campaign.counts["views"] = attacked.views
     validator = load_validator()
-    # Group runs by their faulty replicas, because the validator recompiles whenever the constants change.
+    # Sort the runs by their set of faulty replicas. That set is a constant of the spec, and the validator recompiles
+    # the spec whenever a constant changes.
     for run in sorted(runs, key=lambda run: sorted(run.faulty)):
         result = replay(validator, run.trace_lines, f"{run.scenario.name}-{run.seed}")
         campaign.judge(replace(result, warnings=unexpected_warnings(run, result)))
@@ -48,7 +49,10 @@ def run_campaign(protocol: str, seeds: range) -> Campaign:
 
 
 def unexpected_warnings(run: Any, result: Result) -> tuple[str, ...]:
-    """Return the validation warnings, except the expected one that PBFT's client events record no state."""
+    """Return the warnings of trace validation, without one that is expected.
+
+    The expected warning says that some events record no state variables. PBFT's client events never do.
+    """
     count = sum(event.action in ("SendRequest", "AcceptReply") for event in run.recorder.events)
     return tuple(warning for warning in result.warnings if not warning.startswith(f"{count} events observe nothing"))
 

@@ -23,9 +23,10 @@ from .kill_table import (
 
 
 def assert_published_seeds_expose(protocol: str, guard: str) -> None:
-    """Assert that the implementation without the safety check `guard` is caught, as the protocol's README claims.
+    """Remove the safety check `guard` from the implementation, and assert that the resulting bug is detected.
 
-    The README lists the random seeds that expose this bug. The correct implementation must pass with the same seeds.
+    The protocol's README lists the random seeds with which the simulator exposes this bug. The correct implementation
+    must pass with the same seeds.
     """
     bug, scenario = PROTOCOLS[protocol].bugs[guard], scenario_of(protocol, PROTOCOLS[protocol].bugs[guard])
     validator = PROTOCOLS[protocol].load()

@@ -32,7 +32,7 @@ class Campaign:
         self.faults += other.faults
 
     def judge(self, result: Result) -> None:
-        """Add the validation report to `faults` if the trace does not conform or has warnings."""
+        """Record a failure in `self.faults` if trace validation refused the trace or gave warnings."""
         if result.verdict is not Verdict.CONFORMS or result.warnings:
             self.faults.append("\n".join([text_report(result), *result.warnings]))
 

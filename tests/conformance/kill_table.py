@@ -92,7 +92,8 @@ class Row:
 def scenario_of(protocol: str, bug: SeededBug) -> AnyScenario:
     """Return the simulation settings, with Byzantine replicas, that expose `bug`.
 
-    The final phase, in which the cluster must make progress, is far longer than a correct cluster needs.
+    A simulation ends with a phase in which the cluster must make progress. These settings make that phase far longer
+    than a correct cluster needs.
     """
     if isinstance(bug, AgreementBug):
         kind = PROTOCOLS[protocol].scenario
@@ -146,8 +147,9 @@ def rows(protocol: str, max_seeds: int = MAX_SEEDS) -> Iterator[Row]:
 
 
 def row_of(protocol: str, validator: Validator, bug: SeededBug, max_seeds: int) -> Row:
-    """Try up to `max_seeds` seeds. Record the first that fails a simulator check, and the first that fails
-    validation.
+    """Return the table row that says how `bug` is detected, after simulating up to `max_seeds` random seeds.
+
+    The row gives the first seed that fails a simulator check, and the first seed that fails trace validation.
     """
     scenario = scenario_of(protocol, bug)
     by_oracle = by_trace = NONE

@@ -28,9 +28,9 @@ class Service:
         self.answers: set[tuple[str, int]] = set()
 
     def take(self, action: str, client: str, token: int) -> dict[str, Any] | None:
-        """Apply one step, and return the values that its event observes. Return None if the step is disabled.
+        """Apply one step of the lock service, and return the state values that the step's trace event records.
 
-        `token` is used only by the action `acquired`.
+        Return None if the step is disabled. The fencing token `token` is used only by the action `acquired`.
         """
         held = self.held[client]
         match action:

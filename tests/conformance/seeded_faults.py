@@ -22,12 +22,15 @@ from .harness import numbered, raft_validator, replay
 Event = dict[str, Any]
 LEASE_LOCK = Path(__file__).parents[1] / "testdata" / "conformance" / "LeaseLock.tla"
 ONLY_SENDS = {"SendAppendEntries", "HandleVoteRequest", "HandleAppendRequest"}
-"""Raft actions whose only effect may be on the set of messages in transit, which traces do not record."""
+"""Raft actions that may do nothing but send or consume messages. Traces do not record the messages in transit."""
 
 
 @dataclass(frozen=True)
 class Fault:
-    """A corrupted trace. `events` holds the numbers of the affected events, and `value` names the corrupted field."""
+    """A trace with one injected fault.
+
+    `events` holds the sequence numbers of the corrupted events. `value` names the corrupted field, if there is one.
+    """
 
     system: str
     kind: str
@@ -56,7 +59,10 @@ class Outcome:
 
     @property
     def is_named(self) -> bool:
-        """Return True if the first reason or the first suggested edit in the report identifies the injected fault."""
+        """Return True if the validation report points to the injected fault.
+
+        Only the report's first reason for refusing the trace, and its first suggested fix, are considered.
+        """
         fault, hints = self.fault, self.result.causes.hints
         if fault.value is not None and self.result.refused is not None and self.result.refused.seq in fault.events:
             refusal = self.result.refusals[0]
@@ -128,7 +134,10 @@ def _wrong_sender(event: Event, out: list[Event], at: int, make: Callable[..., F
 
 
 def lease_faults() -> Iterator[Fault]:
-    """Yield 25 corrupted runs of the lock service, five per kind of fault. The Python model rules out each of them."""
+    """Yield 25 corrupted traces of the lock service, five per kind of fault.
+
+    An independent Python model of the service (`lock_service`) confirms that each corrupted trace is impossible.
+    """
     for kind in ("dropped", "duplicated", "swapped", "wrong value", "wrong sender"):
         rng = random.Random(kind)
         for seed in range(5):

@@ -1,4 +1,4 @@
-"""Tests that an oracle or trace validation detects each seeded bug in the EPaxos* core."""
+"""Tests that the simulator's checks or trace validation detect each bug injected into the EPaxos* implementation."""
 
 from __future__ import annotations
 

@@ -16,9 +16,10 @@ from .harness import numbered, raft_validator, replay
 
 Event = dict[str, Any]
 ONLY_SENDS = {"SendAppendEntries", "HandleVoteRequest", "HandleAppendRequest"}
-"""Actions whose only effect may be on the messages in transit.
+"""Raft actions that may do nothing but send or consume messages.
 
-Traces do not record those, so dropping or reordering these events may go unnoticed.
+Traces do not record the messages in transit. So validation may not notice if an event of such an action is dropped or
+moved.
 """
 FIELDS = {
     "mterm",
@@ -138,7 +139,7 @@ def test_two_events_of_a_server_in_the_wrong_order_are_refused(run: Run) -> None
 
 @pytest.mark.slow
 def test_a_message_received_before_it_was_sent_is_refused(run: Run) -> None:
-    """Move the receipt of a vote request before the Timeout that sends it."""
+    """Validation refuses a trace in which a vote request is received before the Timeout event that sends it."""
     sent = {
         (event["node"], event["obs"][f"currentTerm[{event['node']}]"]): index
         for index, event in enumerate(run.events)

@@ -19,7 +19,7 @@ from .replication_campaign import find_failure, validator_of
 
 ELECTION = [Tick()] * 6
 SILENCE = [Tick()] * 5
-"""Long enough for a follower to miss its leader, but not to start a ballot."""
+"""Five clock ticks: enough for a follower to consider its leader gone, but not enough for it to start a ballot."""
 
 
 class Script:
@@ -119,10 +119,10 @@ def test_a_missing_rule_is_noticed(bug: str) -> None:
 
 
 def test_a_snapshot_of_many_slots_is_installed_in_one_way():
-    """In the run with this seed, a server installs a snapshot of many log slots.
+    """Validate a trace in which a server installs a snapshot of 41 log slots in one step.
 
-    Several quorums voted for the value in each slot. If the specification had a separate successor for each choice of
-    quorums, that step would have 2^41 successors.
+    Several quorums voted for the value in each slot. The specification must not have a separate successor for each
+    choice of quorums, or that step would have 2^41 successors.
     """
     script = Script(partial(MultiPaxosCore, retained_slots=0))
     script.deliver(script.give("a", ELECTION), "abc")

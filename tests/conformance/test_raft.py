@@ -105,7 +105,10 @@ NOT_THE_SAME = {
     "KeepVoteInTerm": "the specification forgets the vote at every request of the leader, the core where it steps down",
     "RefuseStaleLeader": "a leader of the specification has no step for an earlier request, the core refuses it",
 }
-"""Guards whose removal affects the implementation and the specification differently, each with the reason."""
+"""Safety checks (guards) whose removal causes different bugs in Raft's implementation and in its specification.
+
+Maps the name of each guard to a description of the difference.
+"""
 
 
 @pytest.mark.slow

@@ -38,9 +38,10 @@ def test_a_cluster_whose_members_are_killed_conforms(tmp_path, request, protocol
 
 @pytest.mark.slow
 def test_members_are_killed_while_another_attacks(tmp_path, request):
-    """By default run one round of Tendermint; `--crashes 80` runs twenty rounds of each protocol.
+    """Kill and restart the servers of a real cluster while one server is Byzantine, and validate the trace.
 
-    PBFT's trace is not validated here, because its specification has no restarts.
+    By default the test runs one round of crashes, with Tendermint. `--crashes 80` runs twenty rounds with each
+    protocol. PBFT's trace is not validated here, because PBFT.tla does not model restarts.
     """
     rounds = max(1, request.config.getoption("--crashes") // 4)
     for protocol in BYZANTINE if rounds > 1 else ["tendermint"]:

@@ -85,8 +85,8 @@ class Campaign:
         bench.seconds.clear()
         if self.options.disable_each:
             bench.disabled = Optimisations._fields[seed % len(Optimisations._fields)]
-        # For --coverage: Python's decoder for values from C++ runs only during a compiled search. Specs that use TLCSet
-        # need it, so also run those in the compiled engine.
+        # With --coverage, also run specs that use TLCSet in the compiled engine. They exercise the Python code that
+        # decodes values sent from C++, and that code runs only during a compiled search.
         is_compiled = self.options.coverage and "TLCSet" in "".join(spec.files.values())
         outcomes = bench.run(spec, [*self.options.runs, *["compiled"] * is_compiled])
         seconds = dict(bench.seconds)
@@ -127,9 +127,9 @@ class Campaign:
 
 
 def _cause(outcomes: dict[str, Outcome], found: Difference) -> list[tuple[int, str]]:
-    """Return the exit code and the start of the message for each error among two outcomes that differ.
+    """Summarise the errors in the two runs that disagree, as (exit code, start of the message) pairs.
 
-    A shrunk spec must give the same result here. Otherwise shrinking could drift to an unrelated error.
+    Shrinking a spec must leave this summary unchanged. Otherwise shrinking could drift to an unrelated error.
     """
     pair = (outcomes[found.run], outcomes[found.reference])
     return [(one.exit_code, one.message[:12]) for one in pair if one.verdict == "error" and "`" not in one.message[:12]]

@@ -1,4 +1,4 @@
-"""Speeds up TLC's start-up, and prints the table of public models after a run of `test_examples`."""
+"""Speeds up TLC's start-up, and prints a table of the results on tlaplus/Examples after `test_examples` has run."""
 
 from __future__ import annotations
 

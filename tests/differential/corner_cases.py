@@ -14,7 +14,7 @@ TWENTY = ", ".join(f"k{number} \\in {{x}}" for number in range(20))
 
 
 class BeyondTlc(str):
-    """The expected result of a model that TLC fails to evaluate. It is derived from the semantics of TLA+ instead."""
+    """An expected result that was derived from the semantics of TLA+, because TLC fails to evaluate the model."""
 
 
 class Corner(NamedTuple):

@@ -105,7 +105,7 @@ FOUND: tuple[str, ...] = (
     'CopiesIn("a", [a |-> "c"])',
     'BagIn(1, <<"c">>)',
     "CopiesIn(2, 1 :> {})",
-    # String order: in `{e : x \in S}`, TLC sees the strings of S before those of e.
+    # TLC orders strings by their first appearance. In `{e : x \in S}`, the strings in S come before those in e.
     '{"f1" : x \\in {"f3", "f2"}}',
     '{"f1", "f2", "f3"}',
     '{"f4" : <<x, y>> \\in {<<"f6", "f5">>}}',

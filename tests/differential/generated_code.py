@@ -43,8 +43,9 @@ UNFINISHED = ".unfinished"
 
 
 def targets(options: argparse.Namespace) -> Iterator[tuple[str, Target]]:
-    """Yield the bundled models, the public examples and the models in any extra folders, each with a name for
-    its dump.
+    """Yield (output file name, model) for each model whose generated code is to be dumped.
+
+    The models are those bundled with Comitia, those of tlaplus/Examples, and those in any extra folders.
     """
     for model in catalog()[:: options.every]:
         yield model.name.replace("/", "-"), find_target(model.name)
@@ -90,7 +91,10 @@ def dump_model(name: str, target: Target, folder: Path) -> None:
 
 
 def dump(options: argparse.Namespace, folder: Path) -> None:
-    """Write each model's generated code from a child process, so that it has its own string order and time limit."""
+    """Write the generated code of each model into `folder`.
+
+    Each model gets a child process, because the time limit and the sort order of TLA+ strings are process-wide.
+    """
     folder.mkdir(parents=True, exist_ok=True)
     with contextlib.redirect_stdout(io.StringIO()):  # imports the generators once, for all children
         translation(load_problem(find_target("paxos")), Options())
@@ -128,8 +132,9 @@ def dump_commit(commit: str, arguments: list[str], folder: Path) -> None:
 
 
 def compare(before: Path, after: Path) -> int:
-    """Print the files that differ between two dumps. A file that is missing because of the time limit is only
-    counted.
+    """Compare two folders of generated code, and print the files that differ. Return 1 if any do.
+
+    Models whose code generation reached the time limit are counted, but their missing files are not differences.
     """
     names = {path.name for folder in (before, after) for path in folder.iterdir()}
     slow = tuple(f"{name.removesuffix(UNFINISHED)}." for name in names if name.endswith(UNFINISHED))

@@ -147,7 +147,7 @@ WRITERS: dict[type, Callable[[Any], str]] = {
     tree.Bound: _bound,
     tree.Quantifier: lambda node: f"{node.kind} {_list(node.bounds)} : {text_of(node.body)}",
     tree.Choose: lambda node: f"CHOOSE {_bound(node.bound)} : {text_of(node.body)}",
-    # Without parentheses `{x \in S, …` would begin a set filter.
+    # Parenthesise the elements. Otherwise `{x \in S, y}` would be parsed as the start of a set filter.
     tree.SetEnumeration: lambda node: f"{{{', '.join(map(operand, node.elements))}}}",
     tree.SetFilter: lambda node: f"{{{_bound(node.bound)} : {text_of(node.predicate)}}}",
     tree.SetMap: lambda node: f"{{{text_of(node.element)} : {_list(node.bounds)}}}",

@@ -22,13 +22,13 @@ from .spec_files import Piece, SpecFiles, strings_in_order
 
 Outcome = tuple[object, ...]
 Check = Callable[[Path, Path], Outcome]
-"""A function that checks a module with a configuration. The original and the rewritten model must get equal results."""
+"""A function that model-checks a module with a `.cfg` file, given their paths, and returns the outcome."""
 
 
 def applied_rewritings(files: SpecFiles, seed: str, steps: Sequence[int]) -> tuple[SpecFiles, list[str]]:
-    """Apply the given rewrite steps, and return the new model and the names of the rewrites.
+    """Apply one random rewrite for each number in `steps`. Return the new model and the names of the rewrites.
 
-    Each step has its own random stream, so dropping one step does not change the draws of the others.
+    Each number seeds its own random generator, so dropping one step does not change the random choices of the others.
     """
     names: list[str] = []
     for step in steps:
@@ -47,10 +47,11 @@ def _name(rewriting: Rewriting) -> str:
 
 
 def write(files: SpecFiles, folder: Path, strings: list[str]) -> Path | None:
-    """Write a rewritten model to `folder`, keeping the original's order of string literals, which is `strings`.
+    """Write a rewritten model to `folder`, and return the path of its root module.
 
-    CHOOSE depends on the order in which literals first appear. If a rewrite changed it, a definition that lists them is
-    put first in a module. Return the path of the root module, or None if that does not restore the order.
+    The result of CHOOSE depends on the order in which string literals first appear. `strings` is that order in the
+    original model. If the rewrite changed the order, put a definition that lists the literals at the top of a module.
+    Return None if even that does not restore the order.
     """
     literals = tuple(tree.String(HERE, text) for text in strings)
     listed = Piece.of(definition(next(files.fresh_names()), (), tree.SetEnumeration(HERE, literals)))

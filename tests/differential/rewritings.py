@@ -40,7 +40,7 @@ LONGEST = 20_000
 """A definition with this many characters or more is not rewritten further."""
 Definition = tree.OperatorDefinition | tree.FunctionDefinition
 Rewriting = Callable[[SpecFiles, Random], "SpecFiles | None"]
-"""Rewrites a model, or returns None if the rewrite applies nowhere."""
+"""A function that returns a rewritten model, or None if the model has nothing that this rewrite applies to."""
 
 
 def name(text: str) -> tree.Name:
@@ -102,7 +102,10 @@ def _is_value(site: Site, values: set[str]) -> bool:
 
 
 def changed(files: SpecFiles, module: ModuleText, unit: Definition, site: Site, new: Any, *before: Any) -> SpecFiles:
-    """Return the model with the subexpression `site` replaced by `new`, and `before` inserted above its definition."""
+    """Return the model in which `new` replaces the subexpression `site` of the definition `unit`.
+
+    The definitions in `before` are inserted above `unit`.
+    """
     rewritten = copied(replaced(unit, site.node, new))
     return files.with_module(module.with_unit(unit, rewritten, *map(copied, before)))
 
@@ -285,7 +288,8 @@ def pad(files: SpecFiles, random: Random) -> SpecFiles | None:
             continue
         item: Any = tree.Number(HERE, random.randrange(3))
         read = sorted(free_names(unit.body) & files.variables())
-        # A definition with primes is an action, which Init cannot use. So the added test may safely read a variable.
+        # The padding may read a state variable only if Init cannot use this definition. That is certain if the
+        # definition contains a prime or UNCHANGED, because then it is an action.
         if read and _mentions(unit.body, {"'", "UNCHANGED"}):
             item = name(random.choice(read))
         many = tree.Tuple(HERE, (item,) * PADDING)
@@ -311,7 +315,7 @@ def _large_module(files: SpecFiles, random: Random) -> ModuleText | None:
 
 
 def split_by_extends(files: SpecFiles, random: Random) -> SpecFiles | None:
-    """Move the first units of a module into a new module that it EXTENDS."""
+    """Move the first declarations and definitions of a module M into a new module, and make M extend it."""
     module = _large_module(files, random)
     if module is None:
         return None

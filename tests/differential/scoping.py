@@ -16,7 +16,7 @@ Visit = Callable[[tree.Node, Names], tree.Node]
 
 NOTHING: Names = {}
 PREVIOUS = "@"
-"""The pseudo-name that stands for the `@` of an EXCEPT in sets of names."""
+"""In sets of bound or free names, this string stands for the `@` (old value) of an EXCEPT."""
 BODIES: dict[type, str] = {
     tree.Quantifier: "body",
     tree.Choose: "body",
@@ -112,7 +112,7 @@ def walked(node: tree.Node) -> Iterator[tree.Node]:
 
 
 def head(name: tree.Name) -> str:
-    """Return the first component of a name such as `I!Op`, which is the one that must be in scope."""
+    """Return the part of a name that is looked up in the current scope: `I` for `I!Op`, and `Op` for a plain `Op`."""
     return name.path[0].name if name.path else name.name
 
 
@@ -144,9 +144,10 @@ def bound_names(node: tree.Node) -> set[str]:
 
 
 def substituted(node: tree.Node, values: Mapping[str, tree.Node]) -> Any:
-    """Return a copy with expressions substituted for free names. The caller must rule out name capture.
+    """Return a copy of `node` in which each free name in `values` is replaced with its expression.
 
-    An operator must be replaced with a Name, or with a LAMBDA where it is passed as an argument.
+    The caller must rule out name capture. The replacement for an operator's name must be another name. It may be a
+    LAMBDA only if the operator is passed as an argument.
     """
     if isinstance(node, tree.At) and PREVIOUS in values:
         return values[PREVIOUS]

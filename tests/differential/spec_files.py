@@ -53,8 +53,9 @@ class ModuleText:
         return {unit.name.name: unit for unit in units if isinstance(unit, tree.OperatorDefinition)}
 
     def with_unit(self, old: tree.Unit, new: tree.Unit, *before: tree.Unit) -> ModuleText:
-        """Return a copy of the module in which the definition `old` is replaced with `new`, and `before` is put above
-        it.
+        """Return a copy of the module in which the definition `new` replaces the definition `old`.
+
+        The definitions in `before` are inserted above `new`.
         """
         pieces: list[Piece] = []
         for piece in self.pieces:
@@ -86,9 +87,9 @@ def _between(lines: list[str], start: tuple[int, int], end: tuple[int, int]) -> 
 
 @dataclass(frozen=True, slots=True)
 class SpecFiles:
-    """A model's files: its own modules by name, its configuration, and the function that encodes them.
+    """The source files of a model, in a form that can be rewritten.
 
-    `others` holds the files that are never rewritten.
+    `modules` and `config` may be rewritten, and the files in `others` never are. `save` encodes a file's text as bytes.
     """
 
     root: str

@@ -56,10 +56,10 @@ OF_ALL_SHAPES = (
     "(5 :> <<>>)",
 )
 LARGEST = 2_000
-"""Only bundled models with fewer distinct states than this are compared in both engines.
+"""The two engines are compared only on bundled models that have fewer distinct states than this.
 
-`test_catalog` compares the others with TLC. It also covers the models with injected bugs, each of which differs from a
-correct model by just one rule.
+`test_catalog` compares the larger models with TLC instead. It also covers the models with injected bugs, which differ
+from a correct model by just one protocol rule each.
 """
 MODELS = [model.name for model in catalog() if model.bug is None and (model.distinct or LARGEST) < LARGEST]
 
@@ -112,7 +112,10 @@ def test_a_random_spec(seed: int, tmp_path: Path) -> None:
     "name", ["BagNetwork", "CaseAndIf", "EnabledInInstance", "Laziness", "Symmetric", "raft/single"]
 )
 def test_coverage(name: str) -> None:
-    """Compare the coverage counts of expressions that were evaluated. The engines may list different unreached ones."""
+    """Both engines give the same coverage counts for every expression that was evaluated at least once.
+
+    Their lists of expressions that were never evaluated may differ.
+    """
     module = name if "/" in name else str(SPECS / f"{name}.tla")
     theirs, ours = (
         engine.check(load_problem(find_target(module)), options=Options(coverage=True))
@@ -182,10 +185,10 @@ Inv == x < 2 \/ ENABLED ((x' = x + 1 /\ S' = S) \cdot (x' = 3 * x /\ S' = {}))
 
 
 def test_a_subset_condition_that_assigns(tmp_path: Path) -> None:
-    r"""In `\E r \in SUBSET S : v \subseteq r /\ …`, the engines normally visit only those r that include v.
+    r"""In `\E r \in SUBSET S : v \subseteq r /\ …`, the engines normally skip the sets r that do not include v.
 
-    They must not do so if v is a parameter that stands for an unassigned `x'`, because `x' \subseteq r` then assigns
-    x'. TLC 2.15 rejects such an assignment.
+    They must not skip any if v is an operator parameter whose argument is `x'`, and x' has no value yet. In that case
+    `x' \subseteq r` is not a test: it assigns each subset of r to x'. TLC 2.15 rejects this form of assignment.
     """
     module = tmp_path / "Given.tla"
     module.write_text(
@@ -286,10 +289,11 @@ def test_expressions_that_once_differed_from_tlc(tmp_path: Path) -> None:
 
 @pytest.mark.slow
 def test_membership_of_values_of_all_shapes(tmp_path: Path) -> None:
-    r"""Test `a \in {b}` for all pairs of sample values. It is an error if TLC cannot compare a with b.
+    r"""Both engines agree on `a \in {b}` for all pairs of sample values a and b.
 
-    The compiled engine skips the check for that error if the structure of the values rules it out. It must never skip a
-    check that would fail.
+    As in TLC, the expression is an error if a and b cannot be compared. The compiled engine omits that comparability
+    check when the structure of the values shows that it cannot fail. The engine must never omit a check that would
+    fail.
     """
     batch = [f"{value} \\in {{{other}}}" for value, other in itertools.product(OF_ALL_SHAPES, repeat=2)]
     expected = _values(batch, tmp_path)

@@ -34,7 +34,7 @@ DIFFERENT_ON_PURPOSE = {
     r'''EXCEPT ![1] = FALSE])}, {(IF (2 < 2) THEN [a |-> "x y", b |-> 5].a ELSE (5 :> <<3>>)[5])}}''':
     "TLC 2.15 compares a tuple with the characters of a string, where it comes by the tuple first; newer ones do not",
 }  # fmt: skip
-"""Maps each expression on which Comitia deliberately differs from TLC to the reason."""
+"""The expressions on which Comitia deliberately differs from TLC, each with the reason for the difference."""
 
 
 @pytest.fixture(autouse=True, scope="module")
@@ -82,9 +82,10 @@ def compare(batch: list[str], tmp_path: Path) -> None:
 
 
 def evaluate(batch: list[str], folder: Path) -> list[str]:
-    """Return Comitia's printed value, or `error`, for each expression.
+    """Return the value that Comitia prints for each expression, or `error` if the evaluation fails.
 
-    The code generated with full error checks and the fast code without them must agree.
+    Each expression is translated to Python twice, with and without error checks. Both versions must give the same
+    result.
     """
     file = folder / f"{tlc.CONSTANTS_MODULE}.tla"
     file.write_text(tlc.constants_module(batch), encoding="utf-8")

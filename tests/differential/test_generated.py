@@ -35,14 +35,14 @@ PASSED = Outcome("pass", 0, 5, 3, 2)
 
 @pytest.fixture
 def bench(tmp_path: Path) -> Iterator[Bench]:
-    """Start checker processes that compile C++ with the default flags, not the faster ones used by other tests."""
+    """Start the TLC and Comitia processes. Comitia uses its default C++ flags, not the quick ones of other tests."""
     made = Bench(Setup(tmp_path))
     yield made
     made.close()
 
 
 def record(bench: Bench) -> None:
-    """Write TLC's answer for each seed."""
+    """Run TLC on the spec generated from each seed, and save the outcomes as the expected results of the tests."""
     with ANSWERS.open("w", encoding="utf-8") as file:
         for seed in SEEDS:
             spec = generate(seed)

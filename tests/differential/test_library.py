@@ -1,4 +1,7 @@
-"""Comitia's community operators give the same values as TLC does on the bundled TLA+ definitions."""
+"""Tests that Comitia's Python versions of the CommunityModules operators agree with TLC.
+
+TLC evaluates the TLA+ definitions of those operators that are bundled with Comitia.
+"""
 
 from __future__ import annotations
 

@@ -29,7 +29,7 @@ MAX_DISTINCT = 1_300
 MAX_STEPS = 6
 """The maximum number of rewrites applied to one model."""
 COMPILED_ONE_IN = 8
-"""One seed in this many uses the compiled engine. The rest do not, as compiling takes longer than these checks."""
+"""One seed in this many is checked with the compiled engine, because compiling takes longer than interpreting."""
 EXAMPLE_SECONDS = 2
 EXAMPLE_STATES = 3_000
 """Only public models with at most this many distinct states are rewritten; larger ones would take hours."""

@@ -66,7 +66,7 @@ def test_random_formulas_match_tlc(seed: int, tmp_path: Path) -> None:
 
 
 def posed(folder: Path, indices: list[int]) -> Target:
-    """Configure the module in `folder` to check the formulas with these indices, and return it as a target."""
+    """Write a `.cfg` file that checks the formulas F0, F1, … with the given indices, and return the model to check."""
     config = folder / f"{NAME}.cfg"
     names = " ".join(f"F{index}" for index in indices)
     config.write_text(f"SPECIFICATION Spec PROPERTIES {names}", encoding="utf-8")
@@ -74,7 +74,10 @@ def posed(folder: Path, indices: list[int]) -> Target:
 
 
 def is_unrolled(formula: Formula) -> bool:
-    r"""Return True if the formula has a top-level `\A`, which TLC since 2023 splits into one property per element."""
+    r"""Return True if the formula has a top-level `\A x \in S`.
+
+    Since 2023, TLC splits such a formula into one property for each element of S.
+    """
     head, *parts = formula
     return head == "forall" or (head == "and" and any(map(is_unrolled, parts)))
 
@@ -92,6 +95,9 @@ def test_tlc_confirms_the_properties_that_hold(spec: str, tmp_path: Path) -> Non
     ("spec", "formula"), [next(cases) for _, cases in groupby(sorted(FAILS), key=lambda case: case[0])]
 )
 def test_tlc_confirms_the_violated_properties(spec: str, formula: str, tmp_path: Path) -> None:
-    """TLC also finds these properties violated. Starting TLC is slow, so one property per specification is tried."""
+    """TLC confirms the violations that Comitia's own liveness tests expect.
+
+    Starting TLC is slow, so only one violated property per specification is tried.
+    """
     theirs = in_tlc(lift(tmp_path, spec, [formula]))
     assert theirs.verdict in VIOLATED, theirs.message

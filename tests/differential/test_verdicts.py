@@ -73,15 +73,16 @@ CASES = {
     "queue, asked by an invariant": Case(
         STEPS + 'Inv == TLCGet("queue") < 2', "SPECIFICATION Spec INVARIANT Inv", 12, "Inv", (4, 4, 2, 2)
     ),
-    # The next two cases use TLCGet("queue") as trace-validation specs commonly do: to assert that the search does not
-    # end before the last line of the log.
+    # The next two cases use TLCGet("queue") in a common idiom of specs that replay a log. The property asserts that the
+    # state queue does not become empty before the last line of the log has been matched.
     "queue, whole log": Case(
         LOG % 5, "INIT Init NEXT Next PROPERTY Matched CHECK_DEADLOCK FALSE", 0, None, (6, 6, 6, 0)
     ),
     "queue, part of a log": Case(
         LOG % 3, "INIT Init NEXT Next PROPERTY Matched CHECK_DEADLOCK FALSE", 12, "Matched", (4, 4, 4, 0)
     ),
-    # A property violated by a finite prefix gets the exit code of an invariant, unless the spec has fairness.
+    # If a finite behaviour violates a temporal property, the exit code is that of a violated invariant. This does not
+    # apply if the spec has fairness conditions.
     "prefix": Case(
         LAMP + 'P == [](lamp = "on" => [](lamp = "off" => []Off))',
         "SPECIFICATION Spec PROPERTY P",

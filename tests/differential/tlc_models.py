@@ -71,7 +71,7 @@ def outcome(verdict: Verdict, counts: tuple[int | None, ...], message: str) -> O
 
 
 def run_tlc(model: Model, tools: Path, seconds: float) -> Outcome:
-    """Check a model with TLC and the CommunityModules of its repository."""
+    """Check a model with TLC. `tools` is the folder of TLC's sources, which supplies CommunityModules.jar."""
     options = ["-workers", "1", "-deadlock", "-noGenerateSpecTE", "-fpmem", "0.01", "-config", model.config.name]
     with tempfile.TemporaryDirectory() as scratch:
         command = tlc.installation().command_in(Path(scratch), *options, "-metadir", scratch, model.module.stem)
@@ -98,8 +98,8 @@ def check(model: Model, engine: str, answer: Connection) -> None:
         answer.send(outcome(Verdict.ERROR, (), error.message))
         return
     counts = (result.stats.generated, result.stats.distinct, result.stats.depth)
-    # TLC has one verdict and exit code for an assumption that is false and for one whose evaluation fails. Comitia has
-    # the same exit code for both, so map them to one verdict here.
+    # TLC gives the same verdict whether an ASSUME is false or its evaluation fails. Comitia gives two verdicts that
+    # share an exit code. Merge them, so that the tools can be compared.
     verdict = Verdict.ASSUMPTION if result.exit_code == EXIT_CODES[Verdict.ASSUMPTION] else result.verdict
     answer.send(outcome(verdict, counts, result.error.message if result.error else result.violated or ""))
 

@@ -416,7 +416,8 @@ def test_a_replacement_is_not_read_with_the_substitutions_of_an_instance_in_a_le
         return build_problem(load_module(tmp_path / "Top.tla"), config)
 
     found = built("")
-    # `Step <- Other` replaces `Step` inside the instantiated module Base, but not the imported name `I!Step`.
+    # The override `Step <- Other` in the `.cfg` file affects uses of `Step` inside the instantiated module Base. It
+    # does not affect `I!Step` in the module that instantiates Base.
     assert found.module.stand_ins.keys() == {("Base", "Step")}
     assert found.overrides[found.module.stand_ins["Base", "Step"]] is found.module.definitions["Other"]
     with pytest.raises(UnsupportedError, match="`Other` uses `v`, which is substituted by an INSTANCE in a LET"):

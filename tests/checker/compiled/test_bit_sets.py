@@ -61,7 +61,10 @@ CONSTRAINT Few
 CHECK_DEADLOCK FALSE
 """
 SIZES = [("a, b", 2), ("a, b, c", 3), ("a, b, c", 5), ("a, b, c", 6)]
-"""Model parameters for which the set of messages, stored as a bit set, needs one, two, three and four words."""
+"""Values for the two constants that determine the size of the test model.
+
+The model's set of messages is stored as a bit set. With these four pairs it takes 1, 2, 3 and 4 machine words.
+"""
 
 
 def posed_with(folder: Path, size: tuple[str, int], *claims: str) -> Problem:

@@ -155,7 +155,10 @@ def test_a_superseded_violation_does_not_skip_later_states(tmp_path: Path, limit
 @pytest.mark.slow(quick=1)
 @pytest.mark.parametrize("init", ["Init", "Start"])
 def test_a_superseded_violation_does_not_skip_states_before_a_real_one(tmp_path: Path, init: str) -> None:
-    """Regression test: a violation was reported while states earlier in breadth-first order were unexpanded."""
+    """Regression test: the parallel search reported a violation too early.
+
+    Some states that precede the violating state in breadth-first order had not been expanded yet.
+    """
     config = f"CONSTANT Slow = 1000000 INIT {init} NEXT Next CHECK_DEADLOCK FALSE VIEW View INVARIANT Well"
     options = Options(vacuity=False)
     short = problem(tmp_path, config.replace("1000000", "1"), GAP)
@@ -213,9 +216,9 @@ def test_a_search_continues_after_violations(tmp_path: Path, more: str, limits: 
 
 @pytest.mark.parametrize(("limit", "verdict"), [("3", Verdict.PASS), ("2", Verdict.DEADLOCK)])
 def test_half_a_composed_step_is_not_a_deadlock(tmp_path: Path, limit: str, verdict: Verdict) -> None:
-    r"""In `A \cdot B`, the state after A counts as generated even if B is disabled in it.
+    r"""In `A \cdot B`, the intermediate state after A counts as generated, even if B is disabled in that state.
 
-    TLC reports a deadlock only if no state is generated (Worker.java).
+    So there is no deadlock: TLC reports one only if no state at all is generated (see TLC's Worker.java).
     """
     module = COUNTER.replace("Next == Inc \\/ Reset", "Next == Inc \\cdot (Inc /\\ x # 2)")
     posed = problem(tmp_path, COUNTER_CONFIG.replace("3", limit), module)
@@ -228,7 +231,8 @@ def test_half_a_composed_step_is_not_a_deadlock(tmp_path: Path, limit: str, verd
 def test_an_error_counts_only_if_its_invariant_was_not_violated_earlier(tmp_path: Path, late: bool) -> None:
     """With `--continue`, an invariant is not evaluated again after its first violation.
 
-    So a state in which its evaluation would fail ends the search with an error only if no violation came before.
+    Suppose that evaluating the invariant raises an error in some state. The search reports that error only if no
+    earlier state has violated the invariant.
     """
     number = "6" if late else "1"
     module = GRID.replace("====", "Partial == \\A p \\in P : at[p] # 3 \\/ CHOOSE n \\in {1} : n = at[p]\n====")

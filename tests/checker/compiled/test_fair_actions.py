@@ -36,9 +36,10 @@ Live == []<>(x = 1)
 """
 EACH = r"\A i \in S : WF_vars(A(i))"
 BOTH, STEP, NEITHER = {"state", "step"}, {"step"}, set()
-"""The expected outcomes of a test case: what the engine can tell about `WF_v(A)` from the action labels on steps.
+"""Expected outcomes: which of the two formulas in `WF_v(A)` the engine can decide without evaluating A.
 
-BOTH: it can tell `ENABLED <<A>>_v` and `<<A>>_v`. STEP: only `<<A>>_v`. NEITHER: it must evaluate both formulas.
+The engine decides them from the action name that it records for each step. BOTH means `ENABLED <<A>>_v` and `<<A>>_v`.
+STEP means only `<<A>>_v`. NEITHER means that the engine must evaluate both formulas.
 """
 
 
@@ -177,9 +178,10 @@ def test_fairness_does_not_change_the_behaviours_of_a_seed(tmp_path):
 
 @pytest.mark.usefixtures("compiler")
 def test_no_verdict_if_memory_runs_out_while_a_state_is_expanded_again(tmp_path, monkeypatch):
-    """Memory runs out while the liveness check computes a state's successors again. That must be reported as an error.
+    """If memory runs out while the liveness check recomputes a state's successors, the result must be an error.
 
-    The model has one state. Its only step violates the state constraint and leaves x unchanged, so stuttering is fair.
+    The test model has one state, and one step that leaves the state constraint. That step does not change x, so `WF_x`
+    allows stuttering for ever. With enough memory, the property is therefore violated.
     """
     text = FORMS.format(next="B(0, 1)", fairness="WF_x(B(0, 1))").replace("Live ==", "Low == y = 0\nLive ==")
     posed = problem(tmp_path, "SPECIFICATION Spec PROPERTY Live CONSTRAINT Low", text)

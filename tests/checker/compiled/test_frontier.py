@@ -86,15 +86,17 @@ int main() {
 
 @pytest.mark.slow
 def test_segments_of_one_log_with_another_between_them(tmp_path: Path) -> None:
-    """Regression test: the queue joined two runs of states from one worker, although another worker's lay between.
+    """Regression test: the state queue returned states out of breadth-first order.
 
-    That happened when the number of states in between equalled the number of states dropped as duplicates.
+    Worker 0 queued two batches of states, and a batch of worker 1 belonged between them. The queue wrongly merged
+    worker 0's batches if worker 1 had queued exactly as many states as were dropped as duplicates.
     """
     assert output_of(QUEUE + SEGMENTS, tmp_path) == ["10", "11", "20", "31", "32"]
 
 
-# A C++ program in which worker 0 queues a run of states, and worker 1 queues one state. Depending on the test case,
-# that state's position in breadth-first order falls inside the run. The program prints the queue's error, if any.
+# A C++ program that tests how the state queue detects states that are out of breadth-first order. Worker 0 queues
+# batches of consecutive states, and worker 1 queues one state. In some test cases, worker 1's state has a position in
+# the middle of one of those batches. The program prints the queue's error message, if any.
 OUT_OF_ORDER = """
 int main() {
     start_frontier(2, false);

@@ -187,8 +187,9 @@ def test_coverage_turns_off_memoisation(tmp_path: Path) -> None:
 
 @pytest.mark.parametrize(("limit", "verdict"), [("5", Verdict.PASS), ("2", Verdict.ERROR)])
 def test_a_discarded_next_value_need_not_be_finite(tmp_path: Path, limit: str, verdict: Verdict) -> None:
-    """Assigning an infinite set to `x'` is an error only if the later conjuncts hold, so that the state is
-    generated.
+    """Assigning an infinite set to `x'` is an error only if a successor state is really generated.
+
+    If a later conjunct of the action is FALSE, the value is discarded and there is no error.
     """
     posed = problem(tmp_path, "INIT Init\nNEXT Next\n", UNREACHED.replace("LIMIT", limit))
     assert CompiledEngine().check(posed).verdict is InterpretedEngine().check(posed).verdict is verdict
@@ -310,10 +311,11 @@ ASSUME TLCSet(1, 0)
     ],
 )
 def test_cached_elements_and_repeated_steps_change_nothing(tmp_path, name, verdict):
-    """Two optimisations must not change the result.
+    """Two optimisations of the compiled engine must not change the result.
 
-    The engine caches the elements that a quantifier ranges over, and must keep their order. It also skips an action
-    property on a step that repeats an earlier one, but not if the property has side effects.
+    First, the engine caches the elements that a quantifier ranges over. The cache must keep their order. Second, the
+    engine does not check an action property again on a step that it has already checked. It must check again if the
+    property has side effects.
     """
     posed = problem(tmp_path, f"INIT Init NEXT Next PROPERTIES {name}", WORDS)
     assert ("memo_elements(" in translation(posed, Options())) is (name != "Counts")

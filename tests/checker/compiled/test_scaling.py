@@ -20,9 +20,10 @@ def module(*lines: str) -> str:
 
 
 def optional_updates(count: int) -> str:
-    """Return a module whose Next may or may not change each variable.
+    """Return a module with `count` variables, each of which Next either updates or leaves unchanged.
 
-    The variables are of three kinds in turn: integers, bit sets of several words, and values that are not packed.
+    The variables cycle through the three ways in which the compiled engine stores a value: as an integer, as a bit set
+    of several machine words, and as a general value that is not packed into bits.
     """
     kinds = [("0", "1"), ("{}", "{e \\in 1..100 : e > step}"), ('""', "ToString(step)")]
     variables = [(f"v{number}", *kinds[number % 3]) for number in range(count)]

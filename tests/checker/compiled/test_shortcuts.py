@@ -79,8 +79,8 @@ def test_an_invariant_sees_a_change_of_any_word(tmp_path, changing):
         (r"\E i \in 1..4 : (i <= Len(s) /\ s[i] = 1 /\ Push(2)) \/ (i <= Len(s) /\ Push(s[i]))", Verdict.PASS),
         (r"\E i \in 1..2 : Push(2) \/ (s[i] = 1 /\ Push(3)) \/ Push(s[i])", Verdict.ERROR),
         (r"(s[1] = 1 /\ s' = <<2>> /\ s'[1] = 2) \/ (s[1] = 2 /\ Push(s[1]))", Verdict.PASS),
-        # Applying a function over integers to a Boolean is an error, even if the Boolean's machine word is close to
-        # that of a valid integer.
+        # Applying a function over integers to a Boolean is an error. The generated code must not mistake the Boolean's
+        # machine representation for an integer in the function's domain.
         (r"Push([i \in 0..Len(s) |-> 1][s # <<>>])", Verdict.ERROR),
         (r"Push([i \in -1..Len(s) |-> i][-1])", Verdict.PASS),
         (r"Push([p \in (0..Len(s)) \X (0..Len(s)) |-> p[1] + 2 * p[2]][1, Len(s)])", Verdict.PASS),
@@ -230,8 +230,8 @@ Refined == [][%s]_<<values, %s>>
         ("Grow", "0", Verdict.PASS),
         ("Grow /\\ noise < 2", "0", Verdict.ACTION),
         ("Grow /\\ Cardinality(values') < 3", "noise - noise", Verdict.ACTION),
-        # `second` is `log[2]`, which is undefined while the log is short. The next case reads it only when the log is
-        # long enough. The case after it reads it too early.
+        # The spec defines `second` as `log[2]`, which is undefined while `log` has fewer than two entries. The first
+        # test case below reads `second` only when it is defined. The other case reads it too early, which is an error.
         ("(Grow \\/ UNCHANGED values) /\\ (values # {1, 2} \\/ second < 3)", "second", Verdict.PASS),
         ("Grow /\\ second < 4", "second", Verdict.ERROR),
     ],

@@ -89,9 +89,9 @@ def test_format_3_starts_again_if_states_are_packed_differently(
 
 
 def renumber_generated_code(monkeypatch: pytest.MonkeyPatch) -> None:
-    """Simulate a later version of the C++ generator, which numbers action labels and coverage counters in reverse.
+    """Simulate a later version of the C++ generator, which numbers actions and coverage counters in reverse order.
 
-    Each model is translated twice: once to learn the usual numbers, and once with the reversed ones.
+    Each model is translated to C++ twice: first to learn the usual numbers, and then with those numbers reversed.
     """
     translation = Unit.translation
 

@@ -1,6 +1,7 @@
-"""Tests for the diagnosis of a refused trace.
+"""Tests for the report that explains why a trace does not conform to its specification.
 
-It shows the attempt closest to a match, the steps taken, and the event that last set each value.
+The report shows the step that came closest to matching the refused event. It also shows the steps taken before that
+event, and which event last set each value.
 """
 
 from __future__ import annotations

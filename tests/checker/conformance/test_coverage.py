@@ -48,8 +48,8 @@ def covered(trace: Trace) -> dict[str, object]:
 def test_actions_and_guards() -> None:
     module = covered(SOME)
     assert module["actions"] == {"Send": 1, "Lose": 0, "Open": 1, "Shut": 0, "Deliver": 0}
-    # One guard of the spec occurs twice with the same text, the second time in the action Deliver. The list is reversed
-    # so that the dictionary keeps the first occurrence.
+    # Two guards of the spec have the same text. The test wants the first, not the one in the action Deliver. The guards
+    # are read in reverse order, so that the first overwrites the second in this dictionary.
     guards = {entry["text"]: (entry["taken"], entry["false"]) for entry in reversed(module["expressions"])}
     # This guard is FALSE twice, because `door["ann"]` is "open" in two of the trace's three states.
     assert guards['door[c] = "shut"'] == (1, 2)
@@ -101,8 +101,8 @@ def test_coverage_of_different_versions_is_not_merged(folder: Path) -> None:
 def test_mutants_of_checked_values_are_refused() -> None:
     score = mutation_score(Validator(load_module(COURIER)), ALL, 1000)
     survivors = {(one["kind"], one["event"]) for one in score["survivors"]}
-    # Three altered traces still conform. Dropping the Deliver event or the final Shut event goes unnoticed, because no
-    # later event observes their effects. The Open and Send events are independent, so they can be swapped.
+    # Three of the mutated traces still conform. In two, an event was dropped (Deliver, or the final Shut), and no later
+    # event observes its effect. In the third, the independent events Open and Send were swapped.
     assert survivors == {("dropped", "Deliver"), ("dropped", "Shut"), ("swapped with the next", "Open")}
     assert score["refused"] == 20
 

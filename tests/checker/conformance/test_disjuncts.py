@@ -1,4 +1,7 @@
-"""Tests that restricting Next to one action yields exactly that action's steps, however the call is nested."""
+"""Tests that restricting Next to one named action yields exactly the steps of that action.
+
+Trace validation restricts Next in this way. The call of the action may be nested anywhere inside Next.
+"""
 
 from __future__ import annotations
 

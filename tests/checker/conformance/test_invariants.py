@@ -60,9 +60,10 @@ CLAIMS = (
 
 
 def letter(random: Random, kinds: str) -> Value:
-    """Return a random message record. Its kind is drawn from the letters in `kinds`, and is stored in the field `type`.
+    """Return a random message record. Each character of `kinds` names a kind of message that may be drawn.
 
-    Two kinds test missing fields. Kind "c" has no field `n`. Kind "d" is stored as type "b", and sometimes lacks `n`.
+    Normally the field `type` holds the kind, and the field `n` holds a number. Two kinds test missing fields: kind "c"
+    never has `n`, and kind "d" gives a message of type "b" that sometimes lacks `n`.
     """
     kind = random.choice(kinds)
     number = {} if kind == "c" or (kind == "d" and random.random() < 0.3) else {"n": random.randrange(10)}
@@ -81,9 +82,9 @@ def written(log: Value, node: int, kept: int, entries: list[Value]) -> Value:
 
 
 def random_changes(random: Random, kinds: str) -> Iterator[Change]:
-    """Yield random functions that update a state.
+    """Yield random functions that each map a state to a successor state.
 
-    They add messages to the set of sent ones, lose some of them, or mark sent messages as seen, among other changes.
+    For example, a function may send messages, lose sent messages, or mark sent messages as seen.
     """
     sent: list[Value] = []
     is_lossy = random.random() < 0.5
@@ -140,8 +141,8 @@ def test_all_violations_are_found(seed: int, tmp_path: Path) -> None:
             found = outcome(lambda state=successor, invariant=invariant: invariants.holds(invariant, state))
             claim = chosen[int(invariant.name[3:])]
             assert (found is True) == (expected is True), (claim, number)
-            # After the first violation, one check may give FALSE where the other raises an error, because they may
-            # visit the elements of a set in different orders.
+            # Once an invariant has been violated, its incremental and full evaluations may differ: one may give FALSE
+            # while the other raises an error. They may visit a set's elements in different orders.
             assert found == expected or has_failed, (claim, number)
             if expected is True:
                 state = successor

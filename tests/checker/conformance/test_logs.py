@@ -219,10 +219,10 @@ def test_the_files_of_a_run(tmp_path: Path) -> None:
 
 @pytest.mark.parametrize("log", ['time = "ts"', ""])
 def test_logs_of_several_nodes_whose_clocks_differ(log: str, tmp_path: Path) -> None:
-    """Events are reordered if their timestamps differ by less than the clock skew that the mapping allows.
+    """Validation may reorder two events whose timestamps differ by less than the configured clock skew.
 
-    The delivery of a parcel must follow the opening of a door. Its timestamp is earlier, because the clock of its node
-    is 4 ms behind.
+    The test spec requires a door to open before a parcel is delivered. In the logs the delivery has the earlier
+    timestamp, because the delivering node's clock is 4 ms behind.
     """
     mapping = MAPPING + log + '\n[events.got]\naction = "Deliver"\nargs = { c = "who", p = "parcel" }\n'
     parcel = {"to": "ann", "weight": 2}
@@ -263,9 +263,10 @@ def test_vector_clocks_that_contradict_themselves(tmp_path: Path) -> None:
 
 
 STEPS = st.lists(st.tuples(st.integers(0, 2), st.integers(0, 4), st.none() | st.integers(0, 2)), max_size=25)
-"""Hypothesis strategy for a run. Each step is (node, time since the previous step, sender or None).
+"""A Hypothesis strategy for a run of three nodes, as a list of steps.
 
-If there is a sender, the step receives that node's latest message.
+A step is (acting node, time since the previous step, sending node or None). If a sending node is given, the acting node
+receives the latest message of that sender.
 """
 
 

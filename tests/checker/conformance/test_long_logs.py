@@ -67,7 +67,10 @@ INVARIANTS: dict[str, Callable[[Logs, set[Entry]], bool]] = {
 
 
 def _run(random: Random) -> tuple[list[dict[str, Any]], dict[str, int]]:
-    """Generate a run of two nodes with mostly equal logs. Also return the event at which each invariant first fails."""
+    """Generate a run in which two nodes keep mostly equal logs.
+
+    Return the run's events, and for each invariant the number of the first event that violates it.
+    """
     logs: Logs = {"n1": [], "n2": []}
     known: set[Entry] = set()
     events: list[dict[str, Any]] = []

@@ -81,7 +81,10 @@ def steps(state: State, action: str, args: dict[str, Any]) -> Iterator[tuple[Sta
 
 
 def taken(state: State, meaning: list[tuple[str, bool]], args: dict[str, Any]) -> set[State]:
-    """Return the states reachable by the steps in `meaning`, a sequence of (action, is_optional) pairs."""
+    """Return the states that one trace event can lead to from `state`.
+
+    `meaning` lists the actions that the event stands for, in order, as (action, is_optional) pairs.
+    """
     states = {state}
     for action, may_skip in meaning:
         known = {name: value for name, value in args.items() if action in ("Send", "Deliver") or name == "c"}
@@ -92,7 +95,10 @@ def taken(state: State, meaning: list[tuple[str, bool]], args: dict[str, Any]) -
 
 @dataclass(frozen=True)
 class Budgets:
-    """Limits on the unlogged steps of the actions Lose and Open: between two events, and in the whole trace."""
+    """Limits on how many steps of the actions Lose and Open may be missing from a trace.
+
+    `gap` applies between two consecutive events, and `total` to the whole trace. Each is a pair: (Lose, Open).
+    """
 
     gap: tuple[int, int]
     total: tuple[int, int]
@@ -211,7 +217,7 @@ def test_the_verdict_equals_that_of_an_exhaustive_search(seed: int, is_corrupted
         )
     try:
         result = validate(trace, budgets.mapping())
-    except TraceError as error:  # a trace whose events would match any run is refused before it is replayed
+    except TraceError as error:  # the validator rejects a trace so vague that any behaviour would match it
         assert "checks nothing" in str(error)
         return
     expected = Verdict.CONFORMS if has_behaviour(events, after, budgets) else Verdict.DOES_NOT_CONFORM

@@ -72,8 +72,9 @@ def test_a_budget_applies_to_each_gap(budget: int, expected: bool) -> None:
 
 @pytest.mark.parametrize(("total", "expected"), [(1, False), (2, True)])
 def test_a_total_budget_applies_to_the_whole_trace(total: int, expected: bool) -> None:
-    """The trace needs two unlogged steps in all: one of the action Lose before its second event, one before its
-    third.
+    """A `total` limit on unlogged steps counts them over the whole trace.
+
+    The test trace needs two unlogged steps of the action Lose: one before its second event, and one before its third.
     """
     trace = trace_of(SEND_ANN, SEND_BOB, SEND_ANN)
     assert conforms(validate(trace, f"[silent]\nLose = {{ gap = 1, total = {total} }}")) is expected
@@ -322,8 +323,9 @@ def partially_ordered(*events: tuple[dict[str, Any], tuple[int, ...]]) -> Trace:
 
 
 def test_unordered_events_are_reordered() -> None:
-    """The Deliver event is logged first but is only possible last. It has no ordering constraint, so the search moves
-    it.
+    """In a partially ordered trace, validation may move an event that is not ordered relative to the others.
+
+    Here the event Deliver is logged first, but the spec allows it only after the other two events.
     """
     result = validate(partially_ordered((DELIVER_ANN, ()), (SEND_ANN, ()), (OPEN_ANN, (1,))))
     assert conforms(result)

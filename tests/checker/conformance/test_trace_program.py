@@ -1,6 +1,6 @@
-r"""Trace replay optimises `\E m \in S : m.type = "a" /\ …` by skipping elements that fail the leading tests.
+r"""Tests that a loop optimisation of trace validation never changes a result.
 
-These tests check that the optimisation never changes a result.
+In `\E m \in S : m.type = "a" /\ …`, the optimisation skips the elements m that fail the leading field tests.
 """
 
 from __future__ import annotations

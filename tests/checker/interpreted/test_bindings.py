@@ -25,7 +25,11 @@ Size(n, S) == IF n = 0 THEN 0 ELSE Cardinality(S) + Size(n - 1, S)
 RECURSIVE Sum(_, _)
 Sum(Op(_), n) == IF n = 0 THEN 0 ELSE Op(n) + Sum(Op, n - 1)
 """
-"""A module prefix. `Counted` counts how often it is evaluated. `Times` and `Size` may ignore their second argument."""
+"""The start of a test module that counts evaluations.
+
+The definition `Counted` increments a TLCSet register each time it is evaluated. The recursive operators `Times` and
+`Size` use their second argument n times, so not at all if n is 0.
+"""
 
 
 def check(folder: Path, engine: Engine, body: str, config: str) -> CheckResult:

@@ -53,8 +53,9 @@ def test_the_first_part_does_not_reassign_an_assigned_variable(tmp_path: Path) -
 
 
 def test_the_second_part_sees_the_intermediate_state(tmp_path: Path) -> None:
-    r"""In `A \cdot B`, B reads the state after A, even through definitions and parameters already evaluated
-    before A.
+    r"""In `A \cdot B`, the unprimed variables in B refer to the intermediate state that A produces.
+
+    So a definition or an argument that was evaluated before A must be evaluated again when B uses it.
     """
     body = """EXTENDS Naturals, FiniteSets
 VARIABLES x, S

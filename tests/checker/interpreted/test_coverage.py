@@ -134,10 +134,10 @@ Next == \\/ \\E n \\in 1..2 : Act(n, x' = 0)
 
 
 def test_why_through_parameters_and_branches(tmp_path: Path) -> None:
-    """`--why` counts each guard of an action, even one that comes after a FALSE guard.
+    """The `--why` report counts how often each guard of an action is evaluated and how often it is TRUE.
 
-    Such a guard is skipped only if evaluating it raises an error. The guards are counted once for each branch of the
-    action that they belong to.
+    A guard that follows a FALSE guard is counted too, unless evaluating it raises an error. A guard that several
+    branches of the action share is counted once per branch.
     """
     _, report = why(tmp_path, "Act", GUARDED, "INIT Init NEXT Next CHECK_DEADLOCK FALSE")
     assert figures(report) == {

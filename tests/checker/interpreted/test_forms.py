@@ -1,7 +1,7 @@
-"""An operator's result must not depend on how its arguments are represented, since a cache may return an equal value in
-another representation.
+"""Tests that an operator gives the same result for every representation of its arguments.
 
-The representations are explicit and lazy sets (including every kind of empty set), and explicit and lazy functions.
+This matters because a cache may return an equal value in another representation. A set or a function may be stored
+explicitly or lazily. The tests also cover every representation of the empty set.
 """
 
 from __future__ import annotations

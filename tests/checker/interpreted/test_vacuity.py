@@ -203,10 +203,10 @@ def test_enabled_does_not_count_as_a_step(tmp_path: Path) -> None:
 
 
 def test_implications_under_enabled_are_ignored() -> None:
-    """An implication under ENABLED gets no warning that its left side was never TRUE.
+    """The vacuity warning "the left side of this implication was never TRUE" is not given under ENABLED.
 
-    The warning is only for state predicates. ENABLED evaluates its operand as an action, even if the spec uses the same
-    expression as a state predicate elsewhere.
+    That warning applies only to state predicates, and the operand of ENABLED is an action. This holds even if the spec
+    also uses the same expression as a state predicate elsewhere.
     """
     posed = load_problem(find_target(str(SPECS / "RecursiveFunctionInAction.tla")))
     assert check(posed).warnings == (NO_TYPES,)
@@ -277,8 +277,8 @@ Next == Again \\/ Both \\/ Late \\/ Step("Step") \\/ Odd
 def test_why_an_action_is_disabled(tmp_path: Path, engine: Engine) -> None:
     """The warning about an action that is never enabled names the guard that was never TRUE.
 
-    A guard such as `Below(x, Most)` is named even if a call of `Below` elsewhere was TRUE. A guard that depends only on
-    constants is never named.
+    If the guard is an operator call, such as `Below(x, Most)`, other calls of that operator do not count, even if they
+    were TRUE. The warning never names a guard that depends only on constants.
     """
     posed = problem(tmp_path, "CONSTANTS Dropped = {} Most = 0 INIT Init NEXT Next", GUARDS)
     result = engine.check(posed, Limits(), None, Options())

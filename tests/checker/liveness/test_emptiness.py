@@ -113,11 +113,11 @@ def test_a_request_that_a_cycle_within_the_component_avoids() -> None:
 
 
 def test_avoiding_one_request_may_leave_another() -> None:
-    """Removing the edges that break one strong fairness condition can leave a component that breaks a second one.
+    """Removing edges to satisfy one strong fairness condition can make a second condition unsatisfiable.
 
-    A condition says: a cycle that takes a request edge must also take a response edge. Edge (0, 1) is a request with no
-    response, so it is removed. That leaves the component {1, 2}, which has the second condition's request (1, 2) but
-    not its response (1, 0).
+    Each condition says: a cycle that takes a request edge must also take a response edge. The first condition has the
+    request (0, 1) and no response, so that edge is removed. The only cycle left is 1 -> 2 -> 1. That cycle takes the
+    second condition's request (1, 2) but not its response (1, 0), so there is no fair cycle.
     """
     edges = [(0, 1), (1, 0), (1, 2), (2, 1)]
     assert lasso_of(product_of(3, edges, pairs=[([(0, 1)], []), ([(1, 2)], [(1, 0)])])) is None

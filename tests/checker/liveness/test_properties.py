@@ -37,7 +37,8 @@ def test_a_property(spec: str, formula: str, holds: bool, tmp_path: Path) -> Non
 def test_constant_conditions_eliminate_quantifier_instances(tmp_path: Path) -> None:
     r"""In a property such as `\E i, j \in S : i # j /\ <>[]P(i, j)`, `i # j` is evaluated before the search.
 
-    Otherwise each instance of `i # j` would become an atom of the temporal formula, and double the cases to check.
+    Otherwise `i # j` would become a separate atomic predicate for each pair (i, j). Each such predicate would double
+    the number of cases that the liveness check must consider.
     """
     settles = r"\E i, j \in 1..6 : i # j /\ <>[](floor = i /\ floor # j)"
     assert check(tmp_path, "Stuck", settles, statements="CHECK_DEADLOCK FALSE").verdict is Verdict.PASS
@@ -74,7 +75,8 @@ def test_the_first_violated_property_is_named(tmp_path: Path) -> None:
 def test_a_property_with_a_part_of_each_kind(tmp_path: Path) -> None:
     """A PROPERTY may conjoin an initial condition, an invariant, an action property and a liveness formula.
 
-    Each conjunct is checked as what it is. A violated invariant is reported before a violated liveness formula.
+    Each conjunct gets the check for its own kind: `[]P`, for example, is checked as an invariant. If both the invariant
+    and the liveness formula are violated, the invariant is reported.
     """
     formula = 'floor = 0 /\\ [](floor < 3) /\\ [][Next]_vars /\\ []<>(door = "open")'
     result = check(tmp_path, "Moving", formula)

@@ -25,7 +25,11 @@ from ...differential.generator.systems import (
 from .harness import lasso_of, results
 
 FORMULAS, LENGTH, WALKS = 3, 5, 150
-"""The number of formulas per random system, the length up to which all lassos are tried, and the random walks taken."""
+"""The sizes of the test on each random transition system.
+
+FORMULAS is the number of formulas checked. The brute-force search tries all lassos of up to LENGTH states, and also
+WALKS random lassos.
+"""
 
 
 @pytest.mark.slow(quick=2)
@@ -86,9 +90,10 @@ def unrolled(lasso: Lasso, length: int) -> tuple[object, ...]:
 
 
 def test_every_short_lasso_is_tried() -> None:
-    """The brute-force oracle lists every short lasso.
+    """`all_lassos`, which the brute-force reference check relies on, lists every lasso of up to three states.
 
-    In the system 0 -> 1 -> 0, a lasso either stutters in one state, or enters the cycle at one of the two states.
+    The test system alternates between two states. Each lasso ends by stuttering, or by looping back to an earlier
+    state.
     """
     first, second = (0, 0), (1, 0)
     system = System(frozenset({first}), {"A": frozenset({(first, second), (second, first)})}, {})

@@ -64,7 +64,7 @@ def holds(formula: Formula, word: Word, position: int = 0) -> bool:
 def branch_holds(branch: Branch, word: Word) -> bool:
     """Return True if the infinite word satisfies `branch`, one disjunct of a temporal formula.
 
-    A branch consists of acceptance conditions (such as []<>P) and a formula for the rest. Both must hold.
+    A branch is the conjunction of some acceptance conditions, such as []<>P, and one remaining temporal formula.
     """
     again = range(word.loop, len(word.letters))
 

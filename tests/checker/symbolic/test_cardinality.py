@@ -13,7 +13,7 @@ MOST_REPLICAS = 5
 
 
 class Counted(Sizes):
-    """Concrete set sizes, so that a statement can be evaluated in plain Python."""
+    """The set sizes of one concrete cluster of replicas, for evaluating a quorum claim in Python instead of z3."""
 
     def __init__(self, f: int, places: tuple[frozenset[str], ...]) -> None:
         self.f, self.places, self.n = f, places, len(places)
@@ -24,7 +24,10 @@ class Counted(Sizes):
 
 
 def refutes(claim: Claim, f: int, places: tuple[frozenset[str], ...]) -> bool:
-    """Return True if one concrete cluster refutes the claim. `places[k]` names the sets that contain replica k."""
+    """Return True if one concrete cluster of replicas is a counterexample to the claim about set sizes.
+
+    `places[k]` holds the names of the sets, such as quorums, that replica k belongs to.
+    """
     sizes = Counted(f, places)
     return all(claim.statement.assumed(sizes)) and not claim.statement.concluded(sizes)
 
@@ -54,9 +57,9 @@ def test_each_claim_has_its_expected_answer(claim: Claim) -> None:
 
 @pytest.mark.parametrize("claim", CLAIMS, ids=lambda claim: claim.text)
 def test_small_sets_agree(claim: Claim) -> None:
-    """Compare each claim with a brute-force search over small clusters.
+    """Each claim about set sizes has the expected truth value in a brute-force search over small clusters.
 
-    Claims with `div` are skipped: they use `/`, which is integer division in z3 but not in Python.
+    Claims that divide are skipped, because their `/` is integer division in z3 but not in Python.
     """
     if "div" in claim.text:
         pytest.skip("`/` is not integer division in Python")

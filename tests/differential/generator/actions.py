@@ -37,7 +37,7 @@ def target(g: Generator, want: Type, scope: Scope, depth: int) -> str:
 def choices(g: Generator, type_: Type, scope: Scope, depth: int) -> str:
     r"""Draw a non-empty set S for the assignment `x' \in S`.
 
-    S may be a lazy set, but not a lazy union, because TLC enumerates some elements of those twice.
+    S is never a union that TLC keeps unenumerated (lazy), because TLC may visit an element of such a union twice.
     """
     match type_ if g.chance(0.4) else None:
         case ("set", inner):
@@ -49,7 +49,7 @@ def choices(g: Generator, type_: Type, scope: Scope, depth: int) -> str:
         case ("tup", items):
             return "(" + " \\X ".join(choices(g, inner, scope, 0) for inner in items) + ")"
     if size_of(type_) <= 9 and g.chance(0.35):
-        # Any union in this expression is of disjoint sets, so TLC enumerates no element twice.
+        # `universe` writes only unions of disjoint sets, so TLC visits no element twice.
         return g.universe(type_)
     if g.chance(0.25):
         bound = g.local(type_, scope)
@@ -148,7 +148,10 @@ def handler(g: Generator, want: Type, scope: Scope, depth: int) -> str:
 
 @rule(*ASSIGNING, weight=0.4)
 def universal(g: Generator, want: Type, scope: Scope, depth: int) -> str:
-    r"""Write `\A i \in S : x' = e`. In TLC, `x' = e` assigns x' for the first i, and is a test for the others."""
+    r"""Write an action such as `\A i \in S : x' = e`.
+
+    TLC treats `x' = e` as an assignment for the first element of S, and as an equality test for the other elements.
+    """
     bounds, inside = binders(g, want, scope, depth, is_inhabited=True)
     return f"(\\A {bounds} : {g.expr(want, inside, min(depth, 1))})"
 
@@ -198,10 +201,10 @@ def unchanged_definition(g: Generator, want: Type, scope: Scope, depth: int) -> 
 
 @rule("bool", weight=40)
 def enabled_in_instance(g: Generator, want: Type, scope: Scope, depth: int) -> str | None:
-    """Write ENABLED inside a module whose INSTANCE substitutes expressions for its variables.
+    """Write ENABLED inside a module that is instantiated with expressions for its variables (`WITH v <- e`).
 
-    ENABLED then means something else than it would after the substitution. This rule has a high weight, so that
-    generated specs often test the difference.
+    Substitution does not distribute over ENABLED: `ENABLED A` inside the module can differ from `ENABLED I!A` outside
+    it. This grammar rule is picked often, so that many generated specs test the difference.
     """
     if not scope.module.is_mapped or not g.state <= scope.reads:
         return None

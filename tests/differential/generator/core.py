@@ -60,7 +60,7 @@ class Generator:
     def __init__(self, random: Random, productions: Sequence[Production], *, is_plain: bool) -> None:
         self.random = random
         self.is_plain = is_plain
-        """If True, generate a spec that trace validation can use: one that needs no `.cfg` and computes no strings."""
+        """If True, the generated spec needs no `.cfg` file and computes no strings, so trace validation can use it."""
         self.names = Names(random)
         self.unguarded = Unguarded(random, mistake_one_in=200)
         self.is_total = True
@@ -77,10 +77,10 @@ class Generator:
         self.favourite: Type = self.pick("str", "msg", "msg", ("set", "idx"), self._record("idx"), self._record("idx"))
         """A type that this spec uses often, so that its expressions often have the same type and can be combined."""
         self.is_opaque = False
-        """True while generating the body of an operator that TLC will not look into when it classifies a property.
+        """True while generating the body of an operator that TLC does not expand when it classifies a property.
 
-        TLC normally checks a property `[]P` as an invariant. Inside such an operator, it checks it as a temporal
-        formula.
+        TLC normally checks a property `[]P` as an invariant. If `[]P` is the body of such an operator, TLC checks it as
+        a general temporal formula instead.
         """
         self._used: set[Symbol] = set()
         self._guards = 0
@@ -96,7 +96,10 @@ class Generator:
 
     @contextmanager
     def opaque(self, condition: bool) -> Iterator[None]:
-        """Set `is_opaque` for the duration of a `with` block, if `condition` is true."""
+        """If `condition` is true, set `is_opaque` inside the `with` block.
+
+        The flag says that the block generates an operator body which TLC does not expand when it classifies a property.
+        """
         before, self.is_opaque = self.is_opaque, self.is_opaque or condition
         yield
         self.is_opaque = before
@@ -128,7 +131,11 @@ class Generator:
             self.fuel += not production.is_leaf
 
     def marked(self, text: str, type_: Type, scope: Scope) -> str:
-        """Wrap a subexpression in invisible markers, so that shrinking can swap in a trivial one of the same type."""
+        """Wrap the subexpression `text` in invisible markers.
+
+        When a failing spec is shrunk, the markers let the shrinker replace `text` with a trivial expression of its
+        type.
+        """
         return mark(text, self.simplest(type_, scope.module))
 
     # --- symbols -----------------------------------------------------------------------------------------------------
@@ -152,17 +159,17 @@ class Generator:
         return Symbol(self.names.local(taken), type_, reads, parameters)
 
     def permission(self) -> str:
-        """Return a new, unique permission for an expression that is safe only under a guard (see `scopes`).
+        """Return a new, unique token that stands for the fact that a guard, such as `s # <<>>`, holds.
 
-        For example, only the scope under `s # <<>>` gets the permission to use `Head(s)`. The permission does not
-        extend to primed expressions or to constant contexts inside that scope.
+        Only scopes under the guard hold the token. An expression that needs the guard, such as `Head(s)`, is generated
+        only in those scopes. Primed expressions and constant contexts under the guard do not inherit the token.
         """
         self._guards += 1
         return f"guard{self._guards}"
 
     @property
     def indices(self) -> tuple[int, ...]:
-        """The indices of all variables."""
+        """The numbers 0, 1, … that identify the state variables of the generated spec."""
         return tuple(range(len(self.variables)))
 
     @property
@@ -211,9 +218,9 @@ class Generator:
         return ("rec", tuple(zip(self.random.sample(FIELDS, 2), (first, self.scalar()), strict=True)))
 
     def universe(self, type_: Any) -> str:
-        """Write a TLA+ expression for a finite set of values of the type.
+        """Write a TLA+ expression for a finite set of values of the type `type_`.
 
-        For the types int, str, seq and bag it is a small sample. For other types it is the set of all values.
+        For integers, strings, sequences and bags, the set is a small sample. For other types, it holds every value.
         """
         first, second = self.keys
         match type_:

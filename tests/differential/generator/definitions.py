@@ -1,4 +1,7 @@
-"""Productions that apply to every type: conditionals, LET, operators, recursion, selectors and replacements."""
+"""Grammar rules of the spec generator that can produce an expression of any type.
+
+They write conditionals, LET, operator calls, recursion, `!` selectors, and names that the `.cfg` file replaces.
+"""
 
 from __future__ import annotations
 
@@ -44,7 +47,10 @@ SELECTORS = (
     ("<<LET inside(BOUND) == {} IN 0>>", "!1!inside(ARGUMENT)"),
     ("<<<<0, {}>>>>", "!1!>>"),
 )
-"""Pairs of a template that contains an expression, and the `!` selector that picks the expression out of it."""
+"""Pairs of (template, selector) for TLA+ subexpression names such as `Op!2`.
+
+If `Op` is defined as the template with an expression e in place of `{}`, then `Op` followed by the selector names e.
+"""
 STANDARD = (
     ("IsFiniteSet", "bool", (("set", "idx"),)),
     ("IsABag", "bool", ("idx",)),
@@ -52,14 +58,17 @@ STANDARD = (
     ("RandomElement", "idx", ("idx",)),
     ("SubBag", ("set", "idx"), ("idx",)),
 )
-"""Standard operators that a configuration may replace, with the result and parameter types of the replacement.
+"""Standard operators that a generated `.cfg` file may override, as (name, result type, parameter types).
 
-No other production uses these operators.
+The types are those of the overriding operator. No other grammar rule uses these operators.
 """
 
 
 def some_level(g: Generator, type_: Type, scope: Scope) -> Reads:
-    """Draw the level of a new symbol (constant, state or action), as the set of variables that it may read."""
+    """Draw a TLA+ level (constant, state or action) for a new symbol.
+
+    The level is returned as the set of unprimed and primed variables that the symbol's definition may read.
+    """
     if kind_of(type_) not in VALUES:
         return scope.reads
     return g.pick(CONSTANT, scope.unprimed, scope.reads, scope.reads)
@@ -95,8 +104,8 @@ def parameters(g: Generator, want: Type, scope: Scope, *, is_higher_order: bool)
 def define(g: Generator, want: Type, scope: Scope, depth: int, *, is_higher_order: bool = False) -> Symbol:
     """Define a new operator of type `want` in the module of `scope`, and return its symbol."""
     top = Scope(scope.module, scope.reads)
-    # A property defined in an instantiated module gets no parameters. If it had any, TLC would not split the property
-    # into its conjuncts.
+    # In an instantiated module, a definition of a temporal property gets no parameters. With parameters, TLC would not
+    # split the property into its conjuncts.
     is_bare = want == "prop" and scope.module is not g.root
     given = () if is_bare else parameters(g, want, top, is_higher_order=is_higher_order)
     with g.opaque(bool(given) and scope.module is not g.root):
@@ -117,8 +126,8 @@ def new_operator(g: Generator, want: Type, scope: Scope, depth: int) -> str:
 def higher_order(g: Generator, want: Type, scope: Scope, depth: int) -> str:
     """Define and call an operator that takes an operator as a parameter.
 
-    The generator prefers local symbols, so the new operator is treated as local while the call's arguments are drawn.
-    That often gives nested calls of it.
+    The call's arguments should often contain another call of the new operator. So the operator counts as a local symbol
+    while they are drawn, because the generator prefers local symbols.
     """
     symbol = define(g, want, scope, g.pick(1, 1, 2), is_higher_order=True)
     return call(g, symbol, scope.binding(symbol), g.pick(0, depth))
@@ -128,7 +137,8 @@ def higher_order(g: Generator, want: Type, scope: Scope, depth: int) -> str:
 def pending(g: Generator, want: Type, scope: Scope, depth: int) -> str | None:
     """Write a use of a parameter, bound variable or LET definition that is still unused.
 
-    This rule applies only at the leaves of an expression, so that calls of LET operators end up inside quantifiers.
+    This grammar rule applies only at the leaves of the expression tree. A LET operator is thus often called deep inside
+    the LET's body, for example under a quantifier.
     """
     known = [one for one in g.unused(scope) if is_subtype(one.type, want)]
     symbol = g.choose(known, scope) if depth < 0 else None
@@ -164,9 +174,9 @@ def let(g: Generator, want: Type, scope: Scope, depth: int) -> str:
 
 @rule("act", weight=16)
 def indirect_action(g: Generator, want: Type, scope: Scope, depth: int) -> str | None:
-    """Wrap assignments in LET or LAMBDA, inside a module whose INSTANCE substitutes expressions for its variables.
+    """Wrap an action in LET or LAMBDA, in a module that is instantiated with expressions for its variables.
 
-    After that substitution `x' = e` may no longer assign a variable, which makes this a hard case for a checker.
+    This is a hard case for a checker: under `WITH v <- x + 1`, the conjunct `v' = e` no longer assigns a variable.
     """
     return g.pick(let, higher_order)(g, want, scope, depth) if scope.module.is_mapped else None
 
@@ -291,10 +301,10 @@ def replaced(g: Generator, want: Type, scope: Scope, depth: int) -> str | None:
 
 
 def _use_replaced(g: Generator, symbol: Symbol, scope: Scope) -> str:
-    """Write a use of an operator that the configuration replaces with `<-`.
+    """Write a call of an operator that the `.cfg` file overrides with `<-`.
 
-    Sometimes the call is wrapped in a new definition. That tests whether the wrapper's TLA+ level (constant, state or
-    action) follows the replacement.
+    Sometimes the call is wrapped in a new definition. The checker must then derive that definition's level (constant,
+    state or action) from the overriding operator, not from the original one.
     """
     if g.chance(0.4):
         return call(g, symbol, scope, 0)

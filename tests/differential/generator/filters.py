@@ -38,9 +38,10 @@ SOURCES = {
     "{1, 2, 3}": (("1", "3", "4", "{}"), ("x > 1", "x # 2"), ("x = {}", "x[1] = 1")),
     "1..4": (("1", "4", "9"), ("x > 1", "x % 2 = 0"), ('x = "a"', "Head(<<>>) = x")),
 }
-"""Maps each set that is filtered to three tuples: sample elements, valid predicates, and predicates that raise errors.
+r"""Maps each set S that is used in a filter `{x \in S : p}` to three tuples of TLA+ expressions.
 
-The last sample element has the wrong type.
+The first tuple holds values to test for membership; its last value has the wrong type. The second holds valid
+predicates p. The third holds predicates p whose evaluation raises an error.
 """
 USES = (
     "{e} \\in {F}",

@@ -96,14 +96,14 @@ def known_instance(g: Generator, want: Type, scope: Scope, depth: int) -> str | 
 
 @GRAMMAR.rule("idx", "bool", "set", weight=0.4)
 def replaced_in_module(g: Generator, want: Type, scope: Scope, depth: int) -> str | None:
-    """Use a definition of an instantiated module that the configuration replaces."""
+    """Write a use of a definition in an instantiated module, and override that definition in the `.cfg` file."""
     module = scope.module
     if g.is_plain or module is g.root or module.is_inner:
         return None
     name, target = g.names.defined(), g.names.defined()
     module.lines.append(f"{name} == {g.simplest(want, module)}")
-    # Generate the replacement's body in an empty copy of the root module, so that it can call no definitions. Otherwise
-    # it might call the very definition that it replaces.
+    # Generate the body of the overriding definition in an empty copy of the root module, where it can call nothing.
+    # Otherwise the body might call the very definition that it overrides.
     empty = Module(g.root.name, g.root.variables, nesting=MOST_NESTING)
     g.root.lines.append(f"{target} == {g.expr(want, Scope(empty), 0)}")
     g.config.append(f"CONSTANT {name} <- [{module.name}] {target}")

@@ -127,9 +127,12 @@ UNITS = (
     "RECURSIVE NAME(_) NAME(z1) == 0",
     "Outer(NAME) == 0",
 )
-"""Templates for the ways to declare or define a name. Any two of them in one module make the name clash."""
+"""Templates for each way to declare or define NAME. Putting any two of them into one module causes a name clash."""
 MODULE_UNITS = ("EXTENDS One, Two", "EXTENDS One\nINSTANCE Two", "INSTANCE One\nINSTANCE Two", "INSTANCE One\nUNIT")
-"""Ways to bring together two modules that introduce the same name."""
+"""Module bodies that cause a name clash by importing One and Two, two modules that introduce the same name.
+
+The last body imports only One. Its placeholder UNIT is replaced with a clashing declaration or definition.
+"""
 WHOLES = (
     "1",
     "<<1, 2>>",
@@ -188,7 +191,10 @@ def _appended(module: str, units: str) -> str:
 
 
 def _with_units(files: dict[str, str], variable: str, random: Random) -> dict[str, str]:
-    """Add lines to the spec that introduce one name twice, or that refer to a subexpression which may not exist."""
+    """Add lines to the spec that are likely to make it ill-formed.
+
+    The lines either introduce one name twice, or use a subexpression name such as `Op!3` that may select nothing.
+    """
     first, second = (random.choice(UNITS).replace("NAME", "Twice") for _ in range(2))
     form = random.random()
     if form < 0.3:

@@ -11,7 +11,10 @@ MARK = re.compile(f"{OPEN}([^{BODY}]*){BODY}|{CLOSE}")
 
 @dataclass(frozen=True, slots=True)
 class Marked:
-    """The position of a subexpression. `simplest` is the simplest expression of its type, or empty if there is none."""
+    """The start and end of a subexpression in a generated spec's text.
+
+    `simplest` is a trivial expression of the same type that shrinking can put there, or "" if the type has none.
+    """
 
     start: int
     end: int

@@ -78,9 +78,9 @@ def _has_signature(operator: Symbol, parameter: Symbol) -> bool:
 
 
 def key_for(g: Generator, type_: Type, scope: Scope, depth: int) -> str:
-    """Draw the `k` of a function application `f[k]`.
+    """Draw the argument `k` of a function application `f[k]`.
 
-    Once `depth` is well below zero, `k` is a plain name or a literal, so that generation terminates.
+    `depth` is the nesting depth still allowed. Below -2, `k` is a plain name or a literal, so that generation ends.
     """
     if depth >= -2:
         return g.expr(type_, scope, min(depth, 1))
@@ -159,8 +159,9 @@ def state_test(g: Generator, scope: Scope, depth: int) -> str:
 
 
 def updated(g: Generator, text: str, type_: Type, scope: Scope, depth: int) -> str:
-    """Write an updated value for the expression `text`, as an action would: for example, a set with one more
-    element.
+    r"""Write an expression that modifies the value of the expression `text`, as a typical action would.
+
+    For a set S, for example, the result may be `S \cup {e}`.
     """
     match type_:
         case "idx":

@@ -149,7 +149,10 @@ def rare_form(g: Generator, want: Type, scope: Scope, depth: int) -> str:
 
 @rule("idx", weight=0.3)
 def constant_module(g: Generator, want: Type, scope: Scope, depth: int) -> str | None:
-    """Instantiate a module without variables, whose constants may therefore be replaced by expressions of any level."""
+    """Write a use of an instance of a new module that has no variables.
+
+    TLA+ allows the constants of such a module to be substituted with expressions of any level, not only constant ones.
+    """
     if len(g.modules) >= 3:
         return None
     module = Module(f"M{len(g.modules) + 1}", [])
@@ -170,7 +173,10 @@ def constant_module(g: Generator, want: Type, scope: Scope, depth: int) -> str |
 
 @rule("idx", "bool", "act", weight=0.06)
 def long_chain(g: Generator, want: Type, scope: Scope, depth: int) -> str:
-    """Write more cases or conjuncts than the engines inline, or nest deeper than Python's parser allows."""
+    """Write a long chain of IF … ELSE IF cases, or of conjuncts.
+
+    The chain is too long for the engines to inline, or would nest too deeply for Python's parser in generated code.
+    """
     test, last = g.expr("idx", scope, 0), g.expr(want, scope, depth)
     name, count = g.names.declared(), g.pick(14, 14, 30, 100)
     if want == "idx":
@@ -212,9 +218,9 @@ def function_as_action(g: Generator, want: Type, scope: Scope, depth: int) -> st
 
 @rule("bool", weight=4)
 def element_loop(g: Generator, want: Type, scope: Scope, depth: int) -> str | None:
-    """Write a loop over a set that compares a field of each element with a value from outside the loop.
+    r"""Write a quantifier such as `\E m \in S : m.field = v`, where v does not depend on m.
 
-    The engines optimise such loops with an index.
+    The engines optimise this pattern by indexing S on the field.
     """
     known = values_in(scope)
     source = g.choose([one for one in known if kind_of(one.type) == "set"], scope)
@@ -232,9 +238,9 @@ def element_loop(g: Generator, want: Type, scope: Scope, depth: int) -> str | No
 
 @rule("bool", weight=2)
 def partial_loop(g: Generator, want: Type, scope: Scope, depth: int) -> str | None:
-    """Write a set filter or a loop over subsets whose evaluation may fail.
+    """Write an expression whose evaluation may fail: a set filter, or a quantifier over `SUBSET S`.
 
-    It goes into a new module, so that its names cannot clash with those of the spec.
+    The expression is defined in a new module, so that its names cannot clash with those of the spec.
     """
     if g.is_total or len(g.modules) >= 3:
         return None

@@ -103,13 +103,10 @@ class Scope:
 
     @property
     def unprimed(self) -> Reads:
-        """The permissions of this scope (what an expression may read), without those for primed variables."""
+        """Everything that an expression in this scope may read or use, except the primed variables."""
         return frozenset(one for one in self.reads if not one.endswith("'"))
 
     @property
     def under_prime(self) -> Reads:
-        """The variables that an expression `e` may read when it is primed as `e'`.
-
-        These are the variables x for which this scope allows `x'`.
-        """
+        """The variables that may occur in `e` when this scope contains `e'`: each x for which the scope allows `x'`."""
         return frozenset(one[:-1] for one in self.reads if one.endswith("'"))

@@ -60,8 +60,8 @@ def generate(seed: int, focus: str | None = None, *, is_plain: bool = False) -> 
     (drawn,) = random.choices(list(FOCUSES), list(FOCUSES.values()))
     focus = focus or drawn
     g = Generator(random, PRODUCTIONS, is_plain=is_plain or focus == "trace")
-    # `is_total` forbids expressions whose evaluation may fail. It is always set for liveness specs: TLC and Comitia
-    # evaluate fairness on different steps, so they would meet different errors.
+    # `is_total` forbids expressions whose evaluation may fail. It is always set for specs that test liveness. TLC and
+    # Comitia evaluate fairness conditions on different sets of steps, so only one of them might hit such a failure.
     g.is_total = focus not in ("counts", "invariant") or g.chance(0.85)
     _declare(g, MOST_STATES // 4 if focus == "liveness" else MOST_STATES)
     _behaviours(g, focus)

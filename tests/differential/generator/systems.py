@@ -54,9 +54,10 @@ def random_system(random: Random) -> System:
 
 UNARY, BINARY = ("not", "always", "eventually"), ("and", "or", "implies", "leadsto")
 NEGATING = ("not", "implies", "leadsto")
-"""Operators that negate their first operand, as `P => Q` negates P. That operand is never generated as `~R`.
+"""Operators that negate their first operand, as `P => Q` negates P.
 
-The reason is a TLC bug: under [] and <>, it loses one of two consecutive negations (LNNeg.java, pushNeg).
+The generator never makes that operand a negation itself. This avoids a bug: under [] and <>, TLC loses one of two
+consecutive negations (see pushNeg in TLC's LNNeg.java).
 """
 
 
@@ -195,7 +196,7 @@ class Lasso:
         return position + 1 if position + 1 < len(self.states) else self.loop
 
     def from_here(self, position: int) -> range:
-        """Return the positions that the behaviour visits from this position on, including it."""
+        """Return the indices of the lasso's states that the behaviour visits at `position` or later."""
         return range(min(position, self.loop), len(self.states))
 
 

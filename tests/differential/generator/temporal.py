@@ -28,9 +28,9 @@ def step_test(g: Generator, scope: Scope, depth: int) -> str:
 
 
 def likely(g: Generator, scope: Scope, depth: int, strictness: float = 0.0) -> str:
-    """Draw a state predicate that often holds in all reachable states.
+    """Draw a state predicate that has a good chance of being an invariant.
 
-    It is a disjunction of random tests or, with probability `strictness`, a conjunction.
+    Normally the predicate is a disjunction of random tests. With probability `strictness`, it is a conjunction.
     """
     parts = [state_test(g, scope, 0), *(g.expr("bool", scope, depth) for _ in range(g.pick(1, 1, 2)))]
     return f"({(AND if g.chance(strictness) else OR).join(g.random.sample(parts, len(parts)))})"
@@ -63,9 +63,9 @@ def nested_modality(g: Generator, want: Type, scope: Scope, depth: int) -> str:
 
 @rule("ltl", "live", weight=4)
 def modal_tree(g: Generator, want: Type, scope: Scope, depth: int) -> str:
-    """Write a random nest of [], <> and Boolean operators over three state predicates.
+    """Write a random temporal formula from [], <>, Boolean operators and just three state predicates.
 
-    The predicates recur, so that the checker's simplifications of temporal formulas get exercised.
+    The same predicates occur several times, which exercises the checker's simplification of temporal formulas.
     """
     atoms = [state_test(g, scope, -1) for _ in range(3)]
 
@@ -101,7 +101,7 @@ def fairness(g: Generator, want: Type, scope: Scope, depth: int) -> str:
 
 @rule("fair", weight=1)
 def conditional_fairness(g: Generator, want: Type, scope: Scope, depth: int) -> str:
-    """Write fairness with `[]<>` and `<>[]`, or under a condition."""
+    """Write a fairness condition such as `[]<>P` or `<>[]P`, alone or combined as in `<>[]P => WF_v(A)`."""
     condition = f"{g.pick('[]<>', '<>[]')}{state_test(g, scope, 0)}"
     if g.chance(0.3):
         return f"({condition})"

@@ -30,10 +30,10 @@ class Generator:
     def __init__(self, random: Random, mistake_one_in: int = MISTAKE_ONE_IN, *, all_of_tlc: bool = False) -> None:
         self._random = random
         self._all_of_tlc = all_of_tlc
-        """If True, the expressions may use all operators of the standard modules TLC and Bags.
+        """If True, the expressions may use every operator of the standard modules TLC and Bags.
 
-        If False, no random numbers are spent on the extra operators, so adding one does not change what a seed
-        generates.
+        If False, the generator draws no random numbers for these extra operators. Supporting another one then does not
+        change the expressions that a seed gives.
         """
         self._mistake_one_in = mistake_one_in
         self._names = 0
@@ -109,7 +109,7 @@ class Generator:
             return f"Head({self.expr(('seq', want), scope, depth)})"
         if form == 9:
             value = self.expr(want, scope, depth)
-            # In TLC 2.15, TLCEval turns a sequence into a function on which EXCEPT changes the wrong element.
+            # Avoid a bug of TLC 2.15: if s is a sequence, `[TLCEval(s) EXCEPT ![i] = e]` changes the wrong element.
             return value if want[0] in ("seq", "tup") else f"TLCEval({value})"
         name, kind, parameter = self._fresh(), self.type(1), self._fresh()
         body = self.expr(want, (*scope, (parameter, kind)), depth)
@@ -213,8 +213,8 @@ class Generator:
         return f"({element} {operator} {domain})"
 
     def _str_expr(self, want: Type, scope: Scope, depth: int) -> str:
-        # ToString is left out. TLC orders strings by first appearance, so the position of a computed string would
-        # depend on the order of evaluation.
+        # Generate only string literals, never ToString(e). TLC sorts strings by when they first appear, so the sort
+        # order of computed strings would depend on the order of evaluation.
         return self._one_of(*STRINGS)
 
     # --- sets --------------------------------------------------------------------------------------------------------

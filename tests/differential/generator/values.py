@@ -1,4 +1,7 @@
-"""Productions for expressions that denote values. Only those from `unguarded` can fail to evaluate."""
+"""Grammar rules of the spec generator for expressions that denote values.
+
+Evaluating these expressions never fails, except for those that the rule `unguarded` writes.
+"""
 
 from __future__ import annotations
 
@@ -72,7 +75,7 @@ def update(g: Generator, want: Type, scope: Scope, depth: int) -> str:
 def selection(g: Generator, want: Type, scope: Scope, depth: int) -> str:
     r"""Write a function, record or tuple, and select one of its components, as in `[i \in S |-> e][k]`.
 
-    If e is a lazily evaluated set, this tests that e still sees the right `i` after the function has been built.
+    If e is a lazily evaluated set, it is evaluated after the function is built. It must still see its own value of `i`.
     """
     holder = g.pick(("fun", g.scalar(), want), ("fun", "idx", want), ("rec", (("a", want),)), ("tup", ("bool", want)))
     if want == "lazy" or g.chance(0.5):
@@ -106,8 +109,9 @@ def choice(g: Generator, want: Type, scope: Scope, depth: int) -> str:
 
 @rule("idx", weight=3)
 def least_image(g: Generator, want: Type, scope: Scope, depth: int) -> str:
-    """Write a CHOOSE of the `i` for which `f[i]` is least. The result reveals how the checker orders the values
-    of `f`.
+    """Write a CHOOSE that picks the `i` with the least `f[i]`, for a random function `f`.
+
+    The chosen `i` reveals the order in which the checker sorts values.
     """
     bound = g.local("idx", scope)
     image = using(g, [bound], g.pick("str", g.value_type()), scope.binding(bound), g.pick(0, depth))
@@ -170,7 +174,10 @@ def connective(g: Generator, want: Type, scope: Scope, depth: int) -> str:
 
 
 def element_tests(g: Generator, scope: Scope) -> tuple[list[str], Scope]:
-    """Draw the first conjuncts of a loop body: an optional guard, and then tests of the loop's bound variable."""
+    """Draw the first conjuncts of the body of a quantifier or set filter.
+
+    They are an optional guard such as `s # <<>>`, followed by tests of the bound variable.
+    """
     element, tests = scope.locals[-1], []
     if g.chance(0.6):
         test, scope = guard(g, scope)
@@ -211,8 +218,8 @@ def membership(g: Generator, want: Type, scope: Scope, depth: int) -> str:
 def bounds_of(g: Generator, type_: Type, scope: Scope, narrowing: float) -> str:
     r"""Write the set S for a type invariant `x \in S`, such as `[a : Nat, b : SUBSET STRING]`.
 
-    Normally each part of S holds all values of its type. With probability `narrowing`, a part is a random set instead,
-    so that the invariant may be violated.
+    Normally S, and each set nested in it such as `Nat`, holds all values of its type. Each of these sets is replaced
+    with a random set with probability `narrowing`, so that the invariant may be violated.
     """
     if g.chance(narrowing):
         return g.expr(("set", type_), scope, 1)
@@ -234,9 +241,9 @@ def bounds_of(g: Generator, type_: Type, scope: Scope, narrowing: float) -> str:
 
 @rule("bool", weight=2)
 def lazy_family(g: Generator, want: Type, scope: Scope, depth: int) -> str:
-    r"""Write a collection of lazy sets such as `{{x \in S : p(x, i)} : i \in T}`, and a test of that collection.
+    r"""Write a predicate about a collection of lazily evaluated sets, such as `{{x \in S : p(x, i)} : i \in T}`.
 
-    The inner sets are then evaluated after the loop over `i` has ended.
+    The inner sets are evaluated only after the loop over `i` has ended. Each must still see its own value of `i`.
     """
     key = g.scalar()
     inner = g.pick(("set", key), ("set", key), ("tup", (key, "bool")), ("rec", (("a", key),)), ("fun", "bool", key))

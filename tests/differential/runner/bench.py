@@ -24,9 +24,10 @@ from .servers import Comitia, Tlc
 HASH_SEEDS = {"": 1, "#2": 2}
 RUNS = (TLC, "interpreted", "interpreted#2", "compiled", "compiled#2", "traces")
 UNCOMPILED = ("translated", "translated#2", "varied")
-"""Names of the ways to check a spec that generate C++ but do not compile it.
+"""The names of the check modes that generate C++ for a spec but do not compile it.
 
-`#2` means a second PYTHONHASHSEED. `varied` uses non-default options, and also runs the interpreter with them.
+`translated` only generates the C++. `translated#2` does so under a different PYTHONHASHSEED. `varied` generates the C++
+and runs the interpreter, both with non-default options.
 """
 STALE_SECONDS = 120
 
@@ -60,12 +61,12 @@ class Bench:
         self._tlc: Tlc | None = None
         self.seconds: Counter[str] = Counter()
         self.disabled = ""
-        """The optimisation that is switched off in the next runs, if any."""
+        """The name of the engine optimisation to switch off when checking the next specs, or "" for none."""
 
     def run(self, spec: Spec, runs: Collection[str], *, is_tlc_alone: bool = False) -> dict[str, Outcome]:
-        """Check the spec in each way named in `runs`, such as `interpreted` or `compiled`, and return the outcomes.
+        """Check the spec in each mode named in `runs`, such as `interpreted` or `compiled`, and return the outcomes.
 
-        `traces` (trace validation) is skipped unless the spec was generated for it, that is, its `focus` is "trace".
+        The mode `traces` tests trace validation. It is skipped unless the spec was generated for that purpose.
         """
         outcomes: dict[str, Outcome] = {}
         with tempfile.TemporaryDirectory(dir=self._setup.scratch) as name:

@@ -20,9 +20,9 @@ PRIME_LEVEL_ERROR = re.compile(
     r"Level error in applying operator ('|UNCHANGED):"
 )
 UNNAMED_CALL = "events cannot name the call"
-"""The start of an error message: trace validation cannot follow the way in which Next calls an action.
+"""The start of the error that trace validation gives if it cannot follow how Next calls an action.
 
-That error is a known limit, so it is tolerated. The text is also the name under which it is reported as tolerated.
+That error is a known limitation, so it does not count as a failure. Reports list it under this same text.
 """
 
 
@@ -113,14 +113,15 @@ TOLERANCES: dict[str, Callable[[Spec, Outcome, Outcome], bool]] = {
     "both a finite and an infinite behaviour violate a property": _also_violated_finitely,
     "the exit code of an Assert that fails outside Next": _fails_in_assert,
 }
-"""Tests that recognise the known differences from TLC which generated specs can trigger.
+"""Maps each known difference between Comitia and TLC to a predicate that recognises it, so that it is tolerated.
 
-Each is a row of docs/differences-from-tlc.md. The generator avoids the differences in the other rows.
+Each difference is documented in docs/differences-from-tlc.md. Generated specs never trigger the other differences on
+that page.
 """
 
 
 def _with_eager_except(text: str) -> str:
-    """Rewrite `[f EXCEPT …][a]` to `([f EXCEPT …] @@ <<>>)[a]`, which makes TLC apply the EXCEPT."""
+    """Rewrite `[f EXCEPT …][a]` to `([f EXCEPT …] @@ <<>>)[a]`, because TLC may ignore the EXCEPT in the first form."""
     levels = [""]
     for piece in re.split(r"(\[|\]\[?)", text):
         if piece.startswith("]") and len(levels) > 1:
@@ -142,10 +143,10 @@ def _with_unsplit_next(text: str) -> str:
 
 
 def _with_expanded_element(text: str) -> str:
-    r"""Rewrite `\in {I!Value(a)}` so that TLC enumerates the inner set `I!Value(a)` instead of leaving it lazy.
+    r"""Rewrite `x \in {I!Value(a)}` so that TLC enumerates the set `I!Value(a)` instead of leaving it lazy.
 
-    The generator's `rare.partial_loop` writes this pattern. The rewrite adds the element `TLCEval(I!Value(0))`, which
-    forces the enumeration. The meaning stays the same, because `Value` ignores its argument.
+    The grammar rule `rare.partial_loop` generates this pattern. The rewrite adds `TLCEval(I!Value(0))` to the outer
+    set, which forces the enumeration. `Value` ignores its argument, so the added element equals the existing one.
     """
     return re.sub(r"\\in \{(\w+)!Value\(", r"\\in {TLCEval(\1!Value(0))} \\cup {\1!Value(", text)
 
@@ -155,10 +156,10 @@ WORKAROUNDS: dict[str, tuple[str, Callable[[str], str]]] = {
     "TLC evaluates a constant disjunction in an argument beforehand": ("other counts", _with_unsplit_next),
     "TLC does not expand a set that is an element of a set": ("error instead of", _with_expanded_element),
 }
-"""Known deviations of TLC that can be confirmed only by running TLC again on a rewritten spec.
+"""Known quirks of TLC that are confirmed by rewriting the spec to avoid the quirk, and running TLC again.
 
-Each entry is (prefix, rewrite). It applies to a difference whose `kind` starts with the prefix. The rewrite keeps the
-module's meaning but avoids the deviation. See `with_workarounds`.
+Each value is (prefix, rewrite function). The rewrite keeps the meaning of the spec. It is tried if the description of
+the disagreement between TLC and Comitia (`Difference.kind`) starts with the prefix. See `with_workarounds`.
 """
 
 
@@ -180,7 +181,10 @@ def with_workarounds(
 
 
 def disagreement(ours: Outcome, theirs: Outcome) -> str | None:
-    """Describe how two outcomes differ. The description stays the same when the spec is shrunk."""
+    """Describe how two outcomes differ, or return None if they agree.
+
+    The description has no details such as state counts, so it stays the same when the spec is shrunk.
+    """
     if ours.exit_code == theirs.exit_code == ASSUMPTION:
         return None
     if ours.verdict != theirs.verdict:

@@ -23,9 +23,9 @@ GRACE_SECONDS = 10
 MESSAGE_CHARACTERS = 3000
 """How much of an error message to keep. It is long, because TLC lists nested source positions before the cause."""
 WORKER_SECONDS = 600
-"""How long to wait for a worker's answer.
+"""How long to wait for the answer of a Comitia worker process, including the time to compile the C++ runtime.
 
-A worker enforces its own limit on each run, so this only catches a hang. It includes time to compile the runtime.
+The worker limits the time of each check itself, so this timeout only catches a worker that hangs.
 """
 JAVA_OPTIONS = (
     "-XX:+UseSerialGC",
@@ -107,7 +107,7 @@ class Tlc:
         self._server = Server([*self._java, *IN_MEMORY, str(HERE / "TlcServer.java")], {})
 
     def check(self, folder: Path) -> Outcome:
-        """Check a spec in the shared JVM."""
+        """Check the spec in `folder` with TLC, in the long-lived JVM that all checks share."""
         answer = self._server.ask(str(folder), TLC_SECONDS)
         return Outcome(TIMEOUT) if answer is None else _tlc_outcome(*answer)
 
@@ -131,8 +131,8 @@ def _tlc_outcome(output: str, code: int) -> Outcome:
     message = result.message
     if code == 150:
         message = output[max(output.find("*** Error"), output.find("***Parse"), 0) :]
-    # A property that is false in the initial state is parsed as a violated action property, because TLC prints the same
-    # kind of message for both. Tell them apart by the text.
+    # TLC prints the same kind of message for a violated action property, and for a property that is false in an initial
+    # state. Comitia's parser of TLC's output reports "action" for both, so look at the message's wording.
     is_initial = result.verdict == "action" and "by the initial state" in output
     verdict = "property" if is_initial else str(result.verdict)
     counts = (result.generated, result.distinct, result.depth)

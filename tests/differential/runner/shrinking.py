@@ -11,17 +11,17 @@ from ..generator.specs import Spec
 CONFIG = "Main.cfg"
 DEFINED = re.compile(r"(?:LOCAL |THEOREM |LEMMA |RECURSIVE )?(\w+)(?:\(.*?\)|\[.*?\])? ==(?! INSTANCE)")
 MOST_PARTS = 4
-"""At most this many of a subexpression's own subexpressions are tried as replacements for it."""
+"""To simplify an expression, the shrinker tries replacing it with at most this many of its subexpressions."""
 
 
 def shrink(spec: Spec, still_fails: Callable[[Spec], bool], most_trials: int) -> Spec:
-    """Return the smallest version of the spec found that still fails. The search stops at the given limit."""
+    """Return the smallest version of the spec found for which `still_fails` is true, in up to `most_trials` tries."""
     tried = {spec.digest}
     is_shrinking = True
     while is_shrinking:
         is_shrinking = False
-        # After a successful edit, continue from the same position instead of restarting. That keeps the number of
-        # trials linear.
+        # After an edit has shrunk the spec, go on with the remaining edits instead of trying the earlier ones again.
+        # That keeps the number of attempts linear in the size of the spec.
         for edits in (_deletions, _replacements):
             position = 0
             while position < len(groups := list(edits(spec.marked))):

@@ -133,7 +133,7 @@ def traces(folder: Path) -> Fields:
 
 
 def trace_cases(graph: StateGraph, random: Random) -> list[tuple[str, list[Fields], str]]:
-    """List the name, the events and the expected verdict of each trace."""
+    """Build test traces from a random path through `graph`. Return (name, events, expected verdict) for each."""
 
     def observed(state: int, share: float = 1.0) -> Fields:
         pairs = list(zip(graph.variables, graph.states[state], strict=True))

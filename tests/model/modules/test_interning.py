@@ -1,4 +1,4 @@
-"""Tests that strings are ordered as TLC first interns them. The expected orders come from TLC 2.15."""
+"""Tests that Comitia sorts strings as TLC 2.15 does: in the order in which TLC first interns them."""
 
 from __future__ import annotations
 
@@ -24,9 +24,9 @@ def test_order(tmp_path: Path) -> None:
     assert len(strings) == len(set(strings))
     wanted = {"zz", "root1", "aa", "s", "Seq", "k1", "k2", "other", "T1", "cc", "elt", "Append", "7", "SelectSeq", "t"}
     assert [s for s in strings if s in wanted | {"t2", "comment", "nested"}] == [
-        *("zz", "k2", "k1", "7", "cc"),  # first come the strings that the lexer sees in the root module
-        "t2",  # then those in the module that the root extends
-        *("Seq", "s", "t", "Append", "SelectSeq"),  # then those in the standard module Sequences
+        *("zz", "k2", "k1", "7", "cc"),  # the order starts with the strings that the lexer sees in the root module
+        "t2",  # next come the strings that the lexer sees in the module that the root extends
+        *("Seq", "s", "t", "Append", "SelectSeq"),  # next come the names in the standard module Sequences
         # Last come the string literals. Those of an imported module precede those of its importer.
         *("T1", "other"),
         *("root1", "aa", "elt"),

@@ -92,9 +92,9 @@ def test_further_modules_in_the_file_of_the_root(tmp_path: Path) -> None:
 
 
 def test_modules_load_in_the_order_of_tlc(tmp_path: Path) -> None:
-    """Modules load in SANY's order: all that an EXTENDS names before any that an INSTANCE names.
+    """As in SANY, modules imported with EXTENDS are loaded before modules imported with INSTANCE.
 
-    The source is tla2sany/modanalyzer/SpecObj.java.
+    SANY implements this order in tla2sany/modanalyzer/SpecObj.java.
     """
     root = write(tmp_path, Root="I == INSTANCE A\n---- MODULE In ----\nEXTENDS B\n====", A="EXTENDS C", B="", C="")
     assert load_module(root).module_names == ["Root", "B", "A", "C"]

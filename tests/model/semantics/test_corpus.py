@@ -13,7 +13,10 @@ from comitia.model.diagnostics import ParseError, SemanticError, SpecError, Unsu
 from comitia.model.modules.loader import load_module
 
 REFUSED_SINCE = frozenset({"Github723.tla"})
-"""Modules that substitute an operator of the wrong arity. SANY in TLC 2.15 accepts them due to a bug, since fixed."""
+"""Modules that Comitia rejects although the SANY of TLC 2.15 accepts them.
+
+They substitute an operator of the wrong arity. Later versions of SANY reject them too.
+"""
 
 
 def sany_accepts(path: Path, library: list[Path]) -> bool:
@@ -30,7 +33,8 @@ def sany_accepts(path: Path, library: list[Path]) -> bool:
 
 
 def test_corpus(corpus: list[Path]) -> None:
-    # A checkout of tlaplus/CommunityModules keeps the modules that others import in folders with these names.
+    # Put the folders `modules` and `tests` on the module search path. A checkout of tlaplus/CommunityModules keeps its
+    # importable modules there.
     library = sorted({path.parent for path in corpus if path.parent.name in ("modules", "tests")})
     refused: list[tuple[Path, SpecError]] = []
     unsupported = 0

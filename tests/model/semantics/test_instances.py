@@ -104,8 +104,8 @@ def test_an_operator_of_an_instance_as_argument() -> None:
 def test_in_a_let() -> None:
     text = "x(a) == LET I == INSTANCE Inner WITH c <- {a} IN <<I!one, I!two(a)>>"
     inner = "CONSTANT c\none == c\ntwo(b) == <<one, b>>\nunused == c"
-    # The instance yields two copies of the definition `one`: an internal one that `I!two` calls, and the `I!one` that
-    # the LET body uses. So a configuration can replace the first without affecting the second.
+    # The INSTANCE in the LET creates two copies of the definition `one`. `I!two` calls the first copy, and `I!one` in
+    # the LET body names the second. A `.cfg` file can thus override the first copy without affecting the second.
     assert definition("x", text, Inner=inner) == (
         "x(a) == LET I!c == SetEnumeration[<a>]; I!one == I!c; I!one == I!c; I!two(b) == Tuple[<I!one, b>] "
         "IN Tuple[<I!one, I!two(a)>]"

@@ -104,9 +104,9 @@ def test_expression(text: str, expected: str | None) -> None:
     ],
 )
 def test_a_bracket_that_begins_like_a_bound_is_rejected(text: str, kind: str) -> None:
-    r"""Text such as `[x \in S => P]_v` starts like a function or a set filter but is neither. It is a syntax error.
+    r"""Text such as `[x \in S => P]_v` is a syntax error, because `[x \in S` starts a function constructor.
 
-    SANY rejects it too, and accepts it only with parentheses: `[(x \in S) => P]_v`.
+    The same holds for text that starts like a set filter. SANY also needs parentheses here: `[(x \in S) => P]_v`.
     """
     with pytest.raises(ParseError, match=f"this begins a {kind}"):
         expression(text)

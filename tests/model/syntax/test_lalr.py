@@ -1,4 +1,7 @@
-"""Compares Comitia's LALR parser with the lark library's: both must reject the same token and expect the same ones."""
+"""Compares Comitia's LALR parser with that of the lark library.
+
+On a syntax error, both parsers must stop at the same token and list the same tokens as expected there.
+"""
 
 from __future__ import annotations
 

@@ -17,7 +17,7 @@ CONFIG = "CONSTANTS Server = {s1, s2, s3}\nNil = Nil\nN = 5\nINIT Init\nNEXT Nex
 
 
 def problem(folder: Path, body: str, config: str = CONFIG) -> Problem:
-    """Build the problem for a module with this body and the constants Server, Nil and N."""
+    """Write a module with this body and the constants Server, Nil and N, and load it with the given configuration."""
     file = folder / "M.tla"
     extends = "EXTENDS Integers, Sequences, FiniteSets, TLC, Bags"
     file.write_text(f"---- MODULE M ----\n{extends}\n{CONSTANTS}\n{body}\n====\n", encoding="utf-8")

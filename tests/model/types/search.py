@@ -77,7 +77,10 @@ def _of_variables(types: Types, states: list[State]) -> Iterator[str]:
 
 
 def _of_definitions(problem: Problem, program: Program, types: Types, states: list[State]) -> Iterator[str]:
-    """Evaluate each parameterless state function in sample states, and report values outside its inferred type."""
+    """Evaluate each state function of the module in a sample of `states`. Definitions with parameters are skipped.
+
+    Yield a message for each function that has a value outside the type inferred for it.
+    """
     some = states[:: max(1, len(states) // STATES_FOR_DEFINITIONS)]
     for name in [name for name in problem.module.definitions if "!" not in name]:
         definition = problem.module.definitions[name]

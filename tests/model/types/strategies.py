@@ -54,7 +54,7 @@ def _larger(inner: st.SearchStrategy[Type]) -> st.SearchStrategy[Type]:
 
 
 def structure(keys: tuple[Any, ...], results: list[Type]) -> Type:
-    """Build the type of the functions with these keys and result types."""
+    """Return the type of a function with the domain `keys`, whose values at those keys have the types `results`."""
     domain = domain_of(frozenset(keys))
     return struct(domain, tuple(results[: len(keys)]), TAGS.get(domain))
 
@@ -75,5 +75,8 @@ TAGGED_VALUES = st.one_of(
 
 
 def tags_of(t: Type) -> list[Any]:
-    """List the values of the tag field (which tells record variants apart) in the alternatives of a union type."""
+    """List the tag values of the record variants in the union type `t`.
+
+    A tag is a field that tells variants apart, like the `type` field of a message.
+    """
     return [part.tag_value for part in parts_of(t) if type(part) is StructType and part.tag is not None]

@@ -43,7 +43,10 @@ STATES_OF_PUBLIC_MODELS = 1500
 
 
 def not_of_their_type(texts: list[str], extends: str, folder: Path) -> list[str]:
-    """Describe each constant expression whose value is outside its inferred type. Skip those that fail."""
+    """Return a message for each constant expression whose value is outside its inferred type.
+
+    Expressions whose evaluation fails are skipped.
+    """
     lines = [f"E{number} == {text}" for number, text in enumerate(texts)]
     file = folder / "Expressions.tla"
     file.write_text(f"---- MODULE Expressions ----\nEXTENDS {extends}\n" + "\n".join(lines) + "\n====\n")

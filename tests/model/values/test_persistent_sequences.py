@@ -57,7 +57,7 @@ def test_any_history_of_versions(first: list[Value], steps: list[tuple[int, int,
 
 
 def _may_pass(entry: Value, field: str, wanted: Value, relation: str) -> bool:
-    """Return True if the record `entry` passes a field test such as `m.type = "a"`, or makes it raise an error."""
+    """Return True if the record `entry` satisfies a test such as `entry.type = "a"`, or if that test is an error."""
     position = entry[0].get(field)
     return position is None or type(entry[position]) is not type(wanted) or RELATIONS[relation](entry[position], wanted)
 

@@ -80,9 +80,9 @@ def _passes(message: Value, field: str, wanted: Value, relation: str) -> bool:
 
 
 def test_candidates_omit_only_elements_that_fail_a_test() -> None:
-    """Filtering a set through its field index drops only elements for which a test is FALSE.
+    """Looking up a test such as `m.type = "a"` in a set's field index omits only records for which it is FALSE.
 
-    An element for which the test would raise an error, because it lacks the field for example, must stay.
+    If the test would raise an error for a record, for example because the field is missing, that record must be kept.
     """
     persistent = PersistentSet.of(
         frozenset([record({"type": "a", "n": 1}), record({"type": "b"}), record({"type": "a", "n": 2})])
