@@ -38,9 +38,9 @@ class Branching:
         self._resolve = resolve
         self._definitions: dict[ir.Definition, Ways] = {}
         self._reused: set[ir.Definition] = set()
-        """The definitions whose `Ways` were looked up in the cache.
+        """The definitions for which a cached analysis result (`Ways`) was used.
 
-        A definition is recursive if such a lookup happens while its own `Ways` are still being computed.
+        This detects recursion: a definition is recursive if its result is looked up while it is still being computed.
         """
 
     def ways(self, node: ir.Argument) -> Ways:
@@ -103,7 +103,7 @@ class Branching:
                 self._definitions[definition] = body
                 return body
             for other in self._definitions.keys() - known:
-                # These definitions were analysed with the old, provisional result for the recursive definition. Discard
-                # their results.
+                # The result for the recursive definition has changed. Discard the results for all other definitions
+                # that were analysed in this pass, because they may depend on its old result.
                 del self._definitions[other]
             found = self._definitions[definition] = body

@@ -27,8 +27,8 @@ def conjuncts(program: AnalysedProblem, expr: ir.Expr) -> Iterator[ir.Expr]:
 def leaves(program: AnalysedProblem, expr: ir.Expr, *, on_steps: bool) -> Iterator[ir.Expr]:
     """Yield the operands of nested conjunctions and disjunctions.
 
-    `on_steps` means that `expr` is an action. Operands such as `UNCHANGED x` or `UNCHANGED <<x, y>>`, where x and y are
-    state variables, are then left out.
+    `on_steps` means that `expr` is an action. In that case, an operand is left out if it is an UNCHANGED of plain state
+    variables, such as `UNCHANGED x` or `UNCHANGED <<x, y>>`.
     """
     match expr:
         case ir.Junction():

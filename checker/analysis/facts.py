@@ -27,10 +27,11 @@ class Facts(NamedTuple):
     under_prime: frozenset[object] = frozenset()
     """The local names (parameters, for example) that occur under a prime, like `p` in `Op(p) == p' = 1`."""
     own: frozenset[object] = frozenset()
-    """The local names that the expression evaluates in a step other than the one being generated or tested.
+    r"""The local names (such as parameters) that are evaluated inside a hypothetical step.
 
-    ENABLED and action composition (`\\cdot`) introduce such steps of their own. The set has the names that are primed
-    inside an ENABLED, and all names inside a composition.
+    ENABLED and action composition (`\cdot`) evaluate their actions on hypothetical steps, which differ from the step
+    being generated or tested. This set holds the names that are primed inside an ENABLED, and all names that are used
+    inside a composition.
     """
     impure: Effect = Effect.NONE
     """The strongest `Effect` (a side effect, or dependence on the time of evaluation) of the expression's operators."""
@@ -92,7 +93,7 @@ class Analysis:
             try:
                 found = self._bodies[definition] = self._complete_body(definition)
             except RecursionError:
-                self._facts.clear()  # the facts of the enclosing definitions are incomplete
+                self._facts.clear()  # results cached during the aborted analysis may be incomplete
                 self._bodies.clear()
                 self._active.clear()
                 raise UnsupportedError(TOO_DEEP, definition.span) from None
@@ -130,7 +131,7 @@ class Analysis:
         return definition in self._let_bound
 
     def uses(self, name: object) -> int:
-        """Return the number of references to a local or LET definition in the nodes analysed so far."""
+        """Return how often the expressions analysed so far refer to a local name or a LET definition."""
         return len(self._uses.get(name, ()))
 
     def _compute(self, node: ir.Node) -> Facts:
@@ -169,8 +170,9 @@ class Analysis:
                 pass
         if names := bound_by(node):
             bound = set(names)
-            # Names that this node binds are removed from the facts. Parameters of LET operators and LAMBDAs stay listed
-            # as used under a prime or ENABLED, because the arguments passed for them may not be known yet.
+            # Remove the names that this node binds from the sets of names that it uses. There is one exception: a
+            # parameter of a LET operator or LAMBDA stays in the sets of names used under a prime or ENABLED. The
+            # argument for such a parameter may not be known yet.
             values = bound - _operator_params(node)
             found = found._replace(
                 free=found.free - bound,
@@ -286,7 +288,7 @@ class Analysis:
 
 
 def _effects(facts: Facts) -> Facts:
-    """Reduce a definition's `Facts` to those that carry over to a recursive call: variables read and side effects."""
+    """Return the part of a definition's `Facts` that a recursive call inherits: the variables read and side effects."""
     return facts._replace(free=frozenset(), shared=frozenset(), size=1)
 
 

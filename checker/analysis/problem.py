@@ -35,10 +35,10 @@ class AnalysedProblem(ABC):
         self.branching = Branching(self.resolve)
         self.variable_count = len(problem.module.variables)
         self.own_variables: dict[ir.Variable, ir.Variable] = {}
-        """Maps a variable of an instantiated module to an extra state variable that represents it inside ENABLED.
+        """Maps each variable of an instantiated module to an extra state variable that represents it inside ENABLED.
 
-        An ENABLED in such a module chooses next-state values for that module's own variables, and not for the
-        expressions that INSTANCE substitutes. The extra variables are numbered after the model's state variables.
+        Take `INSTANCE M WITH v <- e`. An ENABLED written in M chooses a next-state value for v itself, and not for e,
+        so v needs storage. The extra variables are numbered after the model's state variables.
         """
 
     @abstractmethod
@@ -58,7 +58,8 @@ class AnalysedProblem(ABC):
     def own_variable(self, variable: ir.Variable) -> ir.Variable:
         """Return the extra state variable that represents a variable of an instantiated module inside ENABLED.
 
-        An ENABLED in such a module chooses next-state values for that module's own variables, so they need storage.
+        Take `INSTANCE M WITH v <- e`. An ENABLED written in M chooses a next-state value for v itself, and not for e,
+        so v needs storage.
         """
         index = self.variable_count + len(self.own_variables)
         return self.own_variables.setdefault(variable, ir.Variable(variable.name, index, variable.span))

@@ -35,9 +35,9 @@ class Traits(IntFlag):
 
 
 MAY_CREATE = Traits.CREATION | Traits.SEQUENCE_OPERATOR
-"""An expression that reads variables or parameters may create a string if it has either of these traits."""
+"""The flags that mark an expression with variables or parameters as possibly creating a string. Either suffices."""
 Summary = tuple[Traits, list[ir.Definition]]
-"""The string-related traits of an expression without the definitions it calls, and the list of those definitions."""
+"""The string-creation flags of one expression, and the definitions that it calls. Their bodies are not included."""
 
 
 class StringAnalysis:

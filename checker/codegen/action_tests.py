@@ -66,11 +66,11 @@ def enabled_test(walks: type[Walk], emitter: Any, node: ir.Enabled, context: Con
 
 
 def _closed(action: ir.Expr, context: Context) -> tuple[ir.Expr, Context]:
-    """Make the action of an ENABLED self-contained, by wrapping it in a LET. Return the LET and its context.
+    """Wrap the action of an ENABLED in a LET that makes it self-contained. Return the LET and its context.
 
-    The LET defines the parameters and outer LET definitions that the action uses. The returned context holds only names
-    that are already evaluated. This has two effects. A later rewriting of the action also reaches the expressions
-    behind those names. And a prime outside the ENABLED has no effect inside it.
+    The action may use unevaluated arguments and outer LET definitions. Their expressions are copied into the new LET,
+    so the returned context holds only names that are already evaluated. As a result, any later rewriting of the action
+    also applies to the copied expressions. Also, a prime outside the ENABLED has no effect inside it.
     """
     definitions: dict[Binding, ir.Definition] = {}
     values: dict[object, Binding] = {}

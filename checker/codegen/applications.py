@@ -45,7 +45,7 @@ def _resolve_parameters(function: ir.Expr, context: Context) -> tuple[ir.Expr, C
 def _enclosing_function(
     walk: PathWriter, function: ir.Expr, context: Context
 ) -> tuple[ir.FunctionConstructor, Context] | None:
-    """Return the recursive TLA+ function that `function` names, if this is a call from inside its own body."""
+    r"""If `function` is the f in the body of a recursive `f[x \in S] == ...`, return f's constructor and context."""
     binding = context.env.get(function.local) if isinstance(function, ir.LocalRef) else None
     return walk.functions.get(binding.value.boxed) if isinstance(binding, Evaluated) else None
 

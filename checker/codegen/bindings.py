@@ -40,7 +40,7 @@ state variable to the code for its value. None means that there is no such state
 
 
 def is_current_word(value: Expr) -> bool:
-    """Test whether a generated expression just reads one variable of the current state."""
+    """Test whether a generated expression does nothing but read one variable of the current state."""
     return isinstance(value, StateWord) and value.state == CURRENT
 
 
@@ -72,7 +72,7 @@ class Deferred(Struct, frozen=False):
 
 
 class ThunkParameter(Struct, frozen=False):
-    """A parameter of a generated function that may hold a thunk."""
+    """The binding of a TLA+ parameter that the generated function receives either as a value or as a thunk."""
 
     name: Name
 
@@ -132,7 +132,7 @@ class Context(NamedTuple):
         return self.primed_if(True)
 
     def at_step(self) -> Context:
-        """Return this context with no prime applied, to translate the action of an ENABLED or of a composition."""
+        """Return a copy of this context without any outer prime, for the action inside an ENABLED or a composition."""
         return Context(self.env, False, self.calls)
 
     def entering(self, call: ir.Call, env: dict[object, Binding]) -> Context:
@@ -141,9 +141,10 @@ class Context(NamedTuple):
 
 
 class Needed(NamedTuple):
-    """An expression whose value the generated code computes once and reuses. `key` identifies that value.
+    """An expression whose value the generated code computes once and reuses.
 
-    If it is an argument or a LET definition, `deferred` is its binding and `name` is the name bound to it.
+    `key` is the key under which the generator remembers the computed value. If the expression is an argument or the
+    body of a LET definition, `name` is that parameter or definition, and `deferred` is its binding.
     """
 
     key: object
@@ -187,9 +188,10 @@ class Binder(ABC, Generic[T]):
     """
     is_init: bool
     own_variables = 0
-    """The number of variables that the next state has in addition to the model's own.
+    """The number of extra variables in the next state, beyond the model's state variables.
 
-    An ENABLED from an instantiated module needs them, because it assigns that module's variables.
+    An ENABLED written in an instantiated module chooses next-state values for the variables that this module declares.
+    Each of those variables gets an extra variable.
     """
 
     @abstractmethod
@@ -219,9 +221,9 @@ class Binder(ABC, Generic[T]):
 
     @abstractmethod
     def shared(self, key: object, emit: Callable[[], T]) -> T:
-        """Return the code for the lazy value that `key` identifies.
+        """Return the code for a value that is computed at most once, such as a LET definition.
 
-        If the code written so far has not evaluated the value, call `emit` to write its evaluation.
+        `key` identifies the value. If the code written so far has not computed it, `emit` is called to do so.
         """
 
     @abstractmethod
@@ -233,7 +235,7 @@ class Binder(ABC, Generic[T]):
 
     @abstractmethod
     def declare_slot(self, name: Name, key: object) -> None:
-        """Declare an empty variable (a slot), in which the lazy value identified by `key` is cached on first use."""
+        """Declare an initially empty local (a slot) that caches the lazily evaluated value `key` on first use."""
 
     @abstractmethod
     def declare_thunk(self, deferred: Deferred, primed: bool, slot: Name | None) -> Name:
@@ -243,7 +245,7 @@ class Binder(ABC, Generic[T]):
         """
 
     def is_held_as_word(self, key: object) -> bool:
-        """Test whether the lazily evaluated value `key` fits in one machine word, which is all that a thunk holds."""
+        """Test whether the lazily evaluated value `key` fits in one machine word. A thunk can hold only one word."""
         return True
 
     @abstractmethod
@@ -264,12 +266,13 @@ class Binder(ABC, Generic[T]):
 
     @contextmanager
     def another_step(self, *, from_same_state: bool = False) -> Iterator[None]:
-        """Within a `with` block, do not reuse the arguments and LET definitions that have been evaluated so far.
+        """Within a `with` block, do not reuse the values of arguments and LET definitions that were computed earlier.
 
-        Use this for code that evaluates a different step, as ENABLED does, because their values may differ there.
-        `from_same_state` means that the other step starts in the same state. The functions already generated for
-        recursive LET operators then stay usable, if they read only that state. This lets such an operator call itself
-        under ENABLED.
+        Use this for code that evaluates a different step, as ENABLED does, because those values may differ there.
+
+        The functions generated for recursive LET operators are normally not reused either. Set `from_same_state` if the
+        other step starts in the same state. Those functions that read only this state are then reused, so that a
+        recursive operator can call itself under ENABLED.
         """
         visible: dict[object, Expr] = {}
         for scope in self.writer.scopes if from_same_state else ():
@@ -317,10 +320,10 @@ class Binder(ABC, Generic[T]):
                 self.writer.remember(needed.key, name)
 
     def prepare_closure(self, nodes: Sequence[ir.Node], context: Context, *, is_thunk: bool = False) -> None:
-        """Before a closure, declare a thunk for each argument or LET definition that its body `nodes` may need.
+        """Declare thunks for the arguments and LET definitions that a closure may need, so that each is evaluated once.
 
-        Each of them is then evaluated only once. `is_thunk` means that the closure is itself a thunk, and so runs at
-        most once. A name that is used only once then needs no thunk of its own.
+        `nodes` is the body of the closure. `is_thunk` means that the closure is itself a thunk, and so runs at most
+        once. In that case, an argument or definition that is referred to only once gets no thunk.
         """
         for needed in self._needed(nodes, context):
             if not is_thunk or self.analysis.uses(needed.name) >= 2:
@@ -381,7 +384,7 @@ class Binder(ABC, Generic[T]):
                 yield name, True
 
     def _parts(self, nodes: Sequence[ir.Node], context: Context) -> Iterator[Part]:
-        """Yield `nodes` and, transitively, the expressions to which their free names are bound."""
+        """Yield `nodes`, then the arguments and LET bodies that their free names stand for, and so on recursively."""
         seen: set[tuple[object, bool]] = set()
         stack: list[Part] = [(node, context) for node in nodes]
         while stack:
@@ -432,7 +435,7 @@ class Binder(ABC, Generic[T]):
         return applied, Context({}, context.primed)
 
     def has_several_ways(self, node: ir.Expr, context: Context) -> bool:
-        """Test whether a formula can be satisfied in several ways, as a disjunction can, given its actual arguments."""
+        """Test whether a formula, with its arguments substituted, can hold in several ways, as a disjunction can."""
         pending: list[tuple[ir.Expr, Context]] = [(node, context)]
         seen: set[object] = set()
         while pending:
@@ -486,8 +489,8 @@ class Binder(ABC, Generic[T]):
         """Write the function for a recursive LET operator. `key` is the key under which recursive calls look it up."""
 
     def bind_let(self, node: ir.Let, context: Context) -> Context:
-        # Called for its side effect: the analysis learns that these definitions belong to a LET. It then reports their
-        # uses as free names.
+        # Analyse the LET now, and ignore the result. This registers its definitions as local names, so that the
+        # analysis reports later uses of them as free names.
         self.analysis.facts(node)
         env = dict(context.env)
         inner = context.with_env(env)
@@ -527,8 +530,8 @@ class Binder(ABC, Generic[T]):
     def inlined(self, node: ir.Call, context: Context) -> tuple[ir.Expr, Context] | None:
         """Return the body and context of a call that should be inlined, or None if a function should be called.
 
-        A call is inlined if that is faster, or if it is the only option. Callers must work correctly with either
-        answer. A caller that cannot do without the body must use the method `entered` instead.
+        A call is inlined if that is faster, or if no function can be generated for it. Code that uses this method must
+        handle both results. To get the body even if inlining does not pay, use the method `entered`.
         """
         definition = self._applied(node, context)
         if isinstance(definition, ir.Definition) and not self._is_inlined(definition, node.args, context):
@@ -538,7 +541,10 @@ class Binder(ABC, Generic[T]):
         return self.entered(node, context)
 
     def is_enabled_action(self, definition: ir.Definition, param: ir.Local, arg: ir.Argument, context: Context) -> bool:
-        """Test whether `arg` is an action that `definition` uses under ENABLED. It then cannot be passed as a value."""
+        """Test whether `arg` is an action that `definition` uses under ENABLED, as in `Op(A) == ENABLED A`.
+
+        Such an argument cannot be passed as a value.
+        """
         if param not in self.analysis.body(definition).enabled:
             return False
         return any(self.analysis.facts(part).primed for part, _ in self._parts([arg], context))
@@ -625,7 +631,7 @@ class Binder(ABC, Generic[T]):
     def may_be_infinite(self, node: ir.Expr, context: Context) -> bool:
         """Test whether a set may be infinite, judging by its expression alone.
 
-        The answer is True for a parameter that is already evaluated, because its expression is no longer known.
+        A parameter whose argument was already evaluated has no expression to examine, so the answer is then True.
         """
         constant = self.constant_value(node)
         if constant is not None:

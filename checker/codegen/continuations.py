@@ -28,7 +28,8 @@ Assigned = Mapping[int, Expr]
 def share(walk: PathWriter, then: Continuation, arms: int, emit: Callable[[Continuation], None]) -> None:
     """Write the branches of a disjunction, IF or CASE, each followed by the rest of the action, `then`.
 
-    `emit` writes the `arms` branches. If copies of `then` would be too long, it becomes a function that they call.
+    `emit` writes the branches, and `arms` is their number. If a copy of `then` in each branch would be too long, `then`
+    becomes a function that the branches call.
     """
     is_short = then.weight <= TINY_WEIGHT or then.weight * (arms - 1) <= SHARED_WEIGHT
     if is_short or not walk.emitter.optimisations.shared_continuations:
@@ -91,9 +92,9 @@ def _parameters(assigned: Assigned) -> dict[int, NextValue]:
 
 
 def _is_passable(value: Expr) -> bool:
-    """Test whether the code for a next-state value can be evaluated early, as a function argument, without failing.
+    """Test whether the code for a next-state value can be passed as a function argument, which evaluates it early.
 
-    That holds for a local of the generated code and for a read of the current state. Inside an action composition,
-    other code may read an unassigned state variable, which is an error.
+    The code must be unable to fail, so it must be a local of the generated code or a read of the current state. Other
+    code can fail: inside an action composition, it may read a state variable that has no value yet.
     """
     return isinstance(value, NextValue) or is_current_word(value)

@@ -76,7 +76,8 @@ class Coverage:
     def call(self, node: ir.Call, action: str | None) -> Point | None:
         """Return the coverage counters for an operator call that is a conjunct of `action`; None outside an action.
 
-        For such a call, the counter that normally records FALSE outcomes records that the call was reached.
+        One counter records that the call was TRUE. The other, which normally counts FALSE outcomes, records that the
+        call was reached.
         """
         return None if action is None else self._point(node, action, "call", is_counted=False)
 
@@ -102,7 +103,7 @@ class Coverage:
         return self._point(action.body, action.name, "change", is_counted=False)
 
     def changes(self) -> Iterator[Point]:
-        """Yield the counters that record, for each action, whether it ever changed a variable."""
+        """Yield the coverage counters that record whether an action ever changed a state variable, for all actions."""
         return (point for key, point in self.points.items() if key[2:] == ("change",))
 
     def _point(self, node: ir.Node, action: str | None, *kind: str, is_counted: bool | None = None) -> Point:
@@ -118,7 +119,7 @@ class Coverage:
         return [(place_of(point), point.action, self.true(point), self.false(point)) for point in self.points.values()]
 
     def knows(self, recorded: Iterable[Recorded]) -> bool:
-        """Test whether this program has counters for every expression that the saved run `recorded` evaluated."""
+        """Test whether saved coverage can be restored: each expression evaluated in `recorded` needs counters here."""
         known = Counter((_portable(place_of(point)), point.action) for point in self.points.values())
         met = Counter((_portable(place), action) for place, action, true, false in recorded if true or false)
         return met <= known

@@ -59,7 +59,7 @@ class BaseEmitter(Binder[T]):
         """Return the code for a value that is known at translation time."""
 
     def state(self, *, primed: bool) -> State:
-        """Return the state that a variable is read from. In Init, that is always the state being built."""
+        """Return the state from which a primed or unprimed variable is read. Init reads the state being built."""
         return self.next_state if primed or self.is_init else self.current_state
 
     def is_safe(self, arg: ir.Expr, context: Context) -> bool:
@@ -72,9 +72,10 @@ class BaseEmitter(Binder[T]):
     # --- conditions ---------------------------------------------------------------------------------------------------
 
     def chain(self, emitters: Sequence[Callable[[], Expr]], *, is_and: bool) -> Expr:
-        """Return the conditions that `emitters` generate, joined by a short-circuit AND or OR.
+        """Return a short-circuit AND or OR of several conditions. Each callback in `emitters` generates one condition.
 
-        If a condition needs statements, they are nested in an `if`, so that they run only when it is reached.
+        A condition may need preparatory statements. These are nested in an `if`, so that they run only if the earlier
+        conditions have not decided the result.
         """
         if not emitters:
             return self.TRUE if is_and else self.FALSE
@@ -105,9 +106,10 @@ class BaseEmitter(Binder[T]):
         return result
 
     def guard(self, node: ir.Expr, context: Context, fail: Any, action: str | None = None) -> None:
-        """Write a check of each conjunct of `node`. If one is FALSE, the code `fail` runs and leaves the block.
+        """Write code that tests each conjunct of `node`.
 
-        If `node` is a conjunct of an action of Next, `action` is the name of that action.
+        If a conjunct is FALSE, the code `fail` runs. It must jump out, for example with `continue` or `return`. If
+        `node` is a conjunct of an action of Next, `action` is the name of that action.
         """
         if isinstance(node, ir.Junction) and node.is_and:
             for item in node.items:
@@ -219,7 +221,7 @@ class BaseEmitter(Binder[T]):
     ) -> tuple[ir.Call, Context]:
         """Return an IR node that calls the operator `binding` on already computed `arguments`, and its context.
 
-        This is used to pass an operator as an argument: the method `callable` wraps this call in a generated function.
+        To pass an operator as an argument, the generator wraps such a call in a function (see the method `callable`).
         """
         params = [ir.Local(f"a{index}") for index in range(len(arguments))]
         operator = ir.Local("operator", len(params))

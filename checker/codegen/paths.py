@@ -40,11 +40,12 @@ class Instances(NamedTuple):
 
 
 class Entry(Struct, frozen=False):
-    """The function generated for a recursive operator or function that is part of an action (see `reentry`).
+    """Describes the function generated for a recursive operator or function that is part of an action.
 
-    `assigned` holds the next-state values that are known when the function is entered, by variable index. Different
-    branches of its body may assign different sets of state variables, and `outcomes` lists these sets. The parameter
-    `then` holds one callback for each such set, which runs the rest of the action.
+    `assigned` holds the next-state values that are known on entry to the function, by variable index. Different
+    branches of the body may assign different sets of state variables, and `outcomes` lists these sets. `then` is the
+    name of the function's parameter that holds one callback for each such set. Each callback runs the rest of the
+    action. See the module `reentry`.
     """
 
     name: Name
@@ -55,11 +56,14 @@ class Entry(Struct, frozen=False):
 
     @property
     def next_values(self) -> list[NextValue]:
-        """The next-state values that the function takes as parameters. Other assigned variables are UNCHANGED."""
+        """The next-state values that are passed as parameters to the generated function of a recursive operator.
+
+        The values of UNCHANGED state variables are not passed.
+        """
         return [value for value in self.assigned.values() if isinstance(value, NextValue)]
 
     def added(self, outcome: Outcome) -> list[int]:
-        """Return the state variables in `outcome` that were still unassigned when the function was entered."""
+        """Return the state variables that a recursive body assigns: those in `outcome` still unassigned on entry."""
         return sorted(outcome - self.assigned.keys())
 
     def ordered(self) -> list[Outcome]:
@@ -80,23 +84,26 @@ class PathWriter(ABC):
         self.entries: dict[object, Entry] = {}
         """The generated functions of the recursive operators and functions whose bodies are being translated."""
         self.functions: dict[Expr, tuple[ir.FunctionConstructor, Context]] = {}
-        """The recursive TLA+ functions whose bodies are being translated, keyed by the code for their value."""
+        """The recursive TLA+ functions whose bodies are being translated.
+
+        Each key is the generated expression that holds the function as a value.
+        """
         self.operators: frozenset[object] = frozenset()
         """The recursive operators whose bodies are being translated."""
         self.suffix: int | None = None
-        """While A of `A \\cdot B` is translated, a number that is appended to the generated names of its results.
+        r"""A number that is appended to the generated names of next-state values while A of `A \cdot B` is translated.
 
-        A assigns the intermediate state, whose names must differ from those of the final next-state values.
+        A assigns the intermediate state. The suffix keeps those values apart from the ones that B assigns.
         """
         self.action: ir.Definition | None = None
         self.action_call: tuple[ir.Call, Context] | None = None
         """The call of the action that is being translated, and the context of that call."""
         self.disjunct: ir.Expr | None = None
-        """The innermost disjunct, within the action's definition, around the formula that is being translated."""
+        """The innermost disjunct that contains the formula being translated, within the current action's definition."""
         self.is_once = emitter.is_init and not is_test
         """True while the code being written runs only once per search."""
         self.splitting = True
-        """True while the translation is in the top-level disjunction of Next, which TLC splits into named actions."""
+        """True while Next's top-level disjunction is being translated. TLC treats its disjuncts as named actions."""
 
     @property
     def assigned(self) -> dict[int, Expr]:
@@ -145,7 +152,7 @@ class PathWriter(ABC):
 
     @abstractmethod
     def check(self, node: ir.Expr, context: Context, then: Continuation) -> None:
-        """Write a guard for a formula that assigns no variable, followed by `then`."""
+        """Write code that tests a formula which assigns no state variable, and runs `then` if the formula holds."""
 
     @abstractmethod
     def assigns(self, node: ir.Expr, context: Context) -> bool:
@@ -163,17 +170,18 @@ class PathWriter(ABC):
 
     @abstractmethod
     def statement(self, effect: Expr) -> None:
-        """Write a call as a statement."""
+        """Write a statement that consists of one function call."""
 
     @abstractmethod
     def call(self, invocation: Expr) -> None:
-        """Write a call of a helper function of the action. With `is_test`, return at once if that call finds
-        a state.
+        """Write a call of a generated helper function that holds part of the action.
+
+        If the code only tests whether a next state exists (`is_test`), it returns as soon as the helper finds one.
         """
 
     @abstractmethod
     def succeed(self) -> None:
-        """Write the `return` that reports that a next state exists. It is used only with `is_test`."""
+        """Write the `return` that reports that a next state exists, in code that only tests this, as for ENABLED."""
 
     @abstractmethod
     def leave(self) -> None:
@@ -181,7 +189,7 @@ class PathWriter(ABC):
 
     @abstractmethod
     def fail(self) -> Any:
-        """Return the code that abandons the current branch of the action, in the form that `emitter.guard` takes."""
+        """Return the code that abandons the current branch of the action, for use as the `fail` of `emitter.guard`."""
 
     @abstractmethod
     def failing(self, node: ir.Expr, context: Context) -> None:
@@ -189,7 +197,7 @@ class PathWriter(ABC):
 
     @abstractmethod
     def branch(self, emit: Callable[[], None]) -> None:
-        """Call `emit` to write a disjunct that is not the last. If it is FALSE, the later disjuncts must still run."""
+        """Call `emit` to write a disjunct other than the last, so that the later disjuncts run even if it fails."""
 
     @abstractmethod
     def last(self, emit: Callable[[], None]) -> None:
@@ -197,11 +205,14 @@ class PathWriter(ABC):
 
     @abstractmethod
     def function(self, name: Name, values: Sequence[NextValue] = ()) -> AbstractContextManager[None]:
-        """Start a nested function with the parameters `values`. Assignments in its body are forgotten when it ends."""
+        """Start a nested function with the parameters `values`.
+
+        After the function ends, the state variables that its body assigned count as unassigned again.
+        """
 
     @abstractmethod
     def is_deep(self, more: int) -> bool:
-        """Test whether `more` further loops would nest so deeply that they need their own function."""
+        """Test whether `more` additional loops would nest too deeply, so that they must go in a new function."""
 
     @abstractmethod
     def when(self, condition: Expr) -> AbstractContextManager[None]: ...
@@ -221,7 +232,10 @@ class PathWriter(ABC):
     def elements(
         self, index: int, node: ir.Expr, context: Context, *, of_powerset: bool
     ) -> AbstractContextManager[Any]:
-        """Start a loop over the elements of a set, or with `of_powerset` its subsets. Yield the loop variable."""
+        """Start a loop over the elements of a set, and yield the loop variable.
+
+        With `of_powerset`, the loop runs over the subsets of the set instead.
+        """
 
     @abstractmethod
     def begin_iteration(self) -> None:
@@ -257,12 +271,16 @@ class PathWriter(ABC):
 
     @abstractmethod
     def reenter(self, entry: Entry, arguments: Sequence[Expr], continuations: Sequence[Name]) -> None:
-        """Write a call of the function generated for a recursive part of an action, passing the rest as callbacks."""
+        """Write a call of the function generated for a recursive operator or function that is part of an action.
+
+        `continuations` are passed to it as callbacks. They run the rest of the action.
+        """
 
     @abstractmethod
     def continuation(self, name: Name, values: Sequence[NextValue]) -> AbstractContextManager[None]:
-        """Start a function that holds the rest of the action after a recursive call. `reenter` passes it as a
-        callback.
+        """Start a generated function that runs the rest of the action once a call of a recursive operator has held.
+
+        The method `reenter` passes this function to the operator as a callback.
         """
 
     @abstractmethod

@@ -73,8 +73,8 @@ def _write_entry(walk: PathWriter, key: object, parameters: Sequence[tuple[str, 
 def _resume(walk: PathWriter, entry: Entry) -> None:
     """At the end of one branch of a recursive operator's body, write a call that runs the rest of the action.
 
-    The rest of the action is available as several callbacks, one for each set of state variables that the body may
-    assign. The callback for this branch's set is called.
+    The operator's generated function receives the rest of the action as several callbacks: one for each set of state
+    variables that the body may assign. The call goes to the callback for the set that this branch assigned.
     """
     outcome = frozenset(walk.assigned)
     entry.outcomes.add(outcome)
@@ -82,9 +82,9 @@ def _resume(walk: PathWriter, entry: Entry) -> None:
 
 
 def _continuation(walk: PathWriter, entry: Entry, outcome: Outcome, then: Continuation) -> Name:
-    """Write the rest of the action, `then`, as a function, and return its name.
+    """Write a callback that runs the rest of the action, `then`, after a recursive operator. Return its name.
 
-    Its parameters are the next-state values that the recursive body has assigned.
+    The callback's parameters are the next-state values that the body of the recursive operator has assigned.
     """
     name = walk.function_name("k")
     added = {index: walk.fresh_next_value(index) for index in entry.added(outcome)}
@@ -143,7 +143,10 @@ def call_operator(
 def _inlined_argument(
     walk: PathWriter, definition: ir.Definition, param: ir.Local, arg: ir.Argument, context: Context, *, inside: bool
 ) -> Binding | None:
-    """Return the binding to inline for a parameter, or None if the argument is passed as a value or thunk."""
+    """Return the binding of an argument that must be inlined into the body of a recursive operator.
+
+    Return None if the argument can be passed to the operator's generated function as a value or thunk.
+    """
     if param.arity:
         binding = walk.emitter.argument(arg, context)
         if inside and isinstance(arg, ir.Lambda):

@@ -193,7 +193,8 @@ def subexpressions(expression: Expr) -> Iterator[Expr]:
 class Statement:
     """A statement of generated code.
 
-    Analyses use only `reads`, `declares`, `binds` and `body`, so a generator may add its own kinds of statement.
+    A code generator may add subclasses of its own. Analyses of generated code work on any subclass, because they use
+    only the members `reads`, `declares`, `binds` and `body`.
     """
 
     __slots__ = ("place",)

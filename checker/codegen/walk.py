@@ -29,15 +29,16 @@ from .reentry import call_operator
 from .tree import Const, Expr, NextValue, call, prim
 
 LoopBody = tuple[Context, ir.Expr]
-"""The bindings inside a loop, and the loop body without the conjuncts that the loop's filter already tests."""
+"""A loop's context (its name bindings) and its body. The body omits conjuncts that are tested before the loop."""
 
 
 class Walk(PathWriter):
-    """Writes code that enumerates the states that a formula allows.
+    """Writes code that enumerates the states that satisfy Init or an action.
 
-    `finish` is called for each completed state, and writes the code that handles it. The state's values are then in
-    `assigned`. `own_variables` is the number of state variables in addition to the model's. An ENABLED from an
-    instantiated module needs them, because it assigns that module's variables.
+    The callback `finish` writes the code that handles one completed state. It finds the state's values in `assigned`.
+
+    `own_variables` is the number of extra variables in the next state. An ENABLED written in an instantiated module
+    needs them, because it chooses next-state values for the variables that this module declares.
     """
 
     def __init__(
@@ -175,7 +176,10 @@ class Walk(PathWriter):
             self.witnessed(node, body, inner, then)
 
     def witnessed(self, node: ir.Quantifier, body: ir.Expr, context: Context, then: Continuation) -> None:
-        """Translate the body of an `\\E`, inside its loops. `body` omits the conjuncts that the loops already test."""
+        r"""Translate the body of an `\E` in an action, inside the loops over its bound variables.
+
+        `body` omits the conjuncts that were already used to filter the elements of those loops.
+        """
         self.walk(body, context, then)
 
     def every(self, node: ir.Quantifier, context: Context, then: Continuation) -> None:
@@ -192,10 +196,11 @@ class Walk(PathWriter):
     def _every_from(
         self, node: ir.Quantifier, context: Context, instances: Instances, first: Expr, then: Continuation
     ) -> None:
-        r"""Translate an `\A` in an action as a recursive function, which handles one choice of bound values per call.
+        r"""Translate an `\A` in an action into a generated function that calls itself once for each bound value.
 
-        The choices are numbered, and the function starts at number `first`. Its code is valid only for one set of
-        assigned state variables. If the body assigns further ones, the remaining choices therefore get a new function.
+        The combinations of values for the bound variables are numbered, and the function starts at number `first`.
+        Generated code depends on which state variables are already assigned. So if the body of the `\A` assigns another
+        state variable, a new function is generated for the remaining combinations.
         """
         name, index = self.function_name("f"), self.emitter.name("i", self.emitter.INDEX_TYPE)
         known = len(self.assigned)
@@ -270,16 +275,16 @@ class Walk(PathWriter):
         self.check(node, context, then)
 
     def _with_call_coverage(self, call: ir.Call, context: Context, then: Continuation) -> Continuation:
-        """Add coverage for a guard that is an operator call, such as `Ready(p)`: record whether it was ever TRUE.
+        """Return `then` (the rest of the action), extended to record for coverage that a guard like `Ready(p)` held.
 
-        Return `then` (the rest of the action), extended to record that. The counters inside the operator's body are not
-        enough, because all calls of the operator share them.
+        A guard that calls an operator needs its own counters, because the counters inside the operator's body are
+        shared by all calls of that operator.
         """
         is_guard = call.args and not (context.primed or self.emitter.analysis.facts(call).primed)
         point = self.coverage.call(call, self.action_name) if is_guard and self.coverage is not None else None
         if point is None:
             return then
-        self.record(point, holds=False)  # this counter only records that the call was reached
+        self.record(point, holds=False)  # for a call, the FALSE counter means "reached"
 
         def held() -> None:
             self.record(point, holds=True)
@@ -290,9 +295,10 @@ class Walk(PathWriter):
     def deferred(self, node: ir.Expr, binding: Deferred, context: Context, then: Continuation) -> None:
         """Translate a parameter or LET definition that is used as part of an action.
 
-        Normally its expression is expanded in place. In two cases its value is just tested as a guard instead. First,
-        the name is a parameter that is already evaluated. Second, the generated code already caches the name's value,
-        and the expression neither assigns a state variable nor can hold in several ways.
+        Normally, the expression that the name stands for is translated in its place. In two cases, the value of the
+        name is just tested as a guard. The first is a parameter that is already evaluated. The second is a name whose
+        value the generated code caches, provided that its expression assigns no state variable and cannot be satisfied
+        in several ways, as a disjunction can.
         """
         inner = binding.context.primed_if(context.primed)
         found = self.emitter.writer.find((binding, context.primed))
@@ -305,7 +311,7 @@ class Walk(PathWriter):
     # --- assignments --------------------------------------------------------------------------------------------------
 
     def assignable(self, node: ir.Argument, context: Context) -> int | None:
-        """Return the index of the unassigned variable that the left-hand side `node` denotes, if any."""
+        """Return the index of the state variable that `node = e` would assign, or None if it is only a test."""
         if isinstance(node, ir.Prime):
             variable = self.variable(node.expr, context)
         elif self.emitter.is_init or context.primed:
@@ -391,7 +397,10 @@ class Walk(PathWriter):
     def tested_elements(
         self, index: int, bound: ir.Bound, predicate: ir.Expr, context: Context
     ) -> AbstractContextManager[LoopBody]:
-        """Start a loop over the candidate values for variable number `index`. The caller then tests `predicate`."""
+        r"""Start the loop over S for `x' \in {y \in S : p}`. The caller tests p (`predicate`) inside the loop.
+
+        `index` is the number of the state variable x.
+        """
         return self.search_loops([bound], predicate, context)
 
     @abstractmethod
@@ -426,7 +435,8 @@ class Walk(PathWriter):
     def unchanged(self, node: ir.Unchanged, expr: ir.Expr, context: Context, then: Continuation) -> None:
         """Translate `UNCHANGED e` in an action.
 
-        It assigns the variables in e, also inside tuples and definitions. For any other expression it is a guard.
+        If e is a state variable x, this assigns `x' = x`. Tuples and definitions are expanded to find such variables.
+        For any other e, the UNCHANGED is only tested as a guard.
         """
         self.splitting = False
         if isinstance(expr, ir.Tuple):

@@ -8,9 +8,9 @@ from contextlib import AbstractContextManager, contextmanager
 from .tree import Block, Do, Expr, If, Let, Name, Return, Role, Set, Statement, has_role, prim
 
 CLOSURE = "closure"
-"""A key that marks one of a writer's scopes as the body of a nested function in the generated code.
+"""A special key in a writer's scope dictionary. It marks that scope as the body of a generated nested function.
 
-Such a function cannot assign to the locals of the enclosing function.
+The mark matters because a nested function cannot assign to the locals of the enclosing function.
 """
 ELSE = prim("else")
 
@@ -30,7 +30,8 @@ class _OpenBlock:
         return None
 
     def __exit__(self, error: type[BaseException] | None, *_details: object) -> None:
-        # After an exception, restore nothing: the writer is discarded, and its scopes may have been swapped for others.
+        # After an exception, do not return to the enclosing block. The writer will be discarded anyway, and
+        # `writer.scopes` may no longer be the list that this block was pushed onto.
         if error is None:
             self.writer.scopes.pop()
             self.writer.statements, self.writer.loops = self.statements, self.loops
@@ -44,7 +45,10 @@ class BaseWriter:
         self.loops = 0
         """The number of open loops in the innermost function, including the one-iteration loops around disjuncts."""
         self.scopes: list[dict[object, Expr]] = [{}]
-        """For each open block, a map from the lazy values that it has evaluated to the expressions that hold them."""
+        """For each open block of generated code, the arguments and LET definitions that it has evaluated so far.
+
+        Each dictionary maps the key of such a lazily evaluated value to the expression that holds it.
+        """
 
     def add(self, statement: Statement) -> None:
         self.statements.append(statement)
@@ -70,7 +74,10 @@ class BaseWriter:
         return self._open(Block(ELSE), self.loops)
 
     def _open(self, block: Block, loops: int, closure: Name | None = None) -> AbstractContextManager[None]:
-        """Append a block, and write into it until the `with` ends. Lazy values evaluated in it are then forgotten."""
+        """Append a block statement, and write into its body until the `with` ends.
+
+        Values that the body computes and caches are out of scope afterwards, so the writer then forgets them.
+        """
         self.add(block)
         opened = _OpenBlock(self)
         self.statements, self.loops = block.statements, loops
@@ -91,8 +98,8 @@ class BaseWriter:
     def find(self, key: object) -> Expr | None:
         """Return the code for the lazily evaluated value `key`, if an enclosing block has evaluated or declared it.
 
-        Inside a closure, a local that is declared outside to cache the value on first use (a slot) is ignored. The
-        closure could not assign to it.
+        A slot is a local that is filled with the value on first use. A closure cannot assign to outer locals, so slots
+        that are declared outside the current closure are ignored.
         """
         is_outside = False
         for scope in reversed(self.scopes):

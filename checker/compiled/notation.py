@@ -19,7 +19,7 @@ class NotEncodable(Exception):
 
 
 Texts = dict[int, str]
-"""A cache of the encodings of nested functions, by `id`. Many elements of a set may share one function."""
+"""Caches the encoded text of TLA+ functions by their `id`, because many elements of a set may share one function."""
 
 
 def encode(value: Value, known: int | None = None) -> str:
@@ -195,7 +195,7 @@ class Reader:
         return [self.value() for _ in range(count)]
 
     def _opened(self) -> int:
-        """Consume the opening of a set, and return its size."""
+        """Read the `{` and the element count with which an encoded set begins, and return the count."""
         assert self.text[self.at] == "{"
         self.at += 1
         return self._number()

@@ -56,9 +56,10 @@ class Row(NamedTuple):
     kind: str | None = None
     """The kind of the result, if it is always the same: bool, int, str, seq (a sequence or a string) or set."""
     cpp: str | None = None
-    """The name of the C++ runtime function that implements the operator, or INLINE.
+    """The name of the C++ runtime function that implements the operator, or INLINE if special code is generated.
 
-    If None, the compiled engine translates the operator's TLA+ definition. Without a definition, it calls Python.
+    If this is None, the compiled engine translates the operator's TLA+ definition. If there is no such definition
+    either, the compiled engine calls back into Python.
     """
     effect: Effect = Effect.NONE
     traits: Trait = Trait.NONE
@@ -78,5 +79,5 @@ class Row(NamedTuple):
 
     @property
     def home(self) -> str:
-        """Return where the Python implementation lives: INLINE, `runtime`, `registers` or a file of the library."""
+        """Return the module part of the field `python`: `runtime`, `registers`, a library file, or else INLINE."""
         return self.python.partition(".")[0]

@@ -31,9 +31,9 @@ BIT_OPERATIONS = {UNION: "({} | {})", INTERSECTION: "({} & {})", DIFFERENCE: "({
 def as_bit_set(emitter: Emitter, node: ir.Argument, layout: BitSet, context: Context, other: Expr | None) -> Expr:
     """Emit a set as a bit set of the given layout.
 
-    The set may have elements for which the layout has no bit. If `other` is None, such an element is reported as an
-    encoding overflow. Otherwise the element is dropped. `other` is then the bit set that the result will be compared or
-    intersected with, which must be the result's only use.
+    The set may contain an element for which the layout has no bit. If `other` is None, the generated code reports such
+    an element as an encoding overflow. If `other` is given, the element is dropped. `other` must then be a bit set, and
+    the caller may use the result only to compare or intersect it with `other`.
     """
     value = known_value(emitter, node, context)
     if value is not None:
@@ -55,7 +55,11 @@ def new_bit_set(emitter: Emitter, element: Layout) -> Name:
 
 
 def _as_bit(emitter: Emitter, node: ir.Expr, layout: BitSet, context: Context, other: Expr | None) -> Expr:
-    """Emit the singleton set `{node}` as a bit set. The parameter `other` has the same meaning as in `as_bit_set`."""
+    """Emit the singleton set `{node}` as a bit set.
+
+    If the layout has no bit for the element, that is an encoding overflow when `other` is None. Otherwise the result is
+    empty, and may only be compared or intersected with the bit set `other`.
+    """
     value, element = known_value(emitter, node, context), layout.element
     if value is not None:
         return bit_set_constant(element, element.bit_set([value]))
@@ -74,7 +78,7 @@ def _as_bit(emitter: Emitter, node: ir.Expr, layout: BitSet, context: Context, o
 
 
 def _bit_or_nothing(element: Layout, index: Expr) -> Expr:
-    """Return the bit set of one element, or the empty set if `index` is out of range."""
+    """Return the bit set in which only bit number `index` is set, or the empty set if there is no such bit."""
     return call("bit_of_word", index) if bit_set_words(element) == 1 else bit(element, index)
 
 

@@ -23,9 +23,9 @@ def callback_value(emitter: Emitter, operator: Operator, args: Args, context: Co
     unit, key = emitter.unit, (operator.module, operator.name)
     register = register_name(key, args)
     if dependence_of(operator, args) > unit.dependence:
-        # The search was not set up for what this operator depends on (the depth of the state, or evaluation order).
-        # `optimise/effects.py` skipped this use because it is inside a constant expression, but that constant then
-        # could not be evaluated before the search.
+        # This operator depends on the search depth or on evaluation order, and the search was not set up for that. This
+        # happens if the operator is inside a constant expression that could not be evaluated before the search.
+        # `optimise/effects.py` ignores constant expressions when it sets up the search.
         unit.decline(f"`{operator.name}` in a definition that has no value", emitter.span)
     if register == LEVEL:
         level = call("level_now")

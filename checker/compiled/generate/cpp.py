@@ -45,7 +45,10 @@ def global_name(identifier: str, type: str = "") -> Name:
 
 
 def failure(function: str, placeholder: Expr = UNSET) -> Expr:
-    """Return a call of a runtime function that raises an error, as an expression with the type of `placeholder`."""
+    """Return a C++ expression that calls `function`, a runtime function that raises an error.
+
+    `placeholder` is never evaluated. It only gives the expression its C++ type.
+    """
     return prim("({}, {})", call(function), placeholder)
 
 

@@ -53,9 +53,9 @@ class CppEmitter(Emitter):
         self._layouts: dict[Name, Layout] = {}
         """For each variable or thunk that caches a lazy value in packed form, the layout of that value."""
         self._wide_values: dict[Name, Name] = {}
-        """The C++ locals that cache lazily evaluated values which are wider than one word.
+        """Maps the one-word cache local of a lazily evaluated value to a wider C++ local, if one word is too small.
 
-        Each key is the usual one-word cache local. For a wide value, it only records that evaluation has happened.
+        The wider local then holds the value, and the one-word local only records that it has been evaluated.
         """
 
     # --- dispatch -----------------------------------------------------------------------------------------------------
@@ -187,8 +187,8 @@ class CppEmitter(Emitter):
     def share_long_values(self, node: ir.Expr, context: Context) -> None:
         for needed in reversed(list(self._needed([node], context))):
             is_long = self.analysis.facts(needed.expr).size >= SHARED_SIZE
-            # Declare no thunk if a C++ local outside the enclosing loop already caches the value. A thunk declared
-            # inside the loop would be evaluated again in each iteration.
+            # Declare no thunk if the value is already cached, for example in a C++ local outside an enclosing loop. A
+            # new thunk inside that loop would evaluate the value again in each iteration.
             if is_long and self.analysis.uses(needed.name) >= 2 and self.writer.find(needed.key) is None:
                 self._prepare_thunk(needed)
 
@@ -242,7 +242,11 @@ class CppEmitter(Emitter):
         return self.thunk(arg, context)
 
     def call_local_function(self, binding: LocalFunction, args: Arguments, context: Context) -> Cpp:
-        """Call a recursive LET operator. Every argument is passed as a V, so pointers are cast."""
+        """Call a recursive LET operator.
+
+        Its function takes all arguments as V, the runtime's value type, so a pointer to a thunk or operator is cast to
+        V.
+        """
         definition = binding.definition
         name = self.local_function(binding, context)
         arguments: list[Expr] = []
@@ -327,5 +331,8 @@ class CppEmitter(Emitter):
 
 
 def _as_word(cpp: Cpp, layout: Layout | None) -> Expr:
-    """Return a value as the single word in which lazy values are cached: packed if `layout` is given, else boxed."""
+    """Convert a lazily evaluated value to the one machine word that caches it.
+
+    The value is packed into bits if `layout` is given. Otherwise it has the runtime's general value type, V.
+    """
     return cpp.boxed if layout is None else component(layout, encoded(layout, cpp))

@@ -25,11 +25,11 @@ MAX_INTEGER_RANGE = 256
 
 
 def index_of(emitter: Emitter, constructor: Constructor, *, is_compared: bool) -> Expr | None:
-    """Emit code that finds a record or tuple in an enumeration, and return the variable that holds its index.
+    """Emit code that finds a record or tuple in a fixed list of values. Return the C++ variable for its index.
 
-    At run time, the index is NO_INDEX if the value is absent. Return None if some field cannot be looked up in a table.
-    `is_compared` means that TLC would compare the value with the enumerated values. In that case, also return None if
-    the comparison might fail with an error.
+    At run time, the index is NO_INDEX if the value is not in the list. Return None if some field cannot be looked up in
+    a constant table. `is_compared` means that TLC would compare the value with the listed values. In that case, also
+    return None if TLC might report an error for such a comparison.
     """
     if is_compared and not _are_constants_comparable(constructor):
         return None
@@ -53,10 +53,11 @@ def index_of(emitter: Emitter, constructor: Constructor, *, is_compared: bool) -
 def _digit(
     emitter: Emitter, field: Cpp, choices: Sequence[Value], size: int, weight: int, *, is_compared: bool
 ) -> Expr | None:
-    """Emit one digit of a record's mixed-radix number: the position of a field's value in `choices`, times `weight`.
+    """Emit the contribution of one field to the number that identifies a record in a lookup table.
 
-    `choices` are the field's possible values. For any other value the result is at least `size`, the number of valid
-    mixed-radix numbers, so the record is not found.
+    That number is mixed-radix, with one digit for each field. `choices` are the field's possible values, and the result
+    is the position of the actual value in `choices`, times `weight`. For a value that is not in `choices`, the result
+    is at least `size`, the length of the lookup table, so the record is not found.
     """
     weighted: dict[Value, int] = {value: position * weight for position, value in enumerate(choices)}
     if isinstance(field.kind, Enumeration):

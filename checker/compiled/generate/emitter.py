@@ -54,16 +54,16 @@ class Emitter(BaseEmitter[Cpp]):
         self.next_state = next_state
         self.is_init = False
         self.has_partial_states = False
-        """True if the states that the function receives may lack variables, so that each read must be checked."""
+        """True if the generated function may receive a state with unassigned variables, so it checks each read."""
         self.innermost: Name | None = None
         """The iterator of the loop that was opened last, or None if that loop runs over numbers or a bit set."""
         self.memoises = False
         """True if expressions are looked up in memo tables before they are evaluated (see `memo`)."""
         self.enclosing_key: frozenset[Expr] | None = None
-        """The inputs (memo key) of the innermost memoised expression around the code being translated.
+        """The memo key (the inputs) of the innermost memoised expression that encloses the code being translated.
 
-        A subexpression that depends on all of these inputs is not memoised: its table would miss whenever the enclosing
-        one does.
+        A subexpression that depends on all of these inputs is not memoised. It is evaluated only after a cache miss for
+        the enclosing expression, so its own lookup would be a cache miss too.
         """
         self.applications: set[Expr] = set()
         """The function applications `f[x]` whose values are stored on first use and then reused."""
@@ -88,7 +88,10 @@ class Emitter(BaseEmitter[Cpp]):
 
     @abstractmethod
     def share_long_values(self, node: ir.Expr, context: Context) -> None:
-        """Declare thunks for the long LET definitions that a conditional block uses, so their code is not repeated."""
+        """Declare thunks for the large LET definitions that `node` uses, before `node` goes in a conditional block.
+
+        Later uses of such a definition then call the thunk, and do not repeat the definition's code.
+        """
 
     @abstractmethod
     def loops(
@@ -99,10 +102,10 @@ class Emitter(BaseEmitter[Cpp]):
         after: Statement | None = None,
         prefilter: Prefilter | None = None,
     ) -> AbstractContextManager[Context]:
-        """Open nested loops over a quantifier's bounds, and yield the context of the body.
+        r"""Open nested loops over a quantifier's `x \in S` clauses (`bounds`), and yield the context of the loop body.
 
-        `needed` are the expressions that the body evaluates. The statement `after` is written after each inner loop. A
-        `prefilter` is allowed only if there is a single bound.
+        `needed` lists the expressions that the body evaluates. The statement `after` is written after each inner loop.
+        `prefilter` removes elements before the loop starts, and is allowed only if there is a single clause.
         """
 
     @abstractmethod
@@ -136,7 +139,10 @@ class Emitter(BaseEmitter[Cpp]):
         return Cpp(self.writer.let(self.name(hint, cpp.type), cpp.expr), cpp.kind, True)
 
     def in_order(self, cpp: Cpp) -> Cpp:
-        """Store an operand in a variable now if evaluation order matters, since C++ evaluates operands in any order."""
+        """Return an operand, stored in a C++ variable first if this search must keep the order of evaluation.
+
+        C++ evaluates the operands of one expression in any order, but statements in sequence.
+        """
         return self.keep(cpp) if self.unit.is_ordered else cpp
 
     @contextmanager
@@ -160,7 +166,7 @@ class Emitter(BaseEmitter[Cpp]):
         return cpp.expr if cpp.kind == "bool" else call("truth", cpp.boxed)
 
     def unpack(self, locals_: Sequence[ir.Local], element: Cpp, env: dict[object, Binding]) -> None:
-        """Check that `element` is a tuple of the right length, and bind its components in `env`."""
+        """Write a check that `element` is a tuple of the right length, and bind `locals_` to its items in `env`."""
         items = prim("{}->items()", call("object_of", call("require_tuple", element.boxed, len(locals_))))
         name = self.writer.let(self.name("e", "const V*"), items)
         for position, local in enumerate(locals_):
@@ -229,8 +235,8 @@ class Emitter(BaseEmitter[Cpp]):
     def component(self, index: int, *, primed: bool) -> Expr:
         """Return the code for state variable number `index`, in the form in which states store it.
 
-        For a variable that takes several words, this is either its first word in the state, or the name of a C++ `Bits`
-        value that holds all of them (see `words_of_state`).
+        A large bit set takes several machine words, but the result is still one expression. It is either the first of
+        these words in the state array, or a C++ `Bits` local that holds them all. `words_of_state` expands both forms.
         """
         state = self.state(primed=primed)
         if isinstance(state, Name):
@@ -267,7 +273,8 @@ class Emitter(BaseEmitter[Cpp]):
     def whole_next_state(self) -> Expr:
         """Return the next state as a C++ array.
 
-        `(ENABLED A)'`, and an ENABLED in Init, need this: there, the steps of A start from the state being built.
+        This is needed for `(ENABLED A)'` and for an ENABLED in Init. Both evaluate `ENABLED A` in the state that is
+        being built, so that state is passed as the starting state of A.
         """
         return self.state_array(primed=True)
 

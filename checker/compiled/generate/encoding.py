@@ -20,7 +20,7 @@ from .enumerations import converted
 from .packed import encoded, shift_of
 
 LOOPS = (ir.Quantifier, ir.SetFilter, ir.SetMap, ir.Choose)
-"""The nodes that are slow enough to make memoisation worthwhile."""
+"""The IR nodes that are evaluated by a loop, and so are slow enough to make memoisation worthwhile."""
 
 
 def is_packed_directly(emitter: Emitter, node: ir.Expr, layout: Layout, context: Context) -> bool:
@@ -47,7 +47,10 @@ def _has_loops(emitter: Emitter, body: ir.Expr) -> bool:
 
 
 def _has_domain_of(emitter: Emitter, node: ir.FunctionConstructor, layout: Layout, context: Context) -> bool:
-    """Return True if `layout` fits `[x \\in S |-> e]`: it is for functions on S, with one layout for all entries."""
+    r"""Return True if `[x \in S |-> e]` can be built directly in the packed representation `layout`.
+
+    `layout` must describe functions with domain S, and must pack all their entries in the same way.
+    """
     if not isinstance(layout, Array) or layout.common is None or node.this is not None or len(node.bounds) != 1:
         return False
     bound = node.bounds[0]

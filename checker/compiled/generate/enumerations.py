@@ -27,10 +27,11 @@ def table_entry(emitter: Emitter, type_: str, entries: Iterable[Expr | int], ind
 
 
 def _look_up(emitter: Emitter, entries: Sequence[Value | None], index: Expr, fallback: Expr | None) -> Cpp | None:
-    """Emit a table lookup `entries[index]`.
+    """Emit a lookup `entries[index]` in a constant C++ array.
 
-    Return None unless the entries are all Booleans, all integers, or all strings and model values. If the selected
-    entry is None, the generated code evaluates `fallback`, which normally raises TLC's error.
+    The entries must be all Booleans, all integers, or all strings and model values. Return None if they are not. An
+    entry may also be None. If it is selected at run time, the generated code evaluates `fallback`, which normally
+    raises TLC's error.
     """
     kinds, missing = {type(entry) for entry in entries if entry is not None}, Const(NO_INDEX)
     is_partial = None in entries
@@ -72,7 +73,10 @@ def converted(emitter: Emitter, item: Cpp, layout: Layout) -> Expr | None:
 
 
 def unchecked_position(emitter: Emitter, layout: Array, key: Cpp) -> Expr | None:
-    """Return a key's position in a packed function without a bounds check. Return None if the check is needed."""
+    """Return the code for the position of `key` in the domain of a packed function, without a bounds check.
+
+    Return None unless the key is known to be in the domain.
+    """
     own = key.kind
     if not emitter.optimisations.dropped_bounds_checks:
         return None
@@ -94,9 +98,10 @@ def apply_constant_function(emitter: Emitter, function: Value, key: Cpp) -> Cpp 
 
 
 def apply_enumerated_function(emitter: Emitter, function: Cpp, key: Value) -> Cpp | None:
-    """Emit `function[key]` as a table lookup, where `key` is constant and `function` is one of a fixed list.
+    """Emit `function[key]` as a lookup in a constant table, or return None if the results cannot be tabulated.
 
-    Return None if the results cannot be tabulated.
+    `key` is a constant. `function` is stored as an index into a fixed list of possible functions, so the table has one
+    result for each function in that list.
     """
     layout = function.kind
     assert isinstance(layout, Enumeration)

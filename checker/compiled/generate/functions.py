@@ -39,9 +39,9 @@ def function_constructor(emitter: Emitter, node: ir.FunctionConstructor, context
 
 
 def _enumeration_of_keys(emitter: Emitter, node: ir.FunctionConstructor, context: Context) -> Enumeration | None:
-    """Return a function's domain as an enumeration, if the domain is constant.
+    """Return the domain of a function constructor as a fixed list of values (`Enumeration`), if it is constant.
 
-    A key's index in that enumeration equals its position in the function.
+    The list has the keys in the order in which the function stores its entries.
     """
     bound = node.bounds[0]
     if len(node.bounds) != 1 or bound.is_tuple or len(bound.locals) != 1:
@@ -110,10 +110,10 @@ def tuple_(emitter: Emitter, node: ir.Tuple, context: Context) -> Cpp:
 
 
 def searched_item(emitter: Emitter, node: ir.Argument, context: Context) -> Cpp:
-    """Emit the left operand of `\\in`.
+    r"""Emit the left operand of `\in`.
 
-    A short tuple is taken from a memo table that is keyed by its elements. Equal tuples then have the same address, so
-    a set can look the tuple up by address.
+    If the operand is a short tuple, it is cached by its elements, so that equal tuples are the same object. The set can
+    then find the tuple by its address.
     """
     if not isinstance(node, ir.Tuple) or not _is_memoised(emitter, node, context):
         return emitter.value(node, context)
@@ -154,7 +154,7 @@ def function_application(emitter: Emitter, node: ir.FunctionApplication, context
 
 
 def _apply_boxed(emitter: Emitter, function: Expr, argument: Expr) -> Cpp:
-    """Emit `function[argument]`. If neither operand can change, later uses of the application reuse its value."""
+    """Emit `function[argument]`. If neither operand can change, the result is stored, and reused where this recurs."""
     application = call("apply", function, argument)
     if not (emitter.optimisations.application_reuse and _is_stable(function) and _is_stable(argument)):
         return Cpp(application)

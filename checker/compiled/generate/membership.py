@@ -81,7 +81,10 @@ def _in_bit_set(emitter: Emitter, item: Cpp, value: Value | None, layout: BitSet
 
 
 def try_constructor_member(emitter: Emitter, item: ir.Argument, node: ir.Expr, context: Context) -> Expr | None:
-    """Emit `item \\in node` for a record or tuple expression and a bit set. Return None for other operands."""
+    r"""Emit `item \in node`, where `item` is a record or tuple expression and `node` is stored as a bit set.
+
+    Return None for other operands.
+    """
     layout = layout_of(emitter, node, context)
     if not isinstance(layout, BitSet) or known_value(emitter, item, context) is not None:
         return None
@@ -101,8 +104,8 @@ def _unboxed_member(emitter: Emitter, item: Cpp, node: ir.Expr, context: Context
     """
     layout, values = item.kind, known_value(emitter, node, context)
     if values is not None:
-        # A value read from a state is one that its packed layout can hold: that was checked when it was stored. Reading
-        # it cannot fail either. So the test is TRUE if the set contains every value of the layout.
+        # A packed value that is read from a state was range-checked when it was stored, and reading it cannot fail. So
+        # the membership test is TRUE if the set contains every value that this packed layout can represent.
         is_checked = emitter.optimisations.dropped_type_tests and source_word(item.expr) is not None
         if is_checked and isinstance(layout, Layout) and is_within(layout, values):
             return TRUE

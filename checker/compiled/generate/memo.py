@@ -65,9 +65,9 @@ def has_loop(program: Program, body: ir.Node) -> bool:
 def has_complete_facts(unit: UnitBase, body: ir.Node) -> bool:
     """Test whether the static analysis of an expression (`Facts`) lists everything that its value depends on.
 
-    The list is incomplete if the expression contains ENABLED. It may also be incomplete if the expression calls a
-    recursive operator of an enclosing LET: outer names that the operator uses may be missing. It is complete if the
-    expression contains that whole LET.
+    The analysis is incomplete if the expression contains ENABLED. It may also be incomplete if the expression calls a
+    recursive operator that is defined by a LET outside the expression, because it can miss outer names that this
+    operator uses. A recursive operator whose LET is inside the expression causes no such problem.
     """
     if body in unit.with_complete_facts:
         return True
@@ -76,15 +76,18 @@ def has_complete_facts(unit: UnitBase, body: ir.Node) -> bool:
         return False
     recursive = {node for node in nodes if isinstance(node, ir.Definition) and node.is_recursive}
     if any(map(unit.program.analysis.is_let_bound, recursive)):
-        # Every recursive operator, even a top-level one, must be defined by a LET among these nodes. Otherwise `body`
-        # might lie inside a LET, and reach that whole LET only through a recursive call.
+        # `body` reaches a recursive LET operator. That is safe only if `body` itself contains the LET. A recursive
+        # top-level operator could lead from `body` back to a LET that encloses it, and so make that LET appear to be
+        # contained. So require that all recursive operators reached are defined by a LET in `nodes`.
         return recursive <= {one for node in nodes if isinstance(node, ir.Let) for one in node.definitions}
     unit.with_complete_facts.update(nodes)
     return True
 
 
 CONVERSIONS = {"bool": ("bool_of", "boolean"), "u64": ("code_of", "packed")}
-"""For each C++ result type other than V, the runtime functions that convert from V and to V. Memo tables store only V.
+"""Maps a C++ result type to the two runtime functions that convert it from and to V, the general value type.
+
+Memo tables store only values of type V.
 """
 
 
@@ -147,14 +150,17 @@ class KeyBuilder:
     def __init__(self, emitter: Emitter) -> None:
         self.emitter = emitter
         self.whole: dict[Expr, None] = {}
-        """The words of the key that stand for whole state variables and for bound names."""
+        """The parts of the memo key that hold a whole state variable (not just an entry `x[i]`) or a bound name."""
         self.parts: dict[Expr, tuple[Expr, ...]] = {}
         """Maps the code for each entry of a state variable, such as `x[i]`, to the code for x and for its indices."""
         self._added: set[tuple[Deferred, bool]] = set()
-        """The arguments and LET definitions whose words are in the key already, with or without a prime."""
+        """The arguments and LET definitions whose inputs are already in the memo key, each with a flag for a prime."""
 
     def words(self) -> list[Expr]:
-        """Return the memo key. If it contains all of a variable x, an entry `x[i]` is represented by just i."""
+        """Return the machine words of the memo key.
+
+        If the key already contains the whole state variable x, then i is used in place of an entry `x[i]`.
+        """
         words = dict(self.whole)
         for part, (component, *arguments) in self.parts.items():
             words.update(dict.fromkeys(arguments if component in self.whole else (part,)))
@@ -203,8 +209,8 @@ class KeyBuilder:
                 if binding is not INNER:
                     self.whole[binding.value.boxed] = None
             case ThunkParameter():
-                # The key holds the thunk's result. Until the thunk is evaluated, that result is "unset", and the
-                # runtime does not memoise under a key with an unset part.
+                # The memo key includes the thunk's cached result. That result is "unset" until the thunk is evaluated,
+                # and the runtime does not memoise if any part of the key is unset.
                 self.whole[prim("{}->value", binding.name)] = None
             case Deferred():
                 if (binding, within.primed) in self._added:
@@ -233,7 +239,7 @@ class KeyBuilder:
         if not emitter.has_value(index, primed=primed):
             return None
         if primed and emitter.unit.layout(index) is not None:
-            return None  # a packed next-state value is faster to compute with than to look up
+            return None  # do not memoise: computing with a packed next-state value is faster than a lookup
         if primed and isinstance(emitter.next_state, Name):
             # When testing a given step, do not memoise expressions that read primed variables. Only results that depend
             # on the current state alone recur for all steps from that state.
@@ -241,12 +247,15 @@ class KeyBuilder:
         return emitter.component(index, primed=primed)
 
     def _part(self, node: ir.Expr, within: Context) -> tuple[Expr, tuple[Expr, ...]] | None:
-        """If `node` is a state variable or an entry like `x[i]`, return its C++ and the words that determine it."""
+        """If `node` is a state variable x or an entry like `x[i]`, return its C++ code and the code for its inputs.
+
+        The inputs are x and the indices that are not constant. Return None for any other node.
+        """
         if isinstance(node, ir.Prime):
             return self._part(node.expr, within.under_prime())
         if isinstance(node, ir.VariableRef):
             if self.emitter.unit.layout(node.variable.index) is not None:
-                return None  # a packed variable is never split into entries: the key holds all of it
+                return None  # the memo key holds a packed variable whole, never a single entry of it
             component = self._component(node.variable.index, primed=within.primed)
             return None if component is None else (component, (component,))
         if not isinstance(node, ir.FunctionApplication):
@@ -270,7 +279,10 @@ class KeyBuilder:
 
 
 def _key_of(emitter: Emitter, node: ir.Expr, context: Context) -> list[Expr] | None:
-    """Return the words that determine the value of an expression, or None if there is no such short key."""
+    """Return the memo key of an expression: the machine words that determine its value.
+
+    Return None if no such key exists, or if it is empty or too long.
+    """
     key = KeyBuilder(emitter)
     if not key.add(node, context):
         return None
@@ -287,7 +299,10 @@ def _is_stateless_loop(emitter: Emitter, node: ir.Expr) -> bool:
 
 
 def _is_stateless(emitter: Emitter, node: ir.Expr) -> bool:
-    """Test whether an expression may be memoised because it reads no variable but is evaluated for each state."""
+    """Test whether an expression reads no state variable, yet is in code that runs for each state.
+
+    Such an expression is a candidate for memoisation. The answer is False if memoisation is switched off.
+    """
     is_per_state = emitter.current_state is not None
     return emitter.optimisations.memoisation and is_per_state and not emitter.analysis.facts(node).reads
 
@@ -328,9 +343,10 @@ def memoised_entry(
 
 
 def memoised_elements(emitter: Emitter, node: ir.Expr, context: Context) -> Expr | None:
-    """Return the memoised elements of a lazy set such as `[1..n -> Values]`, if it depends only on bound names.
+    """Emit a cached list of the elements of a lazy set such as `[1..n -> Values]`, or return None.
 
-    A loop would otherwise build each element again. Memoised elements are interned, so they can also be keys.
+    The set must depend only on bound names, like n. Without the cache, each loop over the set would build its elements
+    again. The cached elements are interned, so they can be part of other memo keys.
     """
     if not _is_stateless(emitter, node) or not emitter.is_lazy_set(node, context):
         return None

@@ -174,7 +174,10 @@ def _interval(emitter: Emitter, args: Args, context: Context) -> Cpp:
 
 
 def _filtering(function: str) -> Callable[[Emitter, Args, Context], Cpp]:
-    """Return the translator for intersection or difference, which only test membership in their right operand."""
+    r"""Return a function that translates `S \cap T` or `S \ T` to a call of the runtime's `function`.
+
+    Both operators only test membership in T, so T need not be built in full.
+    """
 
     def emit(emitter: Emitter, args: Args, context: Context) -> Cpp:
         left, right = args

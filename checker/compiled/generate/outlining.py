@@ -20,10 +20,10 @@ SHORTEST_LINES = 25
 COPYABLE = frozenset({"V", "i64", "u64", "u32", "bool", "const V*", "V*", "Op*", "Thunk*"}) | {
     f"Bits<{words}>" for words in range(2, MAX_BIT_SET_WORDS + 1)
 }
-"""The C++ types that can be passed by value to a function into which a disjunct is moved.
+"""The C++ types that may be passed by value when a disjunct is moved into a function of its own.
 
-Copying is safe even for a C++ local that caches a lazily evaluated value. The function then fills only its own copy,
-and the caller evaluates the value again if it needs it.
+A C++ local that caches a lazily evaluated value may be copied too. The new function then fills only its copy, so the
+caller may have to evaluate the value again, which is harmless.
 """
 INITIAL_STATE_CALLS = frozenset({"skips", "holds_on_stack"})
 """The runtime functions with which Init enumerates and filters candidate states.

@@ -43,7 +43,10 @@ def encoded(layout: Layout, value: Cpp) -> Expr:
 
 
 def source_word(packed: Expr) -> Expr | None:
-    """If `packed` only extracts a packed value from a word of the current state or a C++ local, return that operand."""
+    """If the C++ expression `packed` merely unwraps a stored word, return that word; otherwise return None.
+
+    The word must be a C++ local or part of the current state. For example, `code_of(s[2])` gives `s[2]`.
+    """
     if not isinstance(packed, Prim) or packed.op not in ("code_of", "bits_at"):
         return None
     (word,) = packed.operands
@@ -51,10 +54,10 @@ def source_word(packed: Expr) -> Expr | None:
 
 
 def component(layout: Layout, packed: Expr) -> Expr:
-    """Return a packed value in the form in which a state stores it.
+    """Return the C++ expression for a packed value in the form in which a state stores it.
 
-    A bit set that takes several words has two forms. If it is read from the current state, the result is its first word
-    there. Otherwise the result is a C++ `Bits` value.
+    A large bit set takes several machine words. If it is read from the current state, the result is the first of its
+    words in that state. Otherwise the result is a C++ `Bits` value that holds all its words.
     """
     return source_word(packed) or (packed if word_count(layout) > 1 else call("packed", packed))
 
@@ -143,7 +146,7 @@ def packed_equality(emitter: Emitter, args: tuple[ir.Argument, ir.Argument], con
 
 
 def _is_convertible(own: Layout | None, layout: Layout) -> bool:
-    """Return True if a value with the layout `own` can be converted to `layout` and compared there."""
+    """Return True if a value packed in the layout `own` can be repacked in `layout` for an equality test."""
     if own is layout:
         return True
     is_small = layout.count <= NO_INDEX

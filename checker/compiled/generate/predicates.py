@@ -24,7 +24,7 @@ from .unit_base import UnitBase
 from .writer import Writer
 
 SKIPPED = Name("skipped", "const u8*")
-"""The parameter of a generated checking function that flags the predicates that it must not check."""
+"""The C++ parameter that has one flag for each predicate (an invariant, say). A flagged predicate is not checked."""
 CHEAP = frozenset(
     {"code_of", "i64", "u64", "bool", "equal", "place_in_range_or_fault", "count_of", "has_bit", "code_or_none"}
     | {"__builtin_ctzll", "UNLIKELY", "LIKELY", "bits_at"}
@@ -33,9 +33,9 @@ CHEAP = frozenset(
 CHEAP_LINES = 11
 """The most lines that a generated test may have and still count as too cheap to cache."""
 LAST_BIT = 63
-"""The last bit of `unchanged_words`, the runtime's mask of the state words that a step left unchanged.
+"""The highest bit number in `unchanged_words`, the runtime's 64-bit mask of the state words that a step kept.
 
-Bit i stands for word i, except that this bit stands for word 63 and all later words.
+For i below 63, bit i says that word i of the state is unchanged. Bit 63 covers word 63 and all later words.
 """
 
 
@@ -96,8 +96,8 @@ def _conjunct(unit: UnitBase, conjunct: ir.Expr, title: str, *, is_action: bool)
     square = conjunct if isinstance(conjunct, ir.ActionSubscript) and not conjunct.is_angle else None
     mapping = None if square is None else mapping_of(unit, square)
     if mapping is not None:
-        # Cache the result of the whole [A]_v. The cache key is then the value of the refinement mapping in both states,
-        # which also determines whether v is unchanged.
+        # v is a refinement mapping, so cache the result of the whole [A]_v. The cache key is the value of v before and
+        # after the step, and that key also determines whether v is unchanged.
         square = None
     cached = conjunct if square is None else square.action
     reads = _key(unit, cached)
@@ -129,7 +129,9 @@ def _key(unit: UnitBase, conjunct: ir.Expr) -> list[int] | None:
     if not _may_cache(unit, conjunct) or not reads or len(reads) > MAX_KEY or facts.size < MIN_SIZE:
         return None
     if len(reads) == unit.program.variable_count:
-        return None  # the cache key would be the whole state or step, and each is checked only once
+        # The conjunct reads every variable, so its cache key would be the whole state or step. Each of those is checked
+        # only once, so the cache would never hit.
+        return None
     return reads
 
 
@@ -146,11 +148,12 @@ def _is_cheap(test: Func) -> bool:
 
 
 def _is_costly(node: Expr) -> bool:
-    """Test whether a node calls a function that is not in CHEAP. C++ templates count as cheap, because they only work
-    on bit sets.
+    """Test whether a node of generated C++ is too slow to count as plain arithmetic.
+
+    A call is costly unless its function is listed in CHEAP or is a C++ template. The templates only work on bit sets.
     """
     if isinstance(node, Const):
-        # such a constant is costly: it needs a table lookup at run time
+        # a string or model value is costly, because it is read from a table at run time
         return isinstance(node.value, (str, ModelValue))
     return isinstance(node, Prim) and node.op.isidentifier() and node.op not in CHEAP
 

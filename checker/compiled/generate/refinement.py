@@ -29,16 +29,20 @@ MAX_MAPPED = 16
 
 
 class RefinementMapping(Struct):
-    """An action's inputs: the state functions of a refinement mapping, and the variables that it reads directly."""
+    """The inputs of an action property that checks a refinement.
+
+    `functions` are the state functions of the refinement mapping. `variables` are the state variables that the action
+    reads directly, outside these functions.
+    """
 
     functions: list[ir.Expr]
     variables: set[int]
 
 
 def mapping_of(unit: UnitBase, square: ir.ActionSubscript) -> RefinementMapping | None:
-    """Return the refinement mapping through which `[A]_v` reads states.
+    """Return the inputs of the action property `[A]_v`: the state functions in v, and the variables read outside them.
 
-    Return None if caching by the mapped values would be unsound or useless.
+    Return None if caching the property's result by these inputs would be unsound or useless.
     """
     program, facts = unit.program, unit.program.analysis.facts(square)
     if not unit.optimisations.refinement_cache or facts.impure or facts.free:

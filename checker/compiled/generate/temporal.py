@@ -29,9 +29,10 @@ A subformula that is needed for at least this many values of its bound variables
 as arguments.
 """
 NUMBER = Name("number", "u32")
-"""The parameter through which a generated test receives its own index in the table `state_tests` or `step_tests`.
+"""The C++ parameter that tells a compiled subformula of a temporal property which table entry was called.
 
-One function can fill several entries of a table, and uses the index to tell them apart.
+The runtime calls these functions through the tables `state_tests` and `step_tests`. One function can appear in several
+entries, with different values for its bound variables.
 """
 
 Key = tuple[object, ...]

@@ -107,7 +107,7 @@ class Unit(UnitBase):
     def _evaluated_once(self, node: ir.Expr) -> Cpp | None:
         """Return a call of a generated function that evaluates a constant expression once per worker.
 
-        Return None while that function's own body is being translated.
+        Return None while the body of that function is being written, so that the function does not call itself.
         """
         if id(node) not in self._once:
             self._once[id(node)] = (node, None)
@@ -225,8 +225,9 @@ class Unit(UnitBase):
         if problem.view is not None:
             view = problem.view.expr
         elif self.group and must_permute:
-            # With `symmetry_without_permuting` off, the runtime must compute the least permutation of each state. It
-            # does that only for models with a VIEW, so supply the tuple of all variables as the view.
+            # With the optimisation `symmetry_without_permuting` off, the runtime must apply every symmetry permutation
+            # to each state and take the least result. The runtime does this only for models with a VIEW, so supply the
+            # tuple of all variables as the view.
             assert problem.next is not None
             span = problem.next.span
             view = ir.Tuple(span, tuple(ir.VariableRef(span, variable) for variable in problem.module.variables))

@@ -176,7 +176,11 @@ class UnitBase(ABC):
 
     @contextmanager
     def attempt(self, *failures: type[Exception]) -> Iterator[None]:
-        """Suppress NotCompilable and `failures`, and discard the functions that the failed block has added."""
+        """Return a context manager for a translation that may fail.
+
+        It suppresses NotCompilable and the exception types `failures`. After such an exception, it discards the C++
+        functions that were added inside the `with` block.
+        """
         functions, once = set(self._functions), set(self._once)
         sizes = len(self._declarations), len(self._bodies)
         try:
@@ -212,11 +216,11 @@ class UnitBase(ABC):
         return starts[index]
 
     def words(self, indices: Iterable[int]) -> list[int]:
-        """Return the positions of the words of these variables, in ascending order."""
+        """Return the positions in the state array that the given state variables occupy, in ascending order."""
         return [word for index in sorted(indices) for word in range(self.start_of(index), self.start_of(index + 1))]
 
     def current_words(self, indices: Iterable[int]) -> list[Expr]:
-        """Return the words of these variables in the current state."""
+        """Return the C++ expressions that read the given state variables from the current state, word by word."""
         return [StateWord(CURRENT_STATE, word) for word in self.words(indices)]
 
     # --- constants ----------------------------------------------------------------------------------------------------
@@ -246,7 +250,7 @@ class UnitBase(ABC):
         return Context({local: atom(self.embed(value)) for local, value in values.items()})
 
     def _constant_number(self, text: str) -> int:
-        """Return the index of an encoded value in the generated array `C`."""
+        """Return the index of a constant in `C`, the generated array of constants. `text` is its serialised value."""
         return self._constants.setdefault(text, len(self._constants))
 
     def one_of(self, values: Sequence[Value], index: Expr) -> Expr:
@@ -259,7 +263,7 @@ class UnitBase(ABC):
         return value is not None and self.program.is_infinite(value)
 
     def field_names(self, fields: Iterable[str]) -> tuple[Expr, list[str]]:
-        """Return the set of these field names as a constant, and the names in the order in which records store them."""
+        """Return the code for the constant set of a record's field names, and a list of the names in storage order."""
         domain = domain_of(frozenset(fields))
         return self.embed(domain.as_set).expr, list(domain.keys_in_order)
 
@@ -278,7 +282,7 @@ class UnitBase(ABC):
     def by_element(
         self, element: Enumeration, local: ir.Local, node: ir.Expr, others: Mapping[ir.Local, Value]
     ) -> Sequence[Value | None]:
-        """Evaluate `node` with `local` bound to each value of an enumeration. The results are cached."""
+        """Evaluate `node` at translation time, once for each value in `element` bound to `local`. Cache the results."""
         key = (id(node), element.number, *others.values())
         found = self._by_element.get(key)
         if found is None:
@@ -308,15 +312,17 @@ class UnitBase(ABC):
         return self.points.setdefault(point.index, len(self.points))
 
     def hit(self, point: Point | None) -> Expr:
-        """Return the index of the coverage counter for the outcome TRUE of `point`, or NO_HIT if `point` is None."""
+        """Return the index of a coverage point's TRUE counter. If `point` is None, return NO_HIT (count nothing)."""
         return Const(None, "NO_HIT") if point is None else Const(2 * self.place_of(point))
 
     def label_number(
         self, action: ir.Definition | None, conditions: Conditions = NO_CONDITIONS, *, is_step: bool
     ) -> int:
-        """Return the number with which the search labels steps of `action` that count for the fairness `conditions`.
+        """Return the number with which the search labels a step of `action`.
 
-        The action is also added to the interpreter's list `program.labels`, so that both engines know the same actions.
+        `conditions` are the fairness conditions WF_v(A) or SF_v(A) for which the step is an A step. Each combination of
+        action and conditions has its own number. The action is also added to the interpreter's list `program.labels`,
+        so that both engines know the same actions.
         """
         label = Label.of(action)
         number = self._label_numbers.setdefault((label, conditions), len(self.labels))

@@ -43,7 +43,10 @@ def _apply_updates(emitter: Emitter, value: Cpp, updates: Sequence[ir.Update], s
 
 
 def _share_key(one: ir.Update, other: ir.Update, step: int) -> bool:
-    """Return True if two EXCEPT updates have the same key at position `step`, and both have more keys after it."""
+    """Return True if two EXCEPT updates have the same key at position `step` of their paths, and both paths go on.
+
+    An example for step 0 is `![p].a = 1, ![p].b = 2`.
+    """
     return step + 1 < min(len(one.path), len(other.path)) and _is_same_key(one.path[step], other.path[step])
 
 

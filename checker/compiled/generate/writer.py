@@ -62,9 +62,10 @@ class Writer(BaseWriter):
         by_reference: bool = False,
         maybe_unused: Collection[Name] = (),
     ) -> AbstractContextManager[None]:
-        """Open a lambda that becomes the value of `name`, or the last argument of `maker(arguments..., lambda)`.
+        """Open the body of a C++ lambda, and declare `name` to hold it.
 
-        It captures by copy unless `by_reference` is set.
+        If `maker` is given, `name` holds `maker(arguments..., lambda)` instead. The lambda captures by copy unless
+        `by_reference` is set.
         """
         capture = "&" if by_reference else "="
         value = prim(f"[{capture}]({{}}) -> {result}", parameter_list(parameters, maybe_unused))

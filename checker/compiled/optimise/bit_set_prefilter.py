@@ -33,9 +33,12 @@ RELATIONS = {
     r"\in": (lambda value, values: value in values, r"\ni"),
     r"\ni": (operator.contains, r"\in"),
 }
-"""The relations that can be tabulated. Each has its Python function, and the relation with its operands swapped."""
+"""The relations whose results can be precomputed for a loop's elements.
+
+Each maps to its Python function and to its converse: `<` has the converse `>`, for example.
+"""
 MAX_INTEGER_KEYS = 64
-"""The maximum size of the integer range for which a table holds bit sets."""
+"""The widest range of values of an integer b for which a test like `m.bal < b` is precomputed, one bit set each."""
 
 
 def bit_set_prefilter(
@@ -66,10 +69,10 @@ def bit_set_prefilter(
 def _bit_test(
     emitter: Emitter, element: Enumeration, local: ir.Local, conjunct: ir.Expr, remaining: int, context: Context
 ) -> tuple[BitTest, bool] | None:
-    """Evaluate a conjunct of a loop body in advance for every possible element. Return None if that is impossible.
+    """Precompute a conjunct of a loop body for every possible value of the loop variable, or return None.
 
-    Otherwise return (test, is_exact), where the test holds the results as bit sets. `is_exact` means that the loop need
-    not evaluate the conjunct again. `remaining` is the bit set of the elements that pass the earlier conjuncts.
+    Return (test, is_exact). The test holds the elements that pass, as bit sets. `is_exact` means that the loop need not
+    evaluate the conjunct again. `remaining` is the bit set of the elements that pass the earlier conjuncts.
     """
     values = _tabulate(emitter, element, local, conjunct, context)
     if values is not None:
@@ -88,9 +91,9 @@ def _bit_test(
 def _tabulate(
     emitter: Emitter, element: Enumeration, local: ir.Local, node: ir.Expr, context: Context
 ) -> Sequence[Value | None] | None:
-    """Evaluate `node` for each possible element, with None for an error.
+    """Evaluate `node` for each possible value of the loop variable `local`. A failed evaluation gives a None entry.
 
-    Return None if the expression depends on anything but the loop variable and constants.
+    Return None instead of a list if the expression depends on anything but the loop variable and constants.
     """
     facts = emitter.analysis.facts(node)
     if local not in facts.free or facts.reads or facts.primed or facts.impure or _has_coverage_point(emitter, node):
@@ -106,7 +109,7 @@ def _tabulate(
 
 
 def _has_coverage_point(emitter: Emitter, node: ir.Expr) -> bool:
-    """Return True if an expression contains `=>` and coverage is on, so it must be evaluated at run time."""
+    """Return True if coverage is on and `node` contains `=>`. Coverage then needs `node` evaluated at run time."""
     if emitter.unit.coverage is None:
         return False
     parts = nodes_of(emitter.program, node)
@@ -122,8 +125,10 @@ def _orientations(conjunct: ir.Expr) -> Iterator[tuple[str, ir.Expr, ir.Expr]]:
 
 
 def _key_kind(emitter: Emitter, node: ir.Expr, context: Context) -> Layout | Literal["int"] | None:
-    """Return the type that `node` has as a table index: an enumeration, or "int". Return None if `node` cannot be used
-    to index a table before the loop.
+    """Return the type of the run-time operand of a precomputed test, such as `a` in `m.acc = a`.
+
+    The operand indexes a table of bit sets before the loop, so its type must be a fixed list of values (an enumeration)
+    or "int". Return None if `node` cannot be used in this way.
     """
     if not _is_safe(emitter, node, context):
         return None
@@ -163,11 +168,12 @@ def _is_safe(emitter: Emitter, node: ir.Expr, context: Context) -> bool:
 def _keyed_test(
     conjunct: ir.Expr, relation: str, known: dict[int, Value | None], key: ir.Expr, kind: Layout | str
 ) -> tuple[BitTest, bool] | None:
-    """Precompute a comparison such as `m.acc = a`: for each value of `key` (a), the bit set of elements that pass.
+    """Precompute a comparison such as `m.acc = a`, where m is the loop variable and a is known only at run time.
 
-    `known` maps each element's index to the value of the other operand (`m.acc`), or to None if evaluating it fails.
-    Return (test, is_exact). `is_exact` means that `known` has no None, so the test can replace the conjunct. Return
-    None if TLC might fail to compare the operands.
+    For each possible value of a (`key`), compute the bit set of the elements m that pass. `known` maps the index of
+    each m to the value of `m.acc`, or to None if evaluating that fails. Return (test, is_exact). `is_exact` means that
+    no evaluation failed, so the loop need not evaluate the comparison again. Return None if TLC might report an error
+    when it compares the operands.
     """
     present = {value for value in known.values() if value is not None}
     holds = RELATIONS[relation][0]

@@ -97,7 +97,10 @@ def callback_uses(program: Program, roots: Iterable[ir.Node], *, in_constants: b
 
 
 def furthest(program: Program) -> CallbackUse:
-    """Among the operators that the search calls back into Python for, return the use with the highest `Dependence`."""
+    """Return the operator use that depends on the most context, among those for which C++ calls back into Python.
+
+    `Dependence` gives the order: the state alone, then the search depth, then earlier evaluations.
+    """
     nothing = CallbackUse(Dependence.STATE, "", None)
     found = callback_uses(program, searched(program.problem))
     return max(found, key=lambda place: place.dependence, default=nothing)

@@ -21,7 +21,10 @@ from .layouts import Array, BitSet, Enumeration, Layout
 UNION, INTERSECTION, DIFFERENCE = SET_OPERATIONS = (r"\cup", r"\cap", "\\")
 """The operators that can be computed on bit sets."""
 MAX_COMBINATIONS = 1 << 12
-"""The maximum size of the table that maps the fields of a record or tuple to its index in an enumeration."""
+"""The size limit for a lookup table that finds a record or tuple in a fixed list of values, given its fields.
+
+The table has one entry for each combination of field values.
+"""
 
 
 def deferred_of(node: ir.Argument, context: Context) -> Deferred | None:
@@ -107,7 +110,10 @@ def _layout_of_state_function(emitter: Emitter, node: ir.Call, context: Context)
 
 
 def layout_of_entries(emitter: Emitter, entries: Sequence[Value | None]) -> Enumeration | None:
-    """Return the enumeration of a lookup table's entries, or None unless they are strings and model values."""
+    """Return a layout that stores each of `entries` as an index into a fixed list.
+
+    Return None unless all entries are strings or model values.
+    """
     present = [entry for entry in entries if entry is not None]
     if not present or not {type(entry) for entry in present} <= {str, ModelValue}:
         return None
@@ -144,7 +150,7 @@ def _layout_of_constant_difference(emitter: Emitter, node: ir.Builtin, context: 
 
 
 def layout_of_enumerated_sets(emitter: Emitter, layout: Layout | None) -> BitSet | None:
-    """Return a bit set layout that can hold every set in a fixed list of sets (`layout`), or None if there is none."""
+    """Given a `layout` that is a fixed list of sets, return a bit set layout that can hold each of them, or None."""
     if not isinstance(layout, Enumeration) or not all(type(value) is frozenset for value in layout.values):
         return None
     element = emitter.unit.layouts.of_set(frozenset[Value]().union(*layout.values))
@@ -186,7 +192,10 @@ def is_bit_set(emitter: Emitter, node: ir.Argument, layout: BitSet, context: Con
 
 
 def is_bit(emitter: Emitter, node: ir.Expr, layout: BitSet, context: Context, *, is_whole: bool) -> bool:
-    """Return True if the set `{node}` can be emitted as a bit set of this layout. `is_whole` is as in `is_bit_set`."""
+    """Return True if the singleton set `{node}` can be emitted as a bit set of this layout.
+
+    With `is_whole`, the layout must have a bit for the element. Otherwise an element without a bit may be dropped.
+    """
     value = known_value(emitter, node, context)
     if value is not None:
         is_comparable = is_comparable_with(layout.element, frozenset({value}))
@@ -205,10 +214,13 @@ class Constructor(Struct):
     enumeration: Enumeration
     fields: tuple[tuple[Value, ir.Expr], ...]
     known: dict[Value, Value]
-    """The values of the constant fields, by key."""
+    """The values of those fields of the record or tuple expression that are constant, by field name or position."""
     context: Context
     candidates: dict[int, Value]
-    """The values of the enumeration that agree with the constant fields, by index."""
+    """The listed values that the record or tuple expression may equal, judging by its constant fields.
+
+    Each key is the value's index in the fixed list (the enumeration).
+    """
 
     def unknown(self) -> list[tuple[Value, ir.Expr]]:
         """Return the fields that must be evaluated at run time."""
@@ -216,7 +228,7 @@ class Constructor(Struct):
 
     @property
     def combinations(self) -> int:
-        """The number of combinations of values that the non-constant fields can have, according to `candidates`."""
+        """The product, over all non-constant fields, of the number of values that the field can have."""
         return prod(len(self.choices(key)) for key, _ in self.unknown())
 
     def choices(self, key: Value) -> list[Value]:

@@ -33,9 +33,9 @@ from ..generate.unit_base import NO_CONDITIONS, Conditions, UnitBase
 from ..notation import NotEncodable, encode
 
 MOST_CONDITIONS = 128
-"""The most fairness conditions that are decided by labelling steps.
+"""The maximum number of fairness conditions (WF or SF) that are checked through labels on the recorded steps.
 
-Each condition may add labels, and the search keeps a counter for each label.
+There is a limit because each condition may add labels, and the search keeps a counter for each label.
 """
 MOST_INSTANCES = 2_000
 """The limit on expanding quantifiers when fair actions are matched with Next.
@@ -45,15 +45,15 @@ one call in Next.
 """
 
 Instance = tuple[ir.Definition, tuple[Value, ...]]
-"""A definition with the values of its arguments."""
+"""One call of an operator, such as `Send(p)` for a particular p: the definition and the values of its arguments."""
 
 
 class Labelled(Struct):
-    """A predicate of a fairness condition that can be decided from the action labels of recorded steps.
+    """Says how to evaluate `<<A>>_v` or `ENABLED <<A>>_v` from the action labels that the search puts on steps.
 
-    If `variables` is None, the predicate is `<<A>>_v`. It holds for a step that has one of `labels`. Otherwise the
-    predicate is `ENABLED <<A>>_v`, and `variables` are those in v. It holds in a state that satisfies `guard` and has
-    an outgoing step with one of `labels` that changes v.
+    `labels` are the labels of A's steps. For `<<A>>_v`, `variables` is None, and a step satisfies the predicate if it
+    has one of these labels. For `ENABLED <<A>>_v`, `variables` lists the variables in v. A state satisfies that
+    predicate if it satisfies `guard`, and some step from it has one of the labels and changes v.
     """
 
     labels: Sequence[int]
@@ -62,9 +62,10 @@ class Labelled(Struct):
 
 
 def to_compile(atoms: Iterable[Atom], labelled: Mapping[Atom, Labelled]) -> Iterator[Atom]:
-    """Yield the predicates that need a compiled function.
+    r"""Yield the predicates of temporal properties that need a compiled function.
 
-    Of a predicate that step labels decide, only the guard needs one.
+    A predicate in `labelled` is evaluated from the action labels of steps instead. If its action has the form
+    `guard /\ A`, only the guard is yielded.
     """
     for atom in atoms:
         needed = labelled[atom].guard if atom in labelled else atom
@@ -73,9 +74,10 @@ def to_compile(atoms: Iterable[Atom], labelled: Mapping[Atom, Labelled]) -> Iter
 
 
 class _Condition(Struct):
-    """The parts of `ENABLED <<guard /\\ action>>_subscript`.
+    r"""A fairness condition's predicate `ENABLED <<guard /\ action>>_subscript`, split into its three parts.
 
-    The PlusCal translator writes such a guard to exclude the labels of a process that are not fair.
+    The guard is optional. The PlusCal translator writes one, such as `pc[self] # "a"`, to exempt some PlusCal labels
+    from fairness.
     """
 
     guard: Atom | None
@@ -114,7 +116,10 @@ class FairActions:
     def __init__(self, unit: UnitBase, atoms: Iterable[Atom]) -> None:
         self.unit = unit
         self.conditions: dict[ir.Definition, dict[tuple[Value, ...], Conditions]] = {}
-        """Maps each call (a definition and arguments) to the fairness conditions whose action has it as a disjunct."""
+        """For each call, such as `Send(p)`, the conditions WF_v(A) or SF_v(A) whose A has that call as a disjunct.
+
+        The outer key is the definition, and the inner key holds the values of the arguments.
+        """
         self.enumerated: set[Instance] = set()
         """The operator calls, such as `Send(p)`, for which Next finds and labels all steps in every state."""
         self._atoms = list(atoms)
@@ -210,8 +215,8 @@ class FairActions:
         """Return the fairness predicates that step labels decide. Call this after Next has been translated."""
         found: dict[Atom, Labelled] = {}
         for atom in self._atoms:
-            # If a fair action has the form `guard /\ A`, its step predicate need not test the guard. The predicate is
-            # evaluated only in states where the action is enabled, and the guard holds there.
+            # For WF or SF of `guard /\ A`, the test whether a step is such a step can omit the guard. That test is made
+            # only on steps from states where `guard /\ A` is enabled, so the guard is known to hold.
             enabled = atom.conditions[-1] if atom.on_cycles else atom
             labels = self._labels(enabled)
             if labels is not None and atom is not enabled:
@@ -221,7 +226,10 @@ class FairActions:
         return found
 
     def _labels(self, enabled: Atom) -> list[int] | None:
-        """Return the labels of the steps of a fairness condition's action, or None if labels may miss some steps."""
+        """Return the labels that the search puts on A steps, where `enabled` is `ENABLED <<A>>_v`.
+
+        Return None if Next may not generate and label every A step.
+        """
         known = self.unit.label_conditions
         if enabled in self._enabled and is_next(self.unit.program, self._enabled[enabled].action):
             return list(range(len(known)))
@@ -230,11 +238,12 @@ class FairActions:
         return [number for number, conditions in enumerate(known) if enabled in conditions]
 
     def _subscript(self, enabled: Atom) -> list[int] | None:
-        """Return the variables in v for `ENABLED <<A>>_v`, or None if the labels of steps cannot decide this ENABLED.
+        """Return the indices of the variables in v, where `enabled` is `ENABLED <<A>>_v`.
 
-        Labels cannot decide it in two cases. First, the model calls back into Python: using labels requires generating
-        a state's successors a second time, which the search cannot do for such a model. Second, the ENABLED comes from
-        an instantiated module, and so refers to that module's variables.
+        Return None if this ENABLED cannot be evaluated from the action labels on a state's outgoing steps. That happens
+        in two cases. First, the model calls back into Python. The search then cannot generate a state's successors a
+        second time, which this method of evaluation requires. Second, the ENABLED is written in an instantiated module,
+        and so refers to that module's variables.
         """
         assert isinstance(enabled.expr, ir.Enabled)
         if self.unit.sites or enabled.expr.own:
@@ -260,7 +269,7 @@ Chosen = Mapping[_Witness, Value]
 
 
 class _Call(Struct):
-    """A call in Next that may be a disjunct of the action of a fairness condition."""
+    """An operator call in Next, such as `Send(p)`, that may also occur as a disjunct under WF or SF."""
 
     definition: ir.Definition
     arguments: Sequence[_Witness | Value]
@@ -281,7 +290,7 @@ class NextWalk(CppWalk):
         self.fair = fair
         self._whole = Continuation(self._finish, 1)
         self._is_certain = True
-        """True if all enclosing quantifiers range over constants."""
+        """True if all quantifiers around the part of Next that is being translated range over constant sets."""
         self._witnesses: dict[bindings.Evaluated, _Witness] = {}
         self._calls: list[_Call] = []
 
@@ -353,7 +362,7 @@ class NextWalk(CppWalk):
         return NO_CONDITIONS.union(*(known[call.definition].get(call.values(chosen), ()) for call in self._calls))
 
     def _matters(self, witness: _Witness, used: Sequence[_Witness]) -> bool:
-        """Test whether the value of a quantified variable affects which fairness conditions a step counts for."""
+        """Test whether a bound variable of Next affects for which conditions WF_v(A) or SF_v(A) a step is an A step."""
         choices = (dict(zip(used, values, strict=True)) for values in product(*(one.domain for one in used)))
         return any(self._conditions(one) != self._conditions({**one, witness: witness.domain[0]}) for one in choices)
 

@@ -18,9 +18,9 @@ from .prefilter_plans import FieldPrefilter
 def field_prefilter(
     emitter: Emitter, bound: ir.Bound, condition: ir.Expr, context: Context, action: str | None
 ) -> FieldPrefilter | None:
-    """Return a test of a record field that lets a loop skip elements, or None if `condition` begins with none.
+    """Find a comparison such as `m.type = "1b"` at the start of `condition`, so that a loop can skip other records.
 
-    An iteration of the loop must do nothing unless `condition` holds.
+    Return None if there is none. The caller must ensure that the loop body does nothing unless `condition` holds.
     """
     if not emitter.optimisations.field_prefilter or emitter.is_init:
         return None

@@ -12,9 +12,9 @@ from ...interpreted.runtime import EVALUATION_FAILURES
 from .layouts import MAX_BITS, Array, BitSet, Booleans, Enumeration, Integers, Layout, is_enumerable, is_untyped
 
 NO_INDEX = 255
-"""Marks a missing entry in a table of one-byte indices.
+"""The byte that means "no such value" in a table of one-byte indices into a fixed list of values.
 
-Such tables are used only for enumerations that are small enough that no value has this index.
+Such tables are used only for lists that are so short that 255 is never a valid index.
 """
 
 

@@ -197,7 +197,10 @@ class Array(Layout, frozen=False):
     domain: Domain
     parts: tuple[Layout, ...]
     keys: Layout | None
-    """The enumeration that maps each key to its position. None if the keys are consecutive integers."""
+    """The layout that lists the function's domain, so that a key's index in it is the position of its entry.
+
+    None if the keys are consecutive integers.
+    """
 
     @cached_property
     def shifts(self) -> tuple[int, ...]:
@@ -256,7 +259,7 @@ class Layouts(Struct, frozen=False):
     has_bit_sets: bool = True
     """False if sets must not be packed as bit sets."""
     _unbounded_width: int = 0
-    """The current field width for unbounded integers. If it is 0, they get no layout."""
+    """The number of bits currently allotted to an integer without known bounds. If 0, such integers are not packed."""
     _of_types: dict[tuple[Type, int], Layout | None] = field(default_factory=dict)
     _enumerations: dict[tuple[Value, ...], Enumeration] = field(default_factory=dict)
     _bit_sets: dict[int, BitSet] = field(default_factory=dict)
@@ -272,9 +275,9 @@ class Layouts(Struct, frozen=False):
             self._forget(known)
 
     def of_state_function(self, expr: ir.Expr) -> Layout | None:
-        """Return the packed layout for the value of a state function that uses no outer bound names.
+        """Return the packed layout for the value of a state function, or None if its type does not fit in one word.
 
-        Return None if its type does not fit in one word.
+        `expr` must not use parameters or bound variables that are declared outside it.
         """
         if self.types is None:
             return None
@@ -292,9 +295,10 @@ class Layouts(Struct, frozen=False):
         self._enumerations = {key: found for key, found in self._enumerations.items() if found.number < known}
 
     def covering(self, values: Value) -> tuple[Enumeration, int] | None:
-        """Find the smallest existing enumeration that is sorted in TLC's order and contains all elements of a set.
+        """Express a constant set as a bit set over an existing enumeration (a fixed list of values).
 
-        Return it together with the set as a bit set over that enumeration, or None if there is no such enumeration.
+        Choose the smallest enumeration that contains all elements of the set and is sorted in TLC's order. Return the
+        enumeration and the bit set, or None if there is no such enumeration.
         """
         if type(values) is not frozenset or not values:
             return None

@@ -13,9 +13,9 @@ from ....model.structs import Struct
 class BitTest(Struct):
     """A conjunct of a loop body, precomputed as the bit set of the loop's elements for which it is not FALSE.
 
-    For a conjunct like `m.type = "1b"`, there is one bit set and no `key`. For one like `m.bal < b`, `key` is the
-    run-time operand b, and there is a bit set for each of its values. An integer key is clamped: the first bit set is
-    used for all values up to `low`, and the last for all values past the end of `bit_sets`.
+    A conjunct like `m.type = "1b"` has one bit set and no `key`. A conjunct like `m.bal < b` also depends on b, which
+    is known only at run time. Then `key` is b, and `bit_sets` has one bit set for each value of b. For an integer b,
+    the bit set is `bit_sets[b - low]`, with the index clamped to the first or last entry.
     """
 
     conjunct: ir.Expr
@@ -32,7 +32,10 @@ class BitSetPrefilter(Struct):
 
 
 class FieldPrefilter(Struct):
-    """Skips the elements for which `conjunct`, which is `element[key] = wanted`, is FALSE without an error."""
+    """Lets a loop skip each element for which the conjunct `element[key] = wanted` is FALSE.
+
+    An element is not skipped if evaluating the conjunct on it raises an error.
+    """
 
     conjunct: ir.Expr
     key: ir.Literal

@@ -106,7 +106,8 @@ def _operands(emitter: Emitter, args: Arguments, context: Context) -> tuple[Py, 
 def _if_both(emitter: Emitter, class_: str, fast: str, slow: str, left: Py, right: Py) -> Expr:
     """Return code that applies the Python operator `fast` if both operands have the class `class_`.
 
-    Otherwise the code evaluates the template `slow`, in which `{1}` and `{3}` stand for the two operands.
+    Otherwise the code evaluates `slow`. That is a format string, with `{1}` for the left operand and `{3}` for the
+    right one. (`{0}` and `{2}` are taken by the class test, which computes the operands.)
     """
     form = f"({{1}} {fast} {{3}} if {{0}}.__class__ is {{2}}.__class__ is {class_} else {slow})"
     return with_temporaries(form, *emitter.inline(left), *emitter.inline(right))
@@ -172,7 +173,7 @@ def _subset(emitter: Emitter, args: Arguments, context: Context) -> Expr:
 
 
 def _for_membership(emitter: Emitter, node: ir.Argument, context: Context) -> Expr:
-    """Return the code for a set that is used only for membership tests. A UNION is then not built."""
+    """Return the code for a set that is used only for membership tests. For `UNION S`, avoid building the union."""
     if isinstance(node, ir.Builtin) and node.operator.name == "UNION":
         return call("united", emitter.value(node.args[0], context).code)
     return emitter.value(node, context).code

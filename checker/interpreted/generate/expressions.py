@@ -68,12 +68,12 @@ class Emitter(BaseEmitter[Py]):
         in_order: bool = True,
         quantifier: ir.Quantifier | None = None,
     ) -> AbstractContextManager[Context]:
-        """Open nested loops over the bound variables, and yield the context of the loop body.
+        r"""Open nested loops over the bound variables, and yield the context of the loop body.
 
-        `needed` lists the expressions that the body evaluates. `after` writes code after each inner loop. `filling`
-        names the list that the body appends to, so that the loops can limit its size. If `in_order` is false, the
-        elements may come in any order. If the loops implement an `\\A` or `\\E`, `quantifier` is that node, and
-        elements that cannot affect its result may be skipped.
+        `needed` lists the expressions that the body evaluates. The callback `after` writes code after each inner loop.
+        `filling` is the list to which the body appends its results, if any; the loops limit the size of that list. If
+        `in_order` is false, the elements may come in any order. If the loops implement an `\A` or `\E`, `quantifier` is
+        that node, and the loops may skip elements that cannot affect its result.
         """
 
     @abstractmethod
@@ -106,9 +106,9 @@ class Emitter(BaseEmitter[Py]):
         return py if py.simple else Py(self.writer.let(self.name(hint), py.code), py.kind, True)
 
     def inline(self, py: Py) -> tuple[Expr, Expr]:
-        """Return two Python expressions for a value: the first computes it (with `:=`), and the second reuses it.
+        """Return two Python expressions for a value that is used twice, such as `(t := f(x))` and `t`.
 
-        Both must be passed to the same call of `with_temporaries`.
+        Pass both to one call of `with_temporaries`, which makes `t` local to the combined expression.
         """
         if py.simple:
             return py.code, py.code
@@ -125,7 +125,10 @@ class Emitter(BaseEmitter[Py]):
             env[local] = Evaluated(self.operand(prim("{}[{}]", name, position)))
 
     def may_reorder(self, body: Sequence[ir.Node]) -> bool:
-        """Test whether a loop may skip or reorder elements: the program allows it, and the body has no effect."""
+        """Test whether a loop may skip or reorder its elements.
+
+        `runs_in_any_order` must be set, and the loop body must neither have a side effect nor create a string.
+        """
         return self.program.runs_in_any_order and not any(
             self.analysis.facts(node).impure or self.program.strings.traits(node) & MAY_CREATE for node in body
         )
@@ -186,7 +189,7 @@ class Emitter(BaseEmitter[Py]):
             self.writer.do(prim("HITS[{}] += 1" if point.is_counted else "HITS[{}] = 1", point.counter(holds=holds)))
 
     def is_new(self, point: Point) -> Expr:
-        """Return a Python condition that is true while the expression tracked by `point` has never been TRUE."""
+        """Return a Python condition that says that the coverage counter for TRUE of `point` is still zero."""
         return prim("not HITS[{}]", point.counter(holds=True))
 
     def branch(self, node: ir.Expr, context: Context) -> Expr:

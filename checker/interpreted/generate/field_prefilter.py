@@ -20,11 +20,14 @@ from .membership import loop_domain
 from .operands import literal, tuple_of
 
 NEGATIONS = {"#": "=", r"\notin": r"\in", r"\geq": "<", r"\leq": ">", ">": r"\leq", "<": r"\geq"}
-"""Maps a relation to its negation. A relation is listed only if an index of records can look up its negation."""
+"""Maps a relation, such as `#`, to its negation, `=`.
+
+A relation is listed only if the records that satisfy its negation can be found through an index on a field.
+"""
 
 
 class _Condition(NamedTuple):
-    """`item.field relation value`. If this is FALSE, the loop can skip the item."""
+    """A comparison `item.field <relation> value`, such as `m.term = t`. A loop can skip the items that fail it."""
 
     item: ir.Expr
     field: str
@@ -72,9 +75,10 @@ def quantifier_domain(emitter: Emitter, node: ir.Quantifier, context: Context) -
 
 
 def filtered_bound(emitter: Emitter, bound: ir.Bound, body: ir.Expr, context: Context) -> ir.Bound:
-    """Narrow the set of an `\\E` in an action to the elements that pass the body's first comparisons of record fields.
+    r"""For `\E o \in S : o.id = id /\ ...` in an action, return the clause `o \in S` with S filtered by `o.id = id`.
 
-    An example is `o.id = id`. The comparisons keep their order, because one may guard the evaluation of the next.
+    All comparisons of record fields at the start of the body are used. They keep their order, because an earlier one
+    may prevent an evaluation error in a later one.
     """
     if bound.is_tuple or len(bound.locals) != 1 or emitter.is_lazy_set(bound.set, context):
         return bound
@@ -116,9 +120,10 @@ def _field_test(conjunct: ir.Builtin, local: ir.Local) -> ir.Expr | None:
 
 
 def _guarded(elements: ir.Expr, guards: Sequence[ir.Expr]) -> ir.Expr:
-    """Build `IF elements # {} /\\ guards THEN elements ELSE {}`.
+    r"""Build `IF elements # {} /\ guards THEN elements ELSE {}`, as the set for a loop.
 
-    The test for the empty set comes first, because the original loop would evaluate no guard for an empty set.
+    `guards` are conjuncts that were moved out of the loop body. The test for the empty set comes first, because a loop
+    over an empty set would never have evaluated them.
     """
     span = elements.span
     named = ir.Definition("elements", (), span, "", elements)

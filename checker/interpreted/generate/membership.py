@@ -104,7 +104,7 @@ def member_test(emitter: Emitter, item: Py, node: ir.Argument, context: Context)
 
 
 def _structural(emitter: Emitter, item: Py, node: ir.Argument, context: Context) -> Expr | None:
-    r"""Return the code for `item \in node` without building the set, for example as two tests for a union.
+    r"""Return the code for `item \in node` without building the set. For a union, for example, test both operands.
 
     Return None if the set itself must be evaluated.
     """
@@ -211,8 +211,9 @@ def _part_test(emitter: Emitter, x: Expr, values: Value) -> Expr:
 
 
 def _each_field(emitter: Emitter, x: Expr, domain: Name, parts: tuple[Value, ...]) -> Expr:
-    """Return the condition that `x` is a record or tuple with this domain, each field of which is in its set in
-    `parts`.
+    r"""Return the condition that `x` is in a set like `[a : S, b : T]` or `S \X T`.
+
+    `x` must have the keys `domain`, and each of its fields must be in the corresponding set in `parts`.
     """
 
     def field(position: int, values: Value) -> Callable[[], Expr]:

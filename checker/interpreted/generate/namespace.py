@@ -64,9 +64,9 @@ class Namespace(AnalysedProblem):
     """
 
     runs_in_any_order = False
-    """True if loops may visit elements in any order, and skip records by their fields (see `field_prefilter`).
+    """True if generated loops may visit elements in any order, and skip records that fail a test on a field.
 
-    The global `iterate` of the generated code must then support both.
+    Such loops call the global function `iterate`, which must then support both. See `field_prefilter`.
     """
 
     def __init__(

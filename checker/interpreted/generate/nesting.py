@@ -57,7 +57,10 @@ def _parsed(lines: Sequence[Line], start: int, end: int, file: str) -> tuple[ast
 
 
 def _places(tree: ast.Module, deeper: dict[int, int]) -> list[tuple[list[ast.stmt], int, int]]:
-    """Return the bodies that hold a placeholder, each with the range of lines that replaces it."""
+    """Find the placeholders that stand for too deeply indented blocks in a Python syntax tree.
+
+    For each, return the statement list that contains it, and the range of source lines of the omitted block.
+    """
     found: list[tuple[list[ast.stmt], int, int]] = []
     for node in ast.walk(tree) if deeper else ():
         for field in ("body", "orelse"):

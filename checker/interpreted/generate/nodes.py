@@ -298,9 +298,10 @@ def except_(emitter: Emitter, node: ir.Except, context: Context) -> Py:
 
 
 def _update(emitter: Emitter, function: Py, update: ir.Update, step: int, context: Context) -> Py:
-    """Write the code for one update of an EXCEPT, starting at selector number `step` of its path `![a][b]…`.
+    """Write the code for one update `![a][b]… = e` of an EXCEPT.
 
-    As in TLC, a key outside the function's domain changes nothing.
+    The first `step` keys of the path have been followed already: for step 1, `function` is `f[a]`. As in TLC, a key
+    outside the function's domain changes nothing.
     """
     writer = emitter.writer
     old = writer.let(emitter.name("w"), function.code)

@@ -30,7 +30,7 @@ class Py(NamedTuple):
 
     @property
     def boxed(self) -> Expr:
-        """The code for the value in its general representation. In Python that is the only one, so this is `code`."""
+        """The code for the value in dynamically typed form. All Python values have that form, so this is `code`."""
         return self.code
 
 
@@ -41,7 +41,7 @@ FALSE_VALUE: Final = Py(Name("FALSE", role=Role.GLOBAL), "bool", True)
 class Walrus(Prim):
     """The Python expression `(name := value)`.
 
-    It must be passed directly to `with_temporaries`, which limits the scope of the name.
+    Use it only as a direct operand of `with_temporaries`, which marks `name` as local to the enclosing expression.
     """
 
     __slots__ = ("name",)
