@@ -6,9 +6,7 @@ import time
 from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
 from contextlib import contextmanager
 from dataclasses import dataclass
-from functools import partial
 from pathlib import Path
-from typing import Any
 
 import click
 from rich.box import SIMPLE_HEAD
@@ -16,124 +14,31 @@ from rich.console import Console
 from rich.table import Table
 
 from ..model.writing import open_output, require_writable, write_text
-from .protocols import REGISTERED
 from .simulator import OracleViolation
-from .simulator.agreement import AgreementScenario
-from .simulator.agreement import Run as AgreementRun
-from .simulator.campaign import Campaign
-from .simulator.hotstuff import ATTACKS as HOTSTUFF_ATTACKS
-from .simulator.hotstuff import BASIC_SCENARIOS
-from .simulator.hotstuff import SCENARIOS as HOTSTUFF_SCENARIOS
-from .simulator.hotstuff import simulate as simulate_hotstuff
-from .simulator.hotstuff.campaign import run_basic_campaign
-from .simulator.hotstuff.campaign import run_campaign as attack_hotstuff
+from .simulator.campaign import run_attacks
 from .simulator.measure import Measurement, measure_all
-from .simulator.paxos import SCENARIOS as PAXOS_SCENARIOS
-from .simulator.paxos import simulate as simulate_paxos
-from .simulator.pbft import ATTACKS as PBFT_ATTACKS
-from .simulator.pbft import simulate as simulate_pbft
-from .simulator.pbft.campaign import run_campaign as attack_pbft
-from .simulator.pbft.scenarios import SCENARIOS as PBFT_SCENARIOS
-from .simulator.raft import SCENARIOS as RAFT_SCENARIOS
-from .simulator.raft import simulate as simulate_raft
-from .simulator.replication import SCENARIOS as SERVICE_SCENARIOS
-from .simulator.replication import simulate as simulate_service
+from .simulator.registry import SIMULATORS
 from .simulator.simulation import Run
-from .simulator.tendermint import ATTACKS as TENDERMINT_ATTACKS
-from .simulator.tendermint import SCENARIOS as TENDERMINT_SCENARIOS
-from .simulator.tendermint import simulate as simulate_tendermint
-from .simulator.tendermint.campaign import run_campaign as attack_tendermint
 
-# TLC's exit code for a safety violation, and its exit code for any other.
+# TLC's exit codes for a safety violation and a liveness violation.
 SAFETY_VIOLATION = 12
 LIVENESS_VIOLATION = 13
 
 
 @dataclass(frozen=True, slots=True)
 class Outcome:
-    """How a simulation ended: the exit code, and what to tell the user."""
+    """The exit code and the message of a finished simulation."""
 
     exit_code: int
     text: str
 
 
-def _run_raft(seed: int, scenario: str) -> tuple[str, Run]:
-    run = simulate_raft(seed, scenario)
-    return (
-        f"{run.terms} terms, {run.committed} entries committed, {run.acknowledged} commands acknowledged",
-        run,
-    )
-
-
-def _run_pbft(seed: int, scenario: str) -> tuple[str, Run]:
-    run = simulate_pbft(seed, scenario)
-    return (
-        f"faulty: {', '.join(run.faulty) or 'none'}; {run.views} views, {run.decided} batches executed, "
-        f"{run.served} commands served, refused: {_refused(run.refusals)}",
-        run,
-    )
-
-
-def _run_agreement(
-    simulate: Callable[..., AgreementRun], seed: int, scenario: str | AgreementScenario
-) -> tuple[str, Run]:
-    run = simulate(seed, scenario)
-    return (
-        f"faulty: {', '.join(run.faulty) or 'none'}; convicted: {', '.join(sorted(run.accused)) or 'none'}; "
-        f"{run.decided} values decided, refused: {_refused(run.refusals)}",
-        run,
-    )
-
-
-def _run_basic_hotstuff(seed: int, scenario: str) -> tuple[str, Run]:
-    return _run_agreement(simulate_hotstuff, seed, BASIC_SCENARIOS[scenario])
-
-
-def _run_paxos(seed: int, scenario: str) -> tuple[str, Run]:
-    if scenario not in PAXOS_SCENARIOS:
-        return _run_service("paxos", seed, scenario)
-    run = simulate_paxos(seed, scenario)
-    chosen = "nothing" if run.chosen is None else repr(run.chosen.decode("latin-1"))
-    return f"{chosen} chosen, ballots up to {run.ballots}", run
-
-
-def _run_service(protocol: str, seed: int, scenario: str) -> tuple[str, Run]:
-    run = simulate_service(protocol, seed, scenario)
-    return (
-        f"{run.applied} commands applied, {run.answered} operations answered, {run.restored} snapshots restored",
-        run,
-    )
-
-
-def _refused(refusals: Mapping[Any, int]) -> str:
-    """The messages refused, by reason."""
-    return ", ".join(sorted(f"{reason.name} {count}" for reason, count in refusals.items())) or "nothing"
-
-
 PICTURES = ("svg", "png", "pdf")
-_PROTOCOLS: dict[str, tuple[Callable[[int, str], tuple[str, Run]], tuple[str, ...], str]] = {
-    "raft": (_run_raft, tuple(RAFT_SCENARIOS), "default"),
-    "paxos": (_run_paxos, (*PAXOS_SCENARIOS, *SERVICE_SCENARIOS), "default"),
-    "pbft": (_run_pbft, tuple(PBFT_SCENARIOS), "mixed"),
-    "tendermint": (partial(_run_agreement, simulate_tendermint), tuple(TENDERMINT_SCENARIOS), "mixed"),
-    "hotstuff": (partial(_run_agreement, simulate_hotstuff), tuple(HOTSTUFF_SCENARIOS), "mixed"),
-    "basic-hotstuff": (_run_basic_hotstuff, tuple(BASIC_SCENARIOS), "mixed"),
-    **{
-        name: (partial(_run_service, name), tuple(SERVICE_SCENARIOS), "service")
-        for name in REGISTERED
-        if name != "paxos"
-    },
-}
-_ATTACKED: dict[str, tuple[Callable[..., Campaign], tuple[str, ...]]] = {
-    "pbft": (attack_pbft, tuple(PBFT_ATTACKS)),
-    "tendermint": (attack_tendermint, tuple(TENDERMINT_ATTACKS)),
-    "hotstuff": (attack_hotstuff, tuple(HOTSTUFF_ATTACKS)),
-    "basic-hotstuff": (run_basic_campaign, tuple(HOTSTUFF_ATTACKS)),
-}
+_ATTACKS = {name: tuple(simulator.attacks) for name, simulator in SIMULATORS.items() if simulator.attacks}
 
 
 def _names_by_protocol(table: Mapping[str, tuple[str, ...]]) -> str:
-    """The names that each protocol has, once for all that have the same."""
+    """List each protocol's names for a help text. Protocols with the same names share a sentence."""
     protocols: dict[tuple[str, ...], list[str]] = {}
     for protocol, names in table.items():
         protocols.setdefault(names, []).append(protocol)
@@ -150,9 +55,8 @@ def run_simulation(protocol: str, seed: int, scenario: str, out: Path | None = N
 
     Raises KeyError if there is no scenario of that name, OSError if `out` cannot be written.
     """
-    simulate_one, _, _ = _PROTOCOLS[protocol]
     try:
-        summary, run = simulate_one(seed, scenario)
+        run = SIMULATORS[protocol].run(seed, scenario)
     except OracleViolation as violation:
         if out is not None:
             write_trace(out, violation.trace_lines)
@@ -163,7 +67,7 @@ def run_simulation(protocol: str, seed: int, scenario: str, out: Path | None = N
     return Outcome(
         0,
         f"seed {seed}, scenario {scenario}: {len(run.trace_lines) - 1} events in {run.time_ms} ms of simulated time, "
-        f"{summary}, {run.messages} messages",
+        f"{run.summary}, {run.messages} messages",
     )
 
 
@@ -186,7 +90,7 @@ def _told(path: Path | None) -> Iterator[None]:
 
 
 @click.command(short_help="Run a cluster in a simulated network with faults.")
-@click.argument("protocol", type=click.Choice(list(_PROTOCOLS)))
+@click.argument("protocol", type=click.Choice(list(SIMULATORS)))
 @click.option(
     "--seed", type=int, default=0, show_default=True, help="Seed of the run. The same seed gives the same run."
 )
@@ -194,7 +98,7 @@ def _told(path: Path | None) -> Iterator[None]:
     "--scenario",
     metavar="NAME",
     help="Faults and attacks. "
-    + _names_by_protocol({protocol: scenarios for protocol, (_, scenarios, _) in _PROTOCOLS.items()}),
+    + _names_by_protocol({name: simulator.scenario_names for name, simulator in SIMULATORS.items()}),
 )
 @click.option("--out", type=click.Path(path_type=Path, dir_okay=False), metavar="FILE", help="Write the trace to FILE.")
 @click.pass_context
@@ -203,7 +107,7 @@ def simulate(ctx: click.Context, protocol: str, seed: int, scenario: str | None,
 
     The trace can be held against the specification with `comitia validate`.
     """
-    _, scenarios, default = _PROTOCOLS[protocol]
+    scenarios, default = SIMULATORS[protocol].scenario_names, SIMULATORS[protocol].default
     if scenario is not None and scenario not in scenarios:
         raise click.BadParameter(f"{scenario!r} is not one of {', '.join(scenarios)}.", param_hint="--scenario")
     _require_writable(out)
@@ -214,7 +118,7 @@ def simulate(ctx: click.Context, protocol: str, seed: int, scenario: str | None,
 
 
 @click.command(short_help="Attack simulated clusters and judge them.")
-@click.argument("protocol", type=click.Choice(list(_ATTACKED)), default="pbft")
+@click.argument("protocol", type=click.Choice(list(_ATTACKS)), default="pbft")
 @click.option(
     "--runs", type=click.IntRange(min=1), default=200, show_default=True, help="Number of runs, each with its own seed."
 )
@@ -223,8 +127,7 @@ def simulate(ctx: click.Context, protocol: str, seed: int, scenario: str | None,
     "--attack",
     "kind",
     metavar="NAME",
-    help="Use this attack in every run, instead of all in turn. "
-    + _names_by_protocol({protocol: attacks for protocol, (_, attacks) in _ATTACKED.items()}),
+    help="Use this attack in every run, instead of all in turn. " + _names_by_protocol(_ATTACKS),
 )
 @click.option(
     "--traces",
@@ -239,7 +142,7 @@ def attack(ctx: click.Context, protocol: str, runs: int, seed: int, kind: str | 
 
     Agreement, validity and, once the network is live, progress must hold in every run.
     """
-    run_campaign, attacks = _ATTACKED[protocol]
+    simulator, attacks = SIMULATORS[protocol], _ATTACKS[protocol]
     if kind is not None and kind not in attacks:
         raise click.BadParameter(f"{kind!r} is not one of {', '.join(attacks)}.", param_hint="--attack")
     if traces is not None:
@@ -252,13 +155,13 @@ def attack(ctx: click.Context, protocol: str, runs: int, seed: int, kind: str | 
                 write_trace(traces / f"{run.scenario.name}-{run.seed}.ndjson", run.trace_lines)
 
     start = time.perf_counter()
-    campaign = run_campaign(runs, seed, kind, keep)
+    campaign = run_attacks(simulator, range(seed, seed + runs), kind, keep)
     seconds = time.perf_counter() - start
     for violation in campaign.violations:
         click.echo(str(violation), err=True)
     click.echo(
-        f"{campaign.runs} runs, {len(campaign.violations)} violations, in {seconds:.1f} s: "
-        f"{campaign.summary}, {campaign.refusals.total()} messages refused"
+        f"{runs} runs, {len(campaign.violations)} violations, in {seconds:.1f} s: "
+        f"{simulator.totals.format_map(campaign.counts)}, {campaign.counts['refusals']} messages refused"
     )
     ctx.exit(SAFETY_VIOLATION if campaign.violations else 0)
 

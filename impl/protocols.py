@@ -1,28 +1,58 @@
-"""The protocols that replicate a service through `comitia.impl.replication`: what runtime, simulator and commands need
-to know of each. A protocol is registered by one line here, and describes itself in its package, as PROTOCOL."""
+"""The registry of all protocols, and the description of those that implement `comitia.impl.replication`.
+
+The runtime, the simulator and the commands find the protocols here.
+"""
 
 from __future__ import annotations
 
-from collections.abc import Callable, Iterable, Sequence
-from dataclasses import dataclass
+from collections.abc import Callable, Iterable, Mapping, Sequence
+from dataclasses import dataclass, field
 from importlib import import_module
-from typing import Any, Protocol
+from typing import Any, Literal, Protocol
 
 from .replication import Core, Tracer
 from .trace import Header
 
-REGISTERED: tuple[str, ...] = ("epaxos", "multipaxos", "paxos", "zab")
-"""The packages of the protocols, below comitia.impl."""
 
-BYZANTINE: dict[str, bool] = {"pbft": True, "tendermint": False, "hotstuff": False}
-"""The protocols that tolerate servers that do anything at all, and whether one server leads."""
+@dataclass(frozen=True, slots=True)
+class Registration:
+    """The kind of a protocol.
+
+    `interface` is the module that defines the contract between core and driver. A protocol with the interface
+    `replication` describes itself further in its package, as `PROTOCOL`. With `has_own_simulator`, the subpackage of
+    `comitia.impl.simulator` with the protocol's name has its `SIMULATORS`.
+    """
+
+    interface: Literal["raft", "replication", "pbft", "agreement"]
+    has_own_simulator: bool = True
+
+
+PROTOCOLS: dict[str, Registration] = {
+    "raft": Registration("raft"),
+    "epaxos": Registration("replication", has_own_simulator=False),
+    "multipaxos": Registration("replication", has_own_simulator=False),
+    "paxos": Registration("replication"),
+    "zab": Registration("replication", has_own_simulator=False),
+    "pbft": Registration("pbft"),
+    "tendermint": Registration("agreement"),
+    "hotstuff": Registration("agreement"),
+}
+"""All protocols, by the name of their package below `comitia.impl`."""
+
+REGISTERED: tuple[str, ...] = tuple(name for name, kind in PROTOCOLS.items() if kind.interface == "replication")
+"""The protocols that `find_protocol` describes."""
+
+BYZANTINE: dict[str, bool] = {
+    name: kind.interface == "pbft" for name, kind in PROTOCOLS.items() if kind.interface in ("pbft", "agreement")
+}
+"""The Byzantine fault-tolerant protocols. The value is True if one server leads until it fails."""
 
 
 class CoreFactory(Protocol):
-    """What makes a core: the protocol's own, or a variant of it.
+    """A constructor for a protocol's core, or for a variant of it.
 
-    `draw_timeout_ticks` gives how long a server waits before it takes action, anew each time, so that servers do not
-    disturb each other for ever. `durable` is what `Core.durable_state` has; None at the first start.
+    `draw_timeout_ticks` returns a new random timeout at each call, so that servers do not disturb each other for ever.
+    `durable` is a value of `Core.durable_state`, or None at the first start.
     """
 
     def __call__(
@@ -34,9 +64,9 @@ class CoreFactory(Protocol):
 class ReplicationProtocol:
     """A protocol that tolerates the crash of any minority.
 
-    Messages and the durable types are dataclasses of numbers, texts, bytes, tuples, dictionaries and such dataclasses,
-    annotated with types that a decoder can follow. `messages` and `delays` are what a command costs among n servers
-    without faults, the client not counted: messages between servers, and delays until the server asked knows.
+    Messages and the durable types are dataclasses of numbers, strings, bytes, tuples, dictionaries and such
+    dataclasses, with type annotations that a decoder can follow. `messages` and `delays` give the cost of one command
+    among n servers without faults: the messages between servers, and the delays until the first has the result.
     """
 
     name: str
@@ -46,22 +76,26 @@ class ReplicationProtocol:
     persist_type: type
     durable_type: type
     specification: str
-    """The module below specs/ that traces are held against: `zab/Zab.tla`."""
+    """The module below specs/ that traces are validated against, such as `zab/Zab.tla`."""
     make_header: Callable[[Sequence[str], Iterable[bytes]], Header]
-    """The header of a trace, from the servers and all commands."""
+    """Returns the header of a trace, given the servers and all commands."""
     make_tracer: Callable[[Any, bool], Tracer]
-    """From a core that has just been made, and whether it has restarted."""
+    """Returns the tracer for a new core, given the core and whether it has restarted."""
     messages: Callable[[int], int]
     delays: int
     conflict_messages: Callable[[int], int] | None = None
     conflict_delays: int = 0
-    """What each of two commands costs that two servers get at the same time, in a protocol where this is known."""
+    """The cost of each of two commands that two servers receive at the same time, if it is known."""
     has_leader: bool = True
     """False if clients may ask any server."""
+    takes_keys: bool = False
+    """True if `make_core` takes `keys`, a function that returns a command's keys. Disjoint commands commute."""
+    settings: Mapping[str, Sequence[int]] = field(default_factory=dict, compare=False)
+    """Keyword arguments of `make_core`, each with the values that the simulator's scenario `random` chooses from."""
 
 
 def find_protocol(name: str) -> ReplicationProtocol:
-    """The protocol of this name. Raises KeyError."""
+    """Return the description of a protocol in `REGISTERED`. Raises KeyError for any other name."""
     if name not in REGISTERED:
         raise KeyError(name)
     return import_module(f"comitia.impl.{name}").PROTOCOL

@@ -1,6 +1,6 @@
-"""Deterministic simulation of clusters: one seed decides everything, and every run leaves a trace.
+"""Deterministic simulation of clusters: one seed determines a whole run, and every run records a trace.
 
-The parts that all protocols share are here; `raft` and `pbft` have the clusters.
+The modules here are shared by all protocols. The subpackages simulate particular protocols, and `registry` lists them.
 """
 
 from .scenarios import LinkConditions, Scenario

@@ -1,56 +1,39 @@
-"""Many runs under attack, one seed each, every attack in turn."""
+"""Runs many simulations of a Byzantine protocol, one for each seed, and cycles through its attacks."""
 
 from __future__ import annotations
 
 from collections import Counter
-from collections.abc import Callable, Mapping
+from collections.abc import Callable
 from dataclasses import dataclass, field
-from typing import Any
 
+from .entry import Simulator
+from .simulation import Run
 from .violations import OracleViolation
 
 
 @dataclass
 class Campaign:
-    """What came of it. `violations` are the runs that an oracle stopped; the others are counted."""
+    """The summed `Run.counts` of the runs that passed, and the violations that stopped the others."""
 
-    runs: int = 0
-    decided: int = 0
-    events: int = 0
-    refusals: Counter[Any] = field(default_factory=Counter)
+    counts: Counter[str] = field(default_factory=Counter)
     violations: list[OracleViolation] = field(default_factory=list)
 
-    @property
-    def summary(self) -> str:
-        """What the runs have brought, in words."""
-        return f"{self.decided} decisions"
 
-    def add(self, run: Any) -> None:
-        """Count one run that kept every guarantee."""
-        self.decided += run.decided
-        self.events += len(run.recorder.events)
-        self.refusals.update(run.refusals)
+def run_attacks(
+    simulator: Simulator, seeds: range, attack: str | None = None, finished: Callable[[Run], None] = lambda run: None
+) -> Campaign:
+    """Simulate each seed under `attack`, or under all attacks in turn, and call `finished` with each run that passes.
 
-    def carry_out(
-        self,
-        simulate: Callable[[int, Any], Any],
-        attacks: Mapping[str, Any],
-        runs: int,
-        first_seed: int,
-        attack: str | None,
-        finished: Callable[[Any], None],
-    ) -> None:
-        """Attack `runs` times, by `attack` or by all in turn; `finished` is shown each run that kept every guarantee.
-
-        Raises KeyError if there is no attack of that name.
-        """
-        scenarios = list(attacks.values()) if attack is None else [attacks[attack]]
-        for seed in range(first_seed, first_seed + runs):
-            self.runs += 1
-            try:
-                run = simulate(seed, scenarios[seed % len(scenarios)])
-            except OracleViolation as violation:
-                self.violations.append(violation)
-            else:
-                self.add(run)
-                finished(run)
+    Raises KeyError if there is no attack of that name.
+    """
+    campaign = Campaign()
+    scenarios = list(simulator.attacks.values()) if attack is None else [simulator.attacks[attack]]
+    for seed in seeds:
+        try:
+            run = simulator.simulate(seed, scenarios[seed % len(scenarios)])
+        except OracleViolation as violation:
+            campaign.violations.append(violation)
+        else:
+            campaign.counts.update(run.counts)
+            finished(run)
+    return campaign

@@ -1,15 +1,15 @@
-"""Injects a scenario's crashes and partitions into a running cluster, and takes them all back at the end."""
+"""Injects a scenario's crashes and partitions into a running cluster, and finally heals all servers or one quorum."""
 
 from __future__ import annotations
 
 import random
-from collections.abc import Callable, Sequence
+from collections.abc import Callable, Collection, Sequence
 from typing import Any
 
 from .clock import Clock
 from .network import Network
 from .node import Server
-from .scenarios import LinkConditions, Range, Scenario
+from .scenarios import Range, Scenario
 
 Links = list[tuple[str, str]]
 AnyNode = Server[Any, Any, Any, Any, Any]
@@ -22,19 +22,19 @@ def _two_sides(random: random.Random, ids: Sequence[str]) -> tuple[list[str], li
 
 
 def split(random: random.Random, ids: Sequence[str]) -> Links:
-    """A symmetric partition: the servers fall into two sides that do not hear each other."""
+    """Return the links of a symmetric partition: two sides cannot hear each other."""
     left, right = _two_sides(random, ids)
     return [link for one in left for other in right for link in ((one, other), (other, one))]
 
 
 def one_way(random: random.Random, ids: Sequence[str]) -> Links:
-    """An asymmetric partition: one side does not hear the other."""
+    """Return the links of an asymmetric partition: one side cannot hear the other."""
     left, right = _two_sides(random, ids)
     return [(one, other) for one in left for other in right]
 
 
 def one_link(random: random.Random, ids: Sequence[str]) -> Links:
-    """A partial partition: two servers do not hear each other; a third hears both."""
+    """Return the links of a partial partition: two servers cannot hear each other, but the others hear both."""
     one, other = random.sample(ids, 2)
     return [(one, other), (other, one)]
 
@@ -55,20 +55,46 @@ class FaultInjector:
         self._random = random
         self._stopped = False
         self._repeat(scenario.crash_interval_ms, self._crash)
-        self._repeat(scenario.partition_interval_ms, self._partition)
+        self._repeat(scenario.partition_interval_ms if len(nodes) > 1 else None, self._partition)
 
-    def stop(self) -> None:
-        """End all faults: the network is whole and loses nothing, and every server is up."""
+    def stop(self, outsiders: Collection[str] = ()) -> None:
+        """Inject no more faults. Start all servers and heal all links, except `outsiders` and their links."""
         self._stopped = True
-        self._network.conditions = LinkConditions()
-        self._network.heal_all()
+        self._network.heal_except(outsiders)
         for node in self._nodes:
             node.crash_before_sending_share = 0.0
-            if node.core is None:
+            if node.core is None and node.node_id not in outsiders:
                 node.start()
 
+    def end_chaos(self, is_quorum: Callable[[Collection[str]], bool]) -> tuple[str, ...]:
+        """Begin the liveness phase, and return the servers that are up and connected to each other from now on.
+
+        These are all servers, unless the scenario has lasting faults. Then they are a random minimal quorum. Every
+        other server stays down or partitioned as it is, keeps its lossy links, and may get one more fault for good.
+        """
+        ids = [node.node_id for node in self._nodes]
+        outsiders: list[str] = []
+        if self._scenario.has_lasting_faults:
+            for node in self._random.sample(self._nodes, len(ids)):
+                if is_quorum([one for one in ids if one != node.node_id and one not in outsiders]):
+                    outsiders.append(node.node_id)
+        self.stop(outsiders)
+        for node in self._nodes:
+            if node.node_id in outsiders:
+                self._impair(node, [one for one in ids if one != node.node_id])
+        return tuple(one for one in ids if one not in outsiders)
+
+    def _impair(self, node: AnyNode, others: Sequence[str]) -> None:
+        """Crash `node`, make it deaf or mute, cut one of its links in one direction or both, or leave it as it is."""
+        inbound, outbound = [(other, node.node_id) for other in others], [(node.node_id, other) for other in others]
+        one = self._random.randrange(len(others))
+        cuts = ([], inbound, outbound, [inbound[one]], [outbound[one]], [inbound[one], outbound[one]])
+        self._network.cut(self._random.choice(cuts))
+        if self._random.random() < 0.15 and node.core is not None:
+            node.crash()
+
     def restart_later(self, node: AnyNode) -> None:
-        """Have a server that has just crashed start again after a while."""
+        """Restart a server that has just crashed, after a random delay."""
         self._later(self._scenario.down_ms, node.start)
 
     def _repeat(self, interval_ms: Range | None, fault: Callable[[], None]) -> None:

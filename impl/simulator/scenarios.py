@@ -1,33 +1,44 @@
-"""What every simulated cluster has to endure: the phases, the timing and the faults of a run."""
+"""The parameters that the scenarios of all protocols share: phases, timing and faults."""
 
 from __future__ import annotations
 
-from dataclasses import dataclass
-from typing import TypeAlias
+from dataclasses import dataclass, field, replace
+from random import Random
+from typing import TypeAlias, TypeVar
 
-# Both ends included; each use draws uniformly from it.
+from .randomness import Randomness
+
 Range: TypeAlias = tuple[int, int]
+"""The bounds of a uniform distribution, both included."""
 
 
 @dataclass(frozen=True, slots=True)
 class LinkConditions:
-    """What happens to each message by itself. Shares are probabilities from 0 to 1."""
+    """The faults and the speed of each link. Shares are probabilities for a single message.
+
+    A late message takes `late_delay_ms`, so that others overtake it. A link transmits `bytes_per_ms` in each direction,
+    one message after the other; 0 means no limit.
+    """
 
     lost_share: float = 0.0
     duplicated_share: float = 0.0
     delay_ms: Range = (1, 8)
-    # The stragglers, which later messages overtake.
     late_share: float = 0.0
     late_delay_ms: Range = (20, 250)
+    bytes_per_ms: int = 0
+
+    def healed(self) -> LinkConditions:
+        """Return the conditions of a link that is as fast as this one, and has no faults."""
+        return replace(self, lost_share=0.0, duplicated_share=0.0, late_share=0.0)
 
 
 @dataclass(frozen=True, slots=True)
 class Scenario:
-    """One kind of run: a safety phase with faults, then a liveness phase without.
+    """The parameters of a run: a safety phase with random faults, then a liveness phase that must make progress.
 
-    Crashes and partitions begin at intervals drawn from `crash_interval_ms` and `partition_interval_ms`; None: never.
-    A crash falls between persisting and sending (after some of the messages) in `crash_before_sending_share` of the
-    steps that persist and send.
+    Crashes and partitions begin at intervals drawn from `crash_interval_ms` and `partition_interval_ms`, or never if
+    that is None. Of the steps that persist and send, `crash_before_sending_share` crash after only some of their
+    messages. With `has_lasting_faults` the liveness phase heals only one quorum; see `FaultInjector.end_chaos`.
     """
 
     name: str
@@ -41,3 +52,38 @@ class Scenario:
     crash_before_sending_share: float = 0.0
     partition_interval_ms: Range | None = None
     partition_ms: Range = (100, 500)
+    has_lasting_faults: bool = field(default=False, kw_only=True)
+
+
+AnyScenario = TypeVar("AnyScenario", bound=Scenario)
+
+
+def parameters_of(seed: int) -> Random:
+    """Return the random stream from which the parameters of a seed's scenario are drawn."""
+    return Randomness(seed).stream("parameters")
+
+
+def vary_faults(scenario: AnyScenario, random: Random, *, can_crash: bool = True) -> AnyScenario:
+    """Return `scenario` under the name `random`, with each kind of fault off, mild or severe.
+
+    Some bugs show only when other faults are absent (Groce et al., "Swarm Testing", ISSTA 2012).
+    """
+    link = replace(
+        scenario.link,
+        lost_share=random.choice((0.0, 0.02, 0.1, 0.2)),
+        duplicated_share=random.choice((0.0, 0.05, 0.2)),
+        late_share=random.choice((0.0, 0.05, 0.25)),
+        late_delay_ms=random.choice(((10, 60), (20, 250), (100, 800))),
+    )
+    return replace(
+        scenario,
+        name="random",
+        link=link,
+        disk_write_ms=random.choice(((0, 0), (0, 1), (1, 4))),
+        crash_interval_ms=random.choice((None, (250, 700), (60, 250))) if can_crash else None,
+        down_ms=random.choice(((1, 20), (20, 200), (100, 600))),
+        crash_before_sending_share=random.choice((0.0, 0.01, 0.05)) if can_crash else 0.0,
+        partition_interval_ms=random.choice((None, (250, 700), (80, 300))),
+        partition_ms=random.choice(((40, 200), (100, 500))),
+        has_lasting_faults=random.random() < 0.8,
+    )

@@ -1,9 +1,10 @@
-"""What the runs of all protocols have in common: one seed, one clock, one network, a trace, and oracles that object."""
+"""The base of every simulated run: a seed, a clock, a network, a trace, and the findings of the oracles."""
 
 from __future__ import annotations
 
+from collections import Counter
 from collections.abc import Callable
-from dataclasses import dataclass, field
+from dataclasses import dataclass, field, fields
 from functools import cached_property
 from pathlib import Path
 from random import Random
@@ -19,9 +20,9 @@ from .violations import Finding, OracleViolation
 
 @dataclass(frozen=True)
 class Run:
-    """What any run left behind: its trace, the simulated time at its end, and the messages that were sent.
+    """A finished run: its trace, the simulated time at its end, and the number of messages sent.
 
-    `findings` is what the oracles found in a run that was not judged.
+    `findings` has the violations in a run with `judge=False`.
     """
 
     seed: int
@@ -30,6 +31,25 @@ class Run:
     time_ms: int
     messages: int
     findings: tuple[Finding, ...] = field(default=(), kw_only=True)
+
+    @property
+    def summary(self) -> str:
+        """The protocol's own statistics, in words."""
+        return ", ".join(f"{count} {name}" for name, count in self.counts.items())
+
+    @property
+    def counts(self) -> dict[str, int]:
+        """The numbers that a subclass adds. A set counts with its size, and a counter with its total."""
+        counts: dict[str, int] = {}
+        for one in fields(self)[len(fields(Run)) :]:
+            match getattr(self, one.name):
+                case int(count):
+                    counts[one.name] = count
+                case frozenset() as members:
+                    counts[one.name] = len(members)
+                case Counter() as counter:
+                    counts[one.name] = counter.total()
+        return counts
 
     @cached_property
     def trace_lines(self) -> list[str]:
@@ -41,8 +61,13 @@ class Run:
         write_lines(path, self.trace_lines)
 
 
+def describe_refusals(refusals: Counter[Any]) -> str:
+    """List the refused messages by reason."""
+    return ", ".join(sorted(f"{reason.name} {count}" for reason, count in refusals.items())) or "nothing"
+
+
 class Simulation(Generic[Message]):
-    """The frame of a run. A protocol adds its nodes, by address, to `addresses`."""
+    """A run in progress. A subclass adds its nodes to `addresses`."""
 
     def __init__(self, seed: int, scenario: Scenario, header: Header, judge: bool) -> None:
         self.randomness = Randomness(seed)
@@ -54,14 +79,14 @@ class Simulation(Generic[Message]):
         self.network: Network[Message] = Network(
             self.clock, self.randomness.stream("network"), scenario.link, self._deliver
         )
-        # Whatever has a method `receive`.
+        # The objects that have a method `receive`, by address.
         self.addresses: dict[str, Any] = {}
 
     def _deliver(self, envelope: Envelope[Message]) -> None:
         self.addresses[envelope.dest].receive(envelope)
 
     def repeat(self, interval_ms: Range | None, action: Callable[[Random], None], random: Random) -> None:
-        """Have `action` called now and then, with what it draws from; None: never."""
+        """Call `action(random)` at random intervals, or never if `interval_ms` is None."""
         if interval_ms is None:
             return
 
@@ -72,7 +97,7 @@ class Simulation(Generic[Message]):
         self.clock.after(random.randint(*interval_ms), act)
 
     def object(self, finding: Finding | None) -> None:
-        """Raise OracleViolation for `finding`; note it where the run goes on for the sake of its trace."""
+        """Record `finding`, and raise OracleViolation unless `judge` is false."""
         if finding is None:
             return
         self.findings.append(finding)

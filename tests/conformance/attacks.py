@@ -4,11 +4,14 @@ from __future__ import annotations
 
 import json
 import random
+from collections import Counter
 from collections.abc import Iterable
 from typing import Any
 
 from comitia.checker.conformance.validation import Validator, Verdict
+from comitia.impl.simulator.registry import SIMULATORS
 
+from .campaign import assert_all_pass, run_seeds
 from .harness import SPECS, numbered, replay
 from .kill_table import (
     NONE,
@@ -20,6 +23,11 @@ from .kill_table import (
     scenario_of,
     simulate,
 )
+
+
+def assert_all_conform(protocol: str, seeds: range) -> tuple[Counter[str], set[str]]:
+    """Assert that the runs under each attack in turn pass and conform. Return their statistics and their actions."""
+    return assert_all_pass(run_seeds(protocol, seeds, SIMULATORS[protocol].attacks))
 
 
 def assert_published_seeds_expose(protocol: str, guard: str) -> None:

@@ -6,7 +6,7 @@ import pytest
 from comitia.impl.epaxos import PROTOCOL
 
 from ..impl.epaxos.seeded import SEEDED
-from .replication_campaign import find_failure
+from .services import find_failure
 
 
 @pytest.mark.slow

@@ -6,8 +6,7 @@ import pytest
 from comitia.impl.simulator.hotstuff import simulate
 
 from ..impl.hotstuff.seeded import SEEDED_BUGS
-from .attack_campaign import actions_in, assert_all_conform
-from .attacks import assert_changes_are_refused, assert_published_seeds_expose
+from .attacks import assert_all_conform, assert_changes_are_refused, assert_published_seeds_expose
 from .harness import hotstuff_validator
 
 RUNS, BASIC_RUNS = 78, 22
@@ -16,14 +15,14 @@ ACTIONS = {"EnterView", "Propose", "SendVote", "SendTimeout", "Learn", "Commit",
 
 @pytest.mark.slow
 def test_under_every_attack_correct_replicas_agree_progress_and_conform() -> None:
-    counts = assert_all_conform("hotstuff", range(RUNS))
-    assert counts["decisions"] > 3 * RUNS
-    assert actions_in(counts) == ACTIONS
+    counts, actions = assert_all_conform("hotstuff", range(RUNS))
+    assert counts["decided"] > 3 * RUNS
+    assert actions == ACTIONS
 
 
 @pytest.mark.slow
 def test_basic_hotstuff_conforms_under_every_attack_too() -> None:
-    assert actions_in(assert_all_conform("basic-hotstuff", range(BASIC_RUNS))) == ACTIONS | {"Confirm"}
+    assert assert_all_conform("basic-hotstuff", range(BASIC_RUNS))[1] == ACTIONS | {"Confirm"}
 
 
 @pytest.mark.slow(quick=1)

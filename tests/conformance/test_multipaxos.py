@@ -14,8 +14,9 @@ from comitia.impl.replication import Compaction, Input, Proposal, Receipt, Tick
 from comitia.impl.trace import TraceRecorder
 
 from ..impl.multipaxos.seeded import SEEDED
+from .campaign import validator_of
 from .harness import replay
-from .replication_campaign import find_failure, validator_of
+from .services import find_failure
 
 ELECTION = [Tick()] * 6
 SILENCE = [Tick()] * 5
@@ -46,7 +47,7 @@ class Script:
                 sent += self.give(message.dest, [Receipt(message)])
 
     def judge(self) -> Result:
-        return replay(validator_of(PROTOCOL.specification), self.recorder.lines())
+        return replay(validator_of(self.recorder.header.spec), self.recorder.lines())
 
 
 def leave_gap(script: Script) -> None:

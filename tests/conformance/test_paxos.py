@@ -18,7 +18,7 @@ from comitia.impl.simulator.paxos import SCENARIOS, simulate
 
 from ..impl.paxos.seeded import SEEDED
 from .harness import SPECS, replay
-from .replication_campaign import find_failure
+from .services import find_failure
 
 RUNS = 60
 MAX_SEEDS = 80

@@ -10,8 +10,8 @@ from comitia.impl.simulator.pbft.scenarios import SCENARIOS
 from comitia.model.diagnostics import TraceError
 
 from ..impl.pbft.seeded import SEEDED_BUGS
-from .attack_campaign import assert_all_conform, unexpected_warnings
-from .attacks import assert_changes_are_refused, assert_published_seeds_expose
+from .attacks import assert_all_conform, assert_changes_are_refused, assert_published_seeds_expose
+from .campaign import unexpected_warnings
 from .harness import PBFT, pbft_validator, replay
 from .kill_table import published
 
@@ -29,9 +29,9 @@ ACTIONS = {
 @pytest.mark.sampled(2)
 def test_under_every_attack_correct_replicas_agree_progress_and_conform(chunk: int) -> None:
     seeds = range(chunk * RUNS // CHUNKS, (chunk + 1) * RUNS // CHUNKS)
-    counts = assert_all_conform("pbft", seeds)
+    counts, _ = assert_all_conform("pbft", seeds)
     assert counts["views"] > len(seeds), "views do change"
-    assert counts["refused messages"] > len(seeds)
+    assert counts["refusals"] > len(seeds)
 
 
 @pytest.mark.slow

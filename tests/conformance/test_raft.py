@@ -10,13 +10,14 @@ import pytest
 from comitia.checker.conformance.report import text_report
 from comitia.checker.conformance.validation import Validator, Verdict
 from comitia.impl.simulator.raft import SCENARIOS, ServiceScenario, simulate
+from comitia.impl.simulator.registry import SIMULATORS
 from comitia.model.diagnostics import TraceError
 from comitia.model.modules.loader import load_module
 
 from ..impl.raft.seeded import SEEDED_BUGS, SeededBug
 from ..impl.raft.seeded_service import SERVICE_BUGS
+from .campaign import assert_all_pass, run_seeds
 from .harness import RAFT, extended_raft_validator, raft_validator, replay
-from .raft_campaign import run_campaign
 
 SEEDS = 8
 SERVICE_SEEDS = 3
@@ -67,8 +68,9 @@ def test_runs_of_services_conform_and_take_every_action() -> None:
 @pytest.mark.parametrize("part", range(4))
 @pytest.mark.sampled(4)
 def test_every_run_passes_the_oracles_and_conforms(part: int) -> None:
-    campaign = run_campaign(range(1000 + part * RUNS // 4, 1000 + (part + 1) * RUNS // 4))
-    assert campaign.runs == RUNS // 4 and campaign.faults == []
+    seeds = range(1000 + part * RUNS // 4, 1000 + (part + 1) * RUNS // 4)
+    counts, _ = assert_all_pass(run_seeds("raft", seeds, SIMULATORS["raft"].scenario_names))
+    assert counts["acknowledged"] > len(seeds)
 
 
 @pytest.mark.slow

@@ -5,10 +5,10 @@ from __future__ import annotations
 import pytest
 from comitia.impl.protocols import REGISTERED, find_protocol
 
-from .replication_campaign import CI_RUNS, assert_campaign_passes
+from .services import assert_campaign_passes
 
 
 @pytest.mark.slow
 @pytest.mark.parametrize("name", REGISTERED)
 def test_runs_pass_the_oracles_and_conform(name: str, request: pytest.FixtureRequest) -> None:
-    assert_campaign_passes(find_protocol(name), CI_RUNS if request.config.getoption("--all-cases") else CI_RUNS // 3)
+    assert_campaign_passes(find_protocol(name), 50 if request.config.getoption("--all-cases") else 16)

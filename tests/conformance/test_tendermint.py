@@ -6,8 +6,7 @@ import pytest
 from comitia.impl.simulator.tendermint import simulate
 
 from ..impl.tendermint.seeded import SEEDED_BUGS
-from .attack_campaign import actions_in, assert_all_conform
-from .attacks import assert_changes_are_refused, assert_published_seeds_expose
+from .attacks import assert_all_conform, assert_changes_are_refused, assert_published_seeds_expose
 from .harness import tendermint_validator
 
 RUNS = 100
@@ -16,9 +15,9 @@ ACTIONS = {"StartRound", "SendProposal", "SendPrevote", "SendPrecommit", "LearnP
 
 @pytest.mark.slow
 def test_under_every_attack_correct_replicas_agree_progress_and_conform() -> None:
-    counts = assert_all_conform("tendermint", range(RUNS))
-    assert counts["decisions"] > 3 * RUNS
-    assert actions_in(counts) == ACTIONS
+    counts, actions = assert_all_conform("tendermint", range(RUNS))
+    assert counts["decided"] > 3 * RUNS
+    assert actions == ACTIONS
 
 
 @pytest.mark.slow(quick=1)

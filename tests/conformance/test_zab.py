@@ -9,7 +9,7 @@ import pytest
 from comitia.impl.zab import PROTOCOL, ZabCore
 
 from ..impl.zab.seeded import SEEDED
-from .replication_campaign import assert_campaign_passes, find_failure
+from .services import assert_campaign_passes, find_failure
 
 LIMITS = {"retained": 1, "max_message_bytes": 60, "max_unanswered": 2, "max_applied": 3}
 """Limits low enough that snapshots and histories are sent in several parts."""

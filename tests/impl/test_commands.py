@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+from dataclasses import replace
 from pathlib import Path
 
 import pytest
@@ -9,9 +10,10 @@ from click.testing import CliRunner
 from comitia.impl import commands
 from comitia.impl.protocols import REGISTERED
 from comitia.impl.simulator import OracleViolation
-from comitia.impl.simulator.pbft import PbftScenario, campaign
+from comitia.impl.simulator.pbft import PbftScenario
 from comitia.impl.simulator.pbft import simulate as simulate_pbft
 from comitia.impl.simulator.raft import simulate
+from comitia.impl.simulator.registry import SIMULATORS
 from comitia.impl.simulator.replication import simulate as simulate_service
 
 
@@ -39,7 +41,7 @@ def test_a_violation_is_told_and_leaves_its_trace(
         violation.trace_lines = ["{}"]
         raise violation
 
-    monkeypatch.setattr(commands, "simulate_raft", violate)
+    monkeypatch.setitem(SIMULATORS, "raft", replace(SIMULATORS["raft"], simulate=violate))
     out = tmp_path / "run.ndjson"
     result = CliRunner().invoke(commands.simulate, ["raft", "--seed", "3", "--out", str(out)])
     assert result.exit_code == exit_code
@@ -96,7 +98,7 @@ def test_a_campaign_that_finds_something_says_so(monkeypatch: pytest.MonkeyPatch
     def violate(seed: int, scenario: PbftScenario) -> None:
         raise OracleViolation("agreement", "details", seed, 120)
 
-    monkeypatch.setattr(campaign, "simulate", violate)
+    monkeypatch.setitem(SIMULATORS, "pbft", replace(SIMULATORS["pbft"], simulate=violate))
     result = CliRunner().invoke(commands.attack, ["--runs", "2", "--attack", "twins"])
     assert result.exit_code == 12
     assert "agreement violated at 120 ms with seed 1: details" in result.output

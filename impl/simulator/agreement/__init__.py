@@ -4,7 +4,7 @@ Each protocol supplies its core, oracles, attacks and trace events by subclassin
 """
 
 from .behaviours import Mutation, Withholding, behaviours
-from .campaign import Campaign, run_campaign
+from .entry import simulator_of
 from .node import INVALID, CoreFactory
 from .oracles import Oracles
 from .run import CLUSTER, AgreementSimulation, Run
@@ -16,7 +16,6 @@ __all__ = [
     "AgreementScenario",
     "AgreementSimulation",
     "Attack",
-    "Campaign",
     "CoreFactory",
     "Mutation",
     "Oracles",
@@ -26,5 +25,5 @@ __all__ = [
     "attacks_of",
     "behaviours",
     "calm_scenario",
-    "run_campaign",
+    "simulator_of",
 ]

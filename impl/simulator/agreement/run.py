@@ -47,6 +47,13 @@ class Run(simulation.Run):
     forks: tuple[tuple[Any, Any], ...]
     culprits: frozenset[str]
 
+    @property
+    def summary(self) -> str:
+        return (
+            f"faulty: {', '.join(self.faulty) or 'none'}; convicted: {', '.join(sorted(self.accused)) or 'none'}; "
+            f"{self.decided} values decided, refused: {simulation.describe_refusals(self.refusals)}"
+        )
+
 
 class _Unobserved:
     """An observer that does nothing, for faulty replicas, which are neither traced nor checked."""

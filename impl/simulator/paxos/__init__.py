@@ -1,5 +1,25 @@
-"""Simulated Paxos clusters."""
+"""Simulated Paxos clusters, which choose a single value or replicate a service."""
 
+from dataclasses import replace
+from typing import Any
+
+from ...paxos import PROTOCOL
+from .. import simulation
+from ..replication import simulator_of
+from ..scenarios import Scenario
 from .run import SCENARIOS, PaxosScenario, Run, simulate
+
+_SERVICE = simulator_of(PROTOCOL)
+
+
+def _simulate_either(seed: int, scenario: Scenario, **options: Any) -> simulation.Run:
+    if isinstance(scenario, PaxosScenario):
+        return simulate(seed, scenario, **options)
+    return _SERVICE.simulate(seed, scenario, **options)
+
+
+SIMULATORS = (
+    replace(_SERVICE, simulate=_simulate_either, scenarios={**SCENARIOS, **_SERVICE.scenarios}, default="default"),
+)
 
 __all__ = ["SCENARIOS", "PaxosScenario", "Run", "simulate"]

@@ -46,6 +46,11 @@ class Run(simulation.Run):
     chosen: bytes | None
     ballots: int
 
+    @property
+    def summary(self) -> str:
+        chosen = "nothing" if self.chosen is None else repr(self.chosen.decode("latin-1"))
+        return f"{chosen} chosen, ballots up to {self.ballots}"
+
 
 def simulate(
     seed: int, scenario: PaxosScenario | str = "default", *, make_core: CoreFactory = PaxosCore, judge: bool = True

@@ -44,6 +44,13 @@ class Run(simulation.Run):
     served: int
     refusals: Counter[Refusal]
 
+    @property
+    def summary(self) -> str:
+        return (
+            f"faulty: {', '.join(self.faulty) or 'none'}; {self.views} views, {self.decided} batches executed, "
+            f"{self.served} commands served, refused: {simulation.describe_refusals(self.refusals)}"
+        )
+
 
 def simulate(
     seed: int,

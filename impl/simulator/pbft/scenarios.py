@@ -6,7 +6,7 @@ from dataclasses import dataclass, replace
 from enum import Enum
 
 from ...pbft import Config
-from ..scenarios import LinkConditions, Range, Scenario
+from ..scenarios import LinkConditions, Range, Scenario, parameters_of, vary_faults
 
 
 class Attack(Enum):
@@ -105,3 +105,9 @@ def attack_scenario(attack: Attack, replicas: int = 4, faulty: int | None = None
 ATTACKS: dict[str, PbftScenario] = {attack.value: attack_scenario(attack) for attack in Attack}
 CALM = PbftScenario(name="calm", safety_phase_ms=900, liveness_phase_ms=20_000, disk_write_ms=(0, 0))
 SCENARIOS: dict[str, PbftScenario] = {"calm": CALM, **ATTACKS}
+
+
+def draw_scenario(seed: int) -> PbftScenario:
+    """Return a scenario whose attack and faults are drawn from `seed`."""
+    random = parameters_of(seed)
+    return vary_faults(random.choice(list(ATTACKS.values())), random, can_crash=False)

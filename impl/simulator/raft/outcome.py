@@ -17,3 +17,7 @@ class Run(simulation.Run):
     terms: int
     committed: int
     acknowledged: int
+
+    @property
+    def summary(self) -> str:
+        return f"{self.terms} terms, {self.committed} entries committed, {self.acknowledged} commands acknowledged"

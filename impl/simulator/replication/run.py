@@ -13,6 +13,7 @@ from __future__ import annotations
 
 from collections.abc import Iterable
 from dataclasses import dataclass
+from functools import partial
 from random import Random
 from typing import Any
 
@@ -20,6 +21,7 @@ from ...protocols import CoreFactory, ReplicationProtocol, find_protocol
 from ...replication import Decided
 from ...trace import Event
 from .. import simulation
+from ..entry import Simulator
 from ..faults import FaultInjector
 from ..simulation import Simulation
 from ..violations import Finding
@@ -27,7 +29,7 @@ from .clients import Client, History
 from .machine import Request
 from .node import ReplicatedServer
 from .oracles import Oracles
-from .scenarios import SCENARIOS, ReplicationScenario
+from .scenarios import SCENARIOS, ReplicationScenario, draw_scenario
 
 
 @dataclass(frozen=True)
@@ -38,6 +40,12 @@ class Run(simulation.Run):
     applied: int
     answered: int
     restored: int
+
+    @property
+    def summary(self) -> str:
+        return (
+            f"{self.applied} commands applied, {self.answered} operations answered, {self.restored} snapshots restored"
+        )
 
 
 def simulate(
@@ -59,6 +67,11 @@ def simulate(
     if isinstance(scenario, str):
         scenario = SCENARIOS[scenario]
     return _ServiceSimulation(protocol, seed, scenario, make_core or protocol.make_core, judge).run()
+
+
+def simulator_of(protocol: ReplicationProtocol) -> Simulator:
+    """Return the simulator of a service on `protocol`."""
+    return Simulator(protocol.name, partial(simulate, protocol), SCENARIOS, "service", draw_scenario)
 
 
 class _ServiceSimulation(Simulation[Any]):

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from dataclasses import dataclass, replace
 
-from ..scenarios import LinkConditions, Range, Scenario
+from ..scenarios import LinkConditions, Range, Scenario, parameters_of, vary_faults
 
 
 @dataclass(frozen=True, slots=True)
@@ -72,3 +72,9 @@ SCENARIOS: dict[str, ReplicationScenario] = {
         ),
     )
 }
+
+
+def draw_scenario(seed: int) -> ReplicationScenario:
+    """Return a scenario whose parameters are drawn from `seed`."""
+    random = parameters_of(seed)
+    return vary_faults(random.choice(list(SCENARIOS.values())), random)

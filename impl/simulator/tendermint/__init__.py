@@ -1,7 +1,9 @@
 """Simulated Tendermint clusters, some of whose replicas attack the others."""
 
-from ..agreement import Attack, Run
+from ..agreement import Attack, Run, simulator_of
 from .run import simulate
 from .scenarios import ATTACKS, SCENARIOS, TendermintScenario
+
+SIMULATORS = (simulator_of("tendermint", simulate, SCENARIOS),)
 
 __all__ = ["ATTACKS", "SCENARIOS", "Attack", "Run", "TendermintScenario", "simulate"]

@@ -1,0 +1,22 @@
+"""Builds the registry's entry for Tendermint or HotStuff."""
+
+from __future__ import annotations
+
+from collections.abc import Callable, Mapping
+
+from ..entry import Simulator
+from ..scenarios import parameters_of, vary_faults
+from .run import Run
+from .scenarios import AgreementScenario
+
+
+def simulator_of(name: str, simulate: Callable[..., Run], scenarios: Mapping[str, AgreementScenario]) -> Simulator:
+    """Return the simulator for `scenarios`, all of which are attacks except `calm`."""
+    attacks = {kind: scenario for kind, scenario in scenarios.items() if kind != "calm"}
+
+    def draw(seed: int) -> AgreementScenario:
+        random = parameters_of(seed)
+        return vary_faults(random.choice(list(attacks.values())), random)
+
+    totals = "{decided} values decided, {rounds} rounds given up, {accused} replicas convicted"
+    return Simulator(name, simulate, scenarios, "mixed", draw, attacks, totals)

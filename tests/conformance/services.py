@@ -1,0 +1,22 @@
+"""Assertions shared by the tests of the protocols that implement `comitia.impl.replication`."""
+
+from __future__ import annotations
+
+from comitia.impl.protocols import CoreFactory, ReplicationProtocol
+from comitia.impl.simulator.replication import SCENARIOS, simulator_of
+
+from .campaign import assert_all_pass, first_failure, run_seeds
+
+
+def assert_campaign_passes(protocol: ReplicationProtocol, runs: int) -> None:
+    """Assert that the protocol serves its clients, passes the simulator's checks and conforms to its specification."""
+    simulator = simulator_of(protocol)
+    counts, _ = assert_all_pass(run_seeds(simulator, range(runs), simulator.scenario_names))
+    assert all(counts.values()), counts
+
+
+def find_failure(protocol: ReplicationProtocol, make_core: CoreFactory, seeds: range = range(100)) -> str | None:
+    """Simulate a variant of the core until an oracle or trace validation fails. Return `Outcome.failure`, or None."""
+    failed = first_failure(run_seeds(simulator_of(protocol), seeds, SCENARIOS, make_core=make_core))
+    assert failed is None or failed.failure != "exception", failed.detail
+    return None if failed is None else failed.failure
