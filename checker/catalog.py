@@ -9,6 +9,7 @@ import re
 from collections.abc import Iterator
 from functools import cache
 from pathlib import Path
+from typing import Any
 
 from .. import specs
 from ..model.config import holds_config
@@ -19,6 +20,8 @@ from .result import Verdict
 
 CONSTANT = re.compile(r"\s*([A-Za-z0-9_]+)\s*(?:=|<-)\s*(?=\S)")
 """Matches the `NAME =` or `NAME <-` that starts the assignment of a constant."""
+DROPPED = ("DroppedGuards", "DroppedRules")
+"""The constants by which a bundled model drops guards of its specification."""
 MODELS = "models.toml"
 SUFFIX = ".tla"
 """The suffix of a TLA+ module's file. No bundled model's name ends with it, so such a target is always a file."""
@@ -88,6 +91,10 @@ class CatalogModel(Struct, eq=True):
 
     It is None if the file name follows from the model's name, as `MCRaftSmall.cfg` does from `raft/small`.
     """
+    temporal_property: str | None = None
+    """A temporal or action property to check in addition to those of the configuration."""
+    twin_of: str | None = None
+    """The name of the seeded bug from which this model is derived, by restoring the guards that the bug drops."""
 
     @property
     def settings(self) -> Settings:
@@ -97,7 +104,8 @@ class CatalogModel(Struct, eq=True):
         """
         constants = tuple(assignment(name, value) for name, value in self.constants.items())
         if self.violated is None:
-            return Settings(constants, () if self.invariant is None else (self.invariant,))
+            invariants = () if self.invariant is None else (self.invariant,)
+            return Settings(constants, invariants, () if self.temporal_property is None else (self.temporal_property,))
         if self.verdict is Verdict.INVARIANT:
             return Settings(constants, invariants=(self.violated,), is_alone=True)
         return Settings(constants, properties=(self.violated,), is_alone=True)
@@ -147,10 +155,31 @@ def _models(path: Path) -> Iterator[CatalogModel]:
     table = tomllib.loads(path.read_text(encoding="utf-8"))
     models = table.pop("model")
     for entry in ({**table, **model} for model in models):
-        config = entry.get("config", str(Path(entry["module"]).with_suffix(".cfg")))
-        places = {"name": entry["name"], "module": entry["module"], "config": config}
-        named = {key: f"{path.parent.name}/{text}" for key, text in places.items()}
-        yield CatalogModel(**{**entry, **named, "verdict": Verdict(entry["verdict"])})
+        twin = entry.pop("twin", None)
+        yield _model(path.parent.name, entry)
+        if twin is not None:
+            yield _model(path.parent.name, _twin_entry(entry, {"source": table.get("source"), **twin}))
+
+
+def _model(protocol: str, entry: dict[str, Any]) -> CatalogModel:
+    entry = {"config": str(Path(entry["module"]).with_suffix(".cfg")), **entry, "verdict": Verdict(entry["verdict"])}
+    named = {key: f"{protocol}/{entry[key]}" for key in ("name", "module", "config", "twin_of") if key in entry}
+    return CatalogModel(**{**entry, **named})
+
+
+def _twin_entry(bug: dict[str, Any], given: dict[str, Any]) -> dict[str, Any]:
+    """Derive the entry of a seeded bug's twin: the same bounds with no guard dropped, named `with-` for `without-`.
+
+    The twin checks everything in its configuration, and the property that the bug violates. `given` holds its counts.
+    """
+    entry = {key: bug[key] for key in ("module", "config", "deadlock", "simulate") if key in bug} | given
+    return entry | {
+        "name": bug["name"].replace("without-", "with-"),
+        "twin_of": bug["name"],
+        "constants": {name: "{}" if name in DROPPED else value for name, value in bug["constants"].items()},
+        "verdict": Verdict.INCOMPLETE if "simulate" in entry else Verdict.PASS,
+        "invariant" if bug["verdict"] == Verdict.INVARIANT else "temporal_property": bug.get("violated"),
+    }
 
 
 def specs_folder() -> Path:

@@ -36,8 +36,12 @@ def configured(source: Source, settings: Settings, module: ResolvedModule) -> So
     if settings.is_alone:
         edits += [(span, "") for span in config.checks]
     added = [f"CONSTANT {text}" for name, text in texts.items() if name not in dict(given)]
-    added += [f"INVARIANT {name}" for name in settings.invariants if NAME.fullmatch(name)]
-    added += [f"PROPERTY {name}" for name in settings.properties if NAME.fullmatch(name)]
+    for keyword, names, present in (
+        ("INVARIANT", settings.invariants, config.invariants),
+        ("PROPERTY", settings.properties, config.properties),
+    ):
+        checked = set() if settings.is_alone else {one.name for one in present}
+        added += [f"{keyword} {name}" for name in names if NAME.fullmatch(name) and name not in checked]
     text = "\n".join([config.source.edited(edits).rstrip(), *added, ""])
     return Source(re.sub(r"\.tla$", ".cfg", source.name), text, source.path)
 

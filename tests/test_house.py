@@ -41,7 +41,7 @@ LAYERS = (
     ("checker/runs", "checker/catalog"),
     ("checker/commands/output", "checker/commands/target_options", "checker/commands/workers_option"),
     ("checker/conformance",),
-    ("checker/report", "checker/settings"),
+    ("checker/report", "checker/settings", "checker/seeded_bugs"),
     ("checker/loading", "checker/tlc"),
     ("checker/api",),
     ("checker/commands", "model/comitia"),

@@ -2,7 +2,8 @@
 
 Among the models bundled with Comitia, a seeded bug is a model that leaves out one rule: `PROTOCOL/…without-RULE`. For
 any other module, the bugs are values of a constant: `--constant 'Dropped={"Lock"},{"Quorum"}'`. `--write FILE` replaces
-the table between the lines `<!-- kills: specification -->` and `<!-- end of kills -->`.
+the table between the lines `<!-- kills: specification -->` and `<!-- end of kills -->`. `--kind guards` checks
+nothing: it tabulates from the catalog which model catches each dropped guard, and which model passes with the guard.
 
 The exit code is 0 if each bundled model gave its recorded result or, with `--constant`, if each value led to a
 violation. Otherwise it is 1.
@@ -23,6 +24,7 @@ from ..api import Request
 from ..catalog import CatalogModel, Target, catalog, find_target
 from ..engine import Options
 from ..result import CheckResult, Verdict
+from ..seeded_bugs import dropped_guards, seeded_bugs, twin
 from .output import require_output, write_output
 from .target_options import settings_options, target_options
 from .variants import check_variant, combinations, parse_request, request_options, settings_of
@@ -56,6 +58,21 @@ def specification_rows(protocol: str, request: Request) -> Iterator[Row]:
     for model in catalog():
         if model.protocol == protocol and SEEDED.search(model.name):
             yield specification_row(model, check(model, request))
+
+
+def guard_rows(protocol: str, _request: Request) -> Iterator[Row]:
+    """Yield a row for each seeded bug of a protocol, with its recorded result and its passing twin."""
+    for bug in seeded_bugs(protocol):
+        passing = twin(bug)
+        guards = ", ".join(f"`{guard}`" for guard in sorted(dropped_guards(bug)))
+        violated = f"`{bug.violated}`" if bug.violated else str(bug.verdict)
+        cells = (guards, bug.bug or "", _label(bug), violated, "none" if passing is None else _label(passing))
+        yield Row(cells, passing is not None)
+
+
+def _label(model: CatalogModel) -> str:
+    note = " (default)" if model.default else " (simulated)" if model.simulate else ""
+    return f"`{model.name.partition('/')[2]}`{note}"
 
 
 def check(model: CatalogModel, request: Request = DEFAULT_REQUEST) -> CheckResult:
@@ -95,6 +112,7 @@ def variant_rows(targets: Iterable[tuple[dict[str, str], Target]], request: Requ
 
 TABLES = {
     "specification": Table(("model", "the bug", *RESULT_COLUMNS), specification_rows),
+    "guards": Table(("dropped guard", "the bug", "caught by", "violates", "passing twin"), guard_rows),
 }
 """The tables that the command can print, by kind. In a Markdown file, `<!-- kills: KIND -->` marks a table's place."""
 

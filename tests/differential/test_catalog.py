@@ -45,7 +45,7 @@ def models() -> list[object]:
 
 def marks_of(model: CatalogModel) -> list[pytest.MarkDecorator]:
     is_long = (model.distinct or 0) > LONG_DISTINCT
-    return [pytest.mark.long] * is_long + [pytest.mark.sampled(6)] * (model.bug is not None)
+    return [pytest.mark.long] * is_long + [pytest.mark.sampled(8)] * bool(model.bug or model.twin_of)
 
 
 @pytest.mark.slow(quick=1)

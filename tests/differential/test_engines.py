@@ -61,7 +61,9 @@ LARGEST = 2_000
 `test_catalog` compares the larger models with TLC instead. It also covers the models with injected bugs, which differ
 from a correct model by just one protocol rule each.
 """
-MODELS = [model.name for model in catalog() if model.bug is None and (model.distinct or LARGEST) < LARGEST]
+MODELS = [
+    model.name for model in catalog() if not (model.bug or model.twin_of) and (model.distinct or LARGEST) < LARGEST
+]
 
 
 def facts(result: CheckResult) -> dict[str, object]:
