@@ -19,12 +19,12 @@ from ... import specs
 from ...model.diagnostics import InputError, InternalError, MemoryExhausted, SpecError, TraceError
 from ...model.files import is_folder
 from .follow import follow
-from .live import live_logs, live_traces
+from .logs.live import live_logs, live_traces
 from .logs.runs import read_run, runs
 from .logs.table import Log
 from .mapping import mapping_beside, read_mapping
 from .mutation import mutation_score
-from .report import error_object, result_object, text_report
+from .reports.text import error_object, result_object, text_report
 from .trace import read_trace
 from .validation import EXIT_CODES, MAX_STEPS, Result, Validator, Verdict, find_module, load_validator, names_protocol
 

@@ -14,11 +14,11 @@ from ..commands.output import STANDARD_OUTPUT, require_output, write_json, write
 from ..commands.target_options import library_option
 from ..commands.workers_option import workers_option_with
 from .batch import Judge, Judgement, followed, judgements, traces_of
-from .coverage import coverage_object, merged, percentage
 from .coverage_command import BELOW_MINIMUM, is_too_low
-from .github import workflow_commands
 from .logs.files import STANDARD_INPUT
-from .summary import Summary
+from .replay.coverage import coverage_object, merged, percentage
+from .reports.github import workflow_commands
+from .reports.summary import Summary
 from .validation import MAX_STEPS
 
 MOST_SEVERE_FIRST = (1, 2)
@@ -121,7 +121,7 @@ def validate(
         if json_file is not None:
             write_json(json_file, {"exit_code": code, "traces": [judgement.data for judgement in found]})
         if junit_file is not None:
-            from .junit import junit_report
+            from .reports.junit import junit_report
 
             write_output(junit_file, [junit_report(found)])
         if github or (github is None and os.environ.get("GITHUB_ACTIONS")):

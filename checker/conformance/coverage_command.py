@@ -7,7 +7,7 @@ from pathlib import Path
 import click
 
 from ..commands.output import require_output, write_json
-from .coverage import coverage_lines, coverage_object, merged, percentage, read_coverage
+from .replay.coverage import coverage_lines, coverage_object, merged, percentage, read_coverage
 
 BELOW_MINIMUM = 2
 """Exit code for a total coverage below `--min-coverage`."""

@@ -13,10 +13,10 @@ from dataclasses import dataclass, field, replace
 from ...model.diagnostics import TraceError
 from ..interpreted.failures import prepared_interpreter
 from ..interpreted.program import State
-from .binding import Binder, BoundEvent
-from .invariants import Invariants
+from .binding.events import Binder, BoundEvent
 from .mapping import MappingError
-from .search import MAX_FRONTIER, BudgetsLeft, Search, StepLimitReached, Taken, Violation
+from .replay.invariants import Invariants
+from .replay.search import MAX_FRONTIER, BudgetsLeft, Search, StepLimitReached, Taken, Violation
 from .trace import Event, Trace
 from .validation import Result, Validator, Verdict, refuse_vacuous, trace_warnings
 

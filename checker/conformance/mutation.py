@@ -15,7 +15,7 @@ from itertools import pairwise
 from typing import Any, NamedTuple
 
 from ...model.diagnostics import SpecError
-from .json_places import Path
+from .logs.json_places import Path
 from .mapping import Mapping
 from .trace import Event, Trace
 from .validation import Validator, Verdict

@@ -17,11 +17,11 @@ from ..interpreted.failures import checked_program, reproduced
 from ..interpreted.predicates import compile_predicates
 from ..interpreted.program import Program, State
 from ..interpreted.startup import create_startup_strings
-from .choices import Choices
-from .disjuncts import Occurrence
+from .binding.disjuncts import Occurrence
+from .binding.subject import initial_states
+from .binding.values import FIELD, renamed
 from .mapping import NODE, OPEN, Alternative, Mapping, Member
-from .reading import FIELD, renamed
-from .subject import initial_states
+from .replay.choices import Choices
 
 MAX_LENGTH = 100
 """Maximum length of a scenario: a path through the state graph is not extended beyond this many steps."""

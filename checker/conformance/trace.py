@@ -16,9 +16,9 @@ from typing import Any, NoReturn
 
 from ...model.diagnostics import TraceError, did_you_mean
 from ...model.source import Source, Span
-from .json_places import Path, element_range
 from .logs.files import Recording, cut_line, read_recording
 from .logs.json_lines import JsonLines
+from .logs.json_places import Path, element_range
 
 SCHEMA = "trace-schema.json"
 TYPES: dict[str, type] = {"object": dict, "array": list, "string": str, "integer": int}

@@ -18,16 +18,16 @@ from ...model.semantics.resolved import ResolvedModule
 from ...model.values import Domain, domain_of
 from ..interpreted.failures import prepared_interpreter
 from ..interpreted.program import State
-from .beginning import start_mid_run
-from .binding import Binder, BoundEvent
-from .causes import Causes, find_causes
-from .coverage import Recorder
-from .explanation import Explainer, Refusal
+from .binding.events import Binder, BoundEvent
+from .binding.initial_state import start_mid_run
+from .binding.subject import Subject
+from .diagnosis.causes import Causes, find_causes
+from .diagnosis.explanation import Explainer, Refusal
 from .logs.mapped import mapped
 from .logs.runs import read_run
 from .mapping import SUFFIX, Mapping, mapping_beside, read_mapping
-from .search import Search, SilentStep, StepLimitReached, Violation
-from .subject import Subject
+from .replay.coverage import Recorder
+from .replay.search import Search, SilentStep, StepLimitReached, Violation
 from .trace import Event, Trace, check_beginning
 
 MAX_STEPS = 1_000_000

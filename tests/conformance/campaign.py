@@ -20,7 +20,7 @@ from functools import cache, partial
 from pathlib import Path
 from typing import Any
 
-from comitia.checker.conformance.report import text_report
+from comitia.checker.conformance.reports.text import text_report
 from comitia.checker.conformance.validation import Result, Validator, Verdict, load_validator
 from comitia.impl.protocols import PROTOCOLS
 from comitia.impl.simulator import OracleViolation

@@ -12,7 +12,7 @@ from dataclasses import dataclass
 from pathlib import Path
 from typing import Any
 
-from comitia.checker.conformance.hints import Edit
+from comitia.checker.conformance.diagnosis.hints import Edit
 from comitia.checker.conformance.validation import Result, Validator, Verdict, load_validator
 from comitia.impl.simulator.raft import simulate
 

@@ -8,7 +8,7 @@ from collections.abc import Iterator
 from typing import Any
 
 import pytest
-from comitia.checker.conformance.explanation import Kind
+from comitia.checker.conformance.diagnosis.explanation import Kind
 from comitia.checker.conformance.validation import Result, Validator, Verdict
 from comitia.impl.simulator.raft import simulate
 

@@ -10,7 +10,7 @@ import itertools
 import random
 
 import pytest
-from comitia.checker.conformance.report import text_report
+from comitia.checker.conformance.reports.text import text_report
 from comitia.checker.conformance.validation import Validator, Verdict, load_validator
 from comitia.impl.pbft import Request
 from comitia.impl.protocols import REGISTERED, find_protocol

@@ -10,7 +10,7 @@ from dataclasses import replace
 from functools import partial
 
 import pytest
-from comitia.checker.conformance.report import text_report
+from comitia.checker.conformance.reports.text import text_report
 from comitia.checker.conformance.validation import Validator, Verdict, load_validator
 from comitia.impl.paxos import PROTOCOL, PaxosLog
 from comitia.impl.simulator import OracleViolation

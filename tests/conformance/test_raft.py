@@ -7,7 +7,7 @@ import re
 from collections import Counter
 
 import pytest
-from comitia.checker.conformance.report import text_report
+from comitia.checker.conformance.reports.text import text_report
 from comitia.checker.conformance.validation import Validator, Verdict
 from comitia.impl.simulator.raft import SCENARIOS, ServiceScenario, simulate
 from comitia.impl.simulator.registry import SIMULATORS

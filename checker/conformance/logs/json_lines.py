@@ -12,8 +12,8 @@ from typing import Any
 from ....model.diagnostics import TraceError
 from ....model.source import Source, Span
 from ....model.values.core import PYTHON_DIGITS
-from ..json_places import element_range
 from .files import Recording
+from .json_places import element_range
 
 ESCAPE = re.compile(r"\\u[dD][89abAB]\w\w\\u[dD][c-fC-F]\w\w|(?P<half>\\u[dD][89a-fA-F]\w\w)|\\.")
 """Matches an escape in a JSON string. The group `half` is an unpaired surrogate, which is not a character."""

@@ -12,12 +12,12 @@ from typing import Any
 from ....model.diagnostics import InputError, TraceError, did_you_mean
 from ....model.files import is_folder
 from ....model.source import Source
-from ..json_places import Path as JsonPath
 from ..mapping import Mapping
 from ..trace import Event, Header, Trace, read_trace
 from .files import STANDARD_INPUT, Recording, cut_line, read_recording
 from .formats import SECOND, Lines, field_at, groups, nanoseconds
 from .json_lines import check_characters
+from .json_places import Path as JsonPath
 from .merging import Line, ordered
 from .table import FILE, Log
 

@@ -9,8 +9,8 @@ from __future__ import annotations
 import json
 from typing import Any
 
-from comitia.checker.conformance.explanation import Kind
-from comitia.checker.conformance.report import result_object, text_report
+from comitia.checker.conformance.diagnosis.explanation import Kind
+from comitia.checker.conformance.reports.text import result_object, text_report
 from comitia.checker.conformance.trace import parse_trace
 from comitia.checker.conformance.validation import Result, Verdict
 from comitia.model.source import Source

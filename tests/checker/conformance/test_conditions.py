@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 import pytest
-from comitia.checker.conformance.report import text_report
+from comitia.checker.conformance.reports.text import text_report
 from comitia.checker.conformance.validation import Verdict
 from comitia.model.diagnostics import TraceError
 

@@ -5,7 +5,7 @@ from __future__ import annotations
 from typing import Any, NamedTuple
 
 import pytest
-from comitia.checker.conformance.report import result_object, text_report
+from comitia.checker.conformance.reports.text import result_object, text_report
 from comitia.checker.conformance.trace import Trace
 
 from .harness import COURIER, TESTDATA, event, parcel, trace_of, validate

@@ -8,8 +8,8 @@ from __future__ import annotations
 from itertools import combinations, product
 
 import pytest
-from comitia.checker.conformance.disjuncts import occurrences
-from comitia.checker.conformance.subject import Subject
+from comitia.checker.conformance.binding.disjuncts import occurrences
+from comitia.checker.conformance.binding.subject import Subject
 from comitia.checker.conformance.trace import parse_trace
 from comitia.checker.interpreted.program import State
 from comitia.model.modules.loader import load_module

@@ -7,7 +7,7 @@ from pathlib import Path
 from typing import Any
 
 import pytest
-from comitia.checker.conformance import json_places
+from comitia.checker.conformance.logs import json_places
 from comitia.checker.conformance.mapping import Mapping, read_mapping
 from comitia.checker.conformance.trace import parse_trace, read_trace, schema
 from comitia.model.diagnostics import InputError, TraceError

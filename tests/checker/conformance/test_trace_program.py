@@ -10,8 +10,8 @@ from pathlib import Path
 from random import Random
 
 import pytest
+from comitia.checker.conformance.binding.subject import Subject
 from comitia.checker.conformance.mapping import parse_mapping
-from comitia.checker.conformance.subject import Subject
 from comitia.checker.conformance.trace import parse_trace
 from comitia.checker.interpreted.program import Program
 from comitia.model.modules.loader import load_module

@@ -10,11 +10,11 @@ from __future__ import annotations
 from collections.abc import Iterator
 from dataclasses import dataclass, field, replace
 
-from ...model.diagnostics import SpecError
-from .binding import BoundEvent, Observation
+from ....model.diagnostics import SpecError
+from ..binding.events import BoundEvent, Observation
+from ..replay.search import Search, StepLimitReached
+from ..trace import Event
 from .history import MAX_KEPT, History
-from .search import Search, StepLimitReached
-from .trace import Event
 
 MAX_EVENTS = MAX_KEPT - 1
 """How many events before the refused event shrinking may remove. Earlier events are replayed unchanged."""

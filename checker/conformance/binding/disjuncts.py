@@ -16,14 +16,14 @@ from collections.abc import Iterator, Mapping
 from dataclasses import dataclass
 from typing import cast
 
-from ...model.problem import Problem
-from ...model.properties import called_definition
-from ...model.semantics import ir
-from ...model.semantics.names import referent
-from ...model.semantics.operators import LANGUAGE, STANDARD
-from ...model.semantics.substitute import unfold
-from ...model.source import Span
-from ...model.structs import replace
+from ....model.problem import Problem
+from ....model.properties import called_definition
+from ....model.semantics import ir
+from ....model.semantics.names import referent
+from ....model.semantics.operators import LANGUAGE, STANDARD
+from ....model.semantics.substitute import unfold
+from ....model.source import Span
+from ....model.structs import replace
 
 _ROWS = {row.name: row for row in LANGUAGE}
 _TLC_SET = next(row for row in STANDARD["TLC"] if row.name == "TLCSet")

@@ -4,10 +4,10 @@ from __future__ import annotations
 
 from dataclasses import dataclass, field
 
+from ..replay.search import Search
 from .explanation import Explainer, Location, Refusal
 from .hints import Hint, find_hints
 from .history import History, LastWrite
-from .search import Search
 from .shrinking import Part, Shrinker
 
 

@@ -17,18 +17,18 @@ from dataclasses import dataclass, field
 from enum import StrEnum
 from typing import Any, NamedTuple
 
-from ...model.diagnostics import EvaluationError, SpecError
-from ...model.semantics import ir
-from ...model.semantics.operators import LANGUAGE
-from ...model.source import Span
-from ...model.values import Value, expanded, is_function, show
-from ...model.values.persistent_sets import written_out
-from ..difference import Change, changes
-from ..interpreted.program import Program, State
-from .binding import BoundEvent, Observation, Step
-from .reading import MISSING, Keys, look_up
-from .search import Search, StepLimitReached, Taken
-from .subject import Given, Steps
+from ....model.diagnostics import EvaluationError, SpecError
+from ....model.semantics import ir
+from ....model.semantics.operators import LANGUAGE
+from ....model.source import Span
+from ....model.values import Value, expanded, is_function, show
+from ....model.values.persistent_sets import written_out
+from ...difference import Change, changes
+from ...interpreted.program import Program, State
+from ..binding.events import BoundEvent, Observation, Step
+from ..binding.subject import Given, Steps
+from ..binding.values import MISSING, Keys, look_up
+from ..replay.search import Search, StepLimitReached, Taken
 
 MEMBERSHIP = next(row for row in LANGUAGE if row.name == r"\in")
 

@@ -4,8 +4,8 @@ from __future__ import annotations
 
 from typing import Any
 
-from ...model.diagnostics import TraceError
-from .trace import Event, Trace
+from ....model.diagnostics import TraceError
+from ..trace import Event, Trace
 
 
 def check_messages(trace: Trace) -> None:

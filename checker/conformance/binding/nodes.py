@@ -11,14 +11,14 @@ from __future__ import annotations
 from collections.abc import Iterator, Mapping
 from typing import NamedTuple
 
-from ...model.diagnostics import TraceError, did_you_mean
-from ...model.semantics import ir
-from ...model.semantics.ir import Level
-from ...model.values import Value, show
-from .mapping import OPEN, MappingError
-from .reading import MISSING, look_up
+from ....model.diagnostics import TraceError, did_you_mean
+from ....model.semantics import ir
+from ....model.semantics.ir import Level
+from ....model.values import Value, show
+from ..mapping import OPEN, MappingError
+from ..trace import Event
 from .subject import Given, Subject
-from .trace import Event
+from .values import MISSING, look_up
 
 
 class _Claim(NamedTuple):

@@ -6,12 +6,12 @@ from collections import deque
 from collections.abc import Sequence
 from dataclasses import dataclass, field
 
-from ...model.values import Value
-from ..interpreted.program import State
-from .binding import Step
+from ....model.values import Value
+from ...interpreted.program import State
+from ..binding.events import Step
+from ..replay.search import Search, StepLimitReached, Taken
+from ..trace import Event
 from .explanation import Location, Refusal, steps_of
-from .search import Search, StepLimitReached, Taken
-from .trace import Event
 
 MAX_KEPT = 64
 """Number of states to remember while a trace is replayed. Only the most recent ones are kept."""

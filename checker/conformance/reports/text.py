@@ -5,18 +5,18 @@ from __future__ import annotations
 from collections.abc import Iterator
 from typing import Any
 
-from ...model.diagnostics import SpecError
-from ...model.source import Span
-from ...model.values import Value, brief, show, to_itf
-from ..difference import Change
-from .binding import Step
-from .explanation import Kind, Mismatch, Nearest, Refusal
-from .hints import Hint
-from .history import LastWrite
-from .reading import MISSING
-from .shrinking import Part
-from .trace import Event
-from .validation import Result, Verdict
+from ....model.diagnostics import SpecError
+from ....model.source import Span
+from ....model.values import Value, brief, show, to_itf
+from ...difference import Change
+from ..binding.events import Step
+from ..binding.values import MISSING
+from ..diagnosis.explanation import Kind, Mismatch, Nearest, Refusal
+from ..diagnosis.hints import Hint
+from ..diagnosis.history import LastWrite
+from ..diagnosis.shrinking import Part
+from ..trace import Event
+from ..validation import Result, Verdict
 
 MAX_CONJUNCT_LINES = 6
 MAX_DIFFERENCES = 8

@@ -9,8 +9,8 @@ from __future__ import annotations
 
 from dataclasses import replace
 
-from ...model.diagnostics import TraceError
-from .binding import BoundEvent
+from ....model.diagnostics import TraceError
+from .events import BoundEvent
 from .subject import Subject
 
 

@@ -5,12 +5,12 @@ from __future__ import annotations
 from collections.abc import Callable
 from dataclasses import dataclass, field
 
-from ...model.problem import Problem
-from ...model.semantics import ir
-from ...model.values import Value, expanded
-from ..interpreted.program import Program, State
-from ..interpreted.runtime import EVALUATION_FAILURES
-from .disjuncts import Occurrence, occurrences
+from ....model.problem import Problem
+from ....model.semantics import ir
+from ....model.values import Value, expanded
+from ...interpreted.program import Program, State
+from ...interpreted.runtime import EVALUATION_FAILURES
+from ..binding.disjuncts import Occurrence, occurrences
 
 ARGUMENTS_REGISTER = 1_000_003
 """Number of the TLCSet register through which a generated step reports its action's arguments to the caller."""

@@ -5,24 +5,24 @@ from __future__ import annotations
 from collections.abc import Callable
 from typing import NamedTuple
 
-from ...model.build import build_problem
-from ...model.config import Assignment, ConfigName, ModelConfig
-from ...model.diagnostics import TraceError, did_you_mean
-from ...model.semantics import ir
-from ...model.semantics.resolved import ResolvedModule
-from ...model.source import Source, Span
-from ...model.syntax.parser import parse_expression
-from ...model.values import Value, from_itf, set_string_order, show
-from ..interpreted.failures import checked_program, false_assumption, reproduced
-from ..interpreted.program import Program, State
-from ..interpreted.runtime import EVALUATION_FAILURES
-from ..interpreted.startup import create_startup_strings
+from ....model.build import build_problem
+from ....model.config import Assignment, ConfigName, ModelConfig
+from ....model.diagnostics import TraceError, did_you_mean
+from ....model.semantics import ir
+from ....model.semantics.resolved import ResolvedModule
+from ....model.source import Source, Span
+from ....model.syntax.parser import parse_expression
+from ....model.values import Value, from_itf, set_string_order, show
+from ...interpreted.failures import checked_program, false_assumption, reproduced
+from ...interpreted.program import Program, State
+from ...interpreted.runtime import EVALUATION_FAILURES
+from ...interpreted.startup import create_startup_strings
+from ..mapping import Mapping, MappingError
+from ..trace import Trace
 from .constants import Constants, constants_of, unused_replacements
 from .disjuncts import Occurrence, equality, occurrences, unfollowed_call
-from .mapping import Mapping, MappingError
-from .reading import INTEGER, NAME, Reading
-from .trace import Trace
 from .trace_program import TraceProgram
+from .values import INTEGER, NAME, Reading
 
 Given = tuple[int, ...]
 """The positions, in an action's parameter list, of the parameters whose values a trace event supplies."""

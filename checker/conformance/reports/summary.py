@@ -10,10 +10,10 @@ from typing import Any
 
 import click
 
-from .batch import Judgement
-from .coverage import coverage_lines
-from .mutation import score_lines
-from .validation import Verdict
+from ..batch import Judgement
+from ..mutation import score_lines
+from ..replay.coverage import coverage_lines
+from ..validation import Verdict
 
 MAX_LINES = 10
 """Conforming traces are listed individually only if there are at most this many traces."""

@@ -12,20 +12,20 @@ from collections.abc import Callable, Iterator
 from dataclasses import dataclass, field, replace
 from functools import partial
 
-from ...model.diagnostics import ParseError, SpecError, TraceError, did_you_mean
-from ...model.semantics import ir
-from ...model.semantics.ir import Level
-from ...model.source import Span
-from ...model.values import Value, show
-from ..interpreted.program import State
-from ..interpreted.runtime import EVALUATION_FAILURES
-from .json_places import Path
-from .mapping import NODE, OPEN, Alternative, Budget, MappingError, Member, Rule
+from ....model.diagnostics import ParseError, SpecError, TraceError, did_you_mean
+from ....model.semantics import ir
+from ....model.semantics.ir import Level
+from ....model.source import Span
+from ....model.values import Value, show
+from ...interpreted.program import State
+from ...interpreted.runtime import EVALUATION_FAILURES
+from ..logs.json_places import Path
+from ..mapping import NODE, OPEN, Alternative, Budget, MappingError, Member, Rule
+from ..trace import Event, Trace
 from .messages import check_messages
 from .nodes import Nodes
-from .reading import FIELD, MISSING, NAME, PATH, Keys, ObservationPath, look_up
 from .subject import Expression, Given, Steps, Subject
-from .trace import Event, Trace
+from .values import FIELD, MISSING, NAME, PATH, Keys, ObservationPath, look_up
 
 FREE_NAME = re.compile(r"(?<![\w.!])[A-Za-z_]\w*")
 """Matches an identifier in an expression, except for the name of a record field."""

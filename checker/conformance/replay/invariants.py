@@ -11,19 +11,19 @@ from __future__ import annotations
 from collections.abc import Callable, Iterable, Iterator
 from dataclasses import dataclass, field
 
-from ...model.diagnostics import EvaluationError
-from ...model.semantics import ir
-from ...model.structs import replace
-from ...model.values import Value
-from ...model.values.groups import Path, field_of
-from ...model.values.persistent_sequences import PersistentSequence
-from ...model.values.persistent_sets import PersistentSet, Reads
-from ..interpreted.failures import checked_program, reproduced
-from ..interpreted.program import State
-from ..interpreted.runtime import EVALUATION_FAILURES, iterate
+from ....model.diagnostics import EvaluationError
+from ....model.semantics import ir
+from ....model.structs import replace
+from ....model.values import Value
+from ....model.values.groups import Path, field_of
+from ....model.values.persistent_sequences import PersistentSequence
+from ....model.values.persistent_sets import PersistentSet, Reads
+from ...interpreted.failures import checked_program, reproduced
+from ...interpreted.program import State
+from ...interpreted.runtime import EVALUATION_FAILURES, iterate
+from ..binding.subject import Subject
+from ..binding.trace_program import entry
 from .entries import Positions, Sequences, entries_read, sequences_of
-from .subject import Subject
-from .trace_program import entry
 
 MAX_INSTANCES = 64
 r"""Limit on splitting an invariant `\A x \in S : P(x)`, with S constant, into one check per element.

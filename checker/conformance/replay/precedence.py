@@ -4,8 +4,8 @@ from __future__ import annotations
 
 from collections.abc import Sequence
 
-from ...model.diagnostics import TraceError
-from .trace import Event
+from ....model.diagnostics import TraceError
+from ..trace import Event
 
 Ready = tuple[int, ...]
 """Indices of the trace events that the search may match next, because all their predecessors are matched.

@@ -7,8 +7,8 @@ from __future__ import annotations
 
 from collections.abc import Mapping
 
-from ...model.semantics import ir
-from ..interpreted.program import Program
+from ....model.semantics import ir
+from ...interpreted.program import Program
 
 MAX_CALLS = 30
 """Maximum depth of nested calls to follow."""

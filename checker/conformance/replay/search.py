@@ -20,17 +20,17 @@ from collections.abc import Callable, Iterable, Iterator
 from dataclasses import dataclass, field
 from typing import NamedTuple
 
-from ...model.diagnostics import SpecError
-from ...model.values import Value
-from ..difference import Change, state_changes
-from ..interpreted.failures import checked_program, reproduced
-from ..interpreted.program import State
-from ..interpreted.runtime import EVALUATION_FAILURES
-from .binding import BoundEvent, Step
+from ....model.diagnostics import SpecError
+from ....model.values import Value
+from ...difference import Change, state_changes
+from ...interpreted.failures import checked_program, reproduced
+from ...interpreted.program import State
+from ...interpreted.runtime import EVALUATION_FAILURES
+from ..binding.events import BoundEvent, Step
+from ..binding.subject import Subject
+from ..mapping import Budget
 from .invariants import Invariants
-from .mapping import Budget
 from .precedence import Precedence, Ready
-from .subject import Subject
 
 MAX_FRONTIER = 1_000
 """Maximum number of possible states before a refused event that are kept to explain the refusal."""

@@ -10,13 +10,13 @@ from dataclasses import replace
 from pathlib import Path
 from typing import BinaryIO
 
-from ...model.diagnostics import InputError, TraceError
-from ...model.files import decode
-from ...model.source import Source, Span
-from .logs.files import STANDARD_INPUT, Recording
-from .logs.runs import read_lines
-from .mapping import Mapping
-from .trace import Trace, parse_trace
+from ....model.diagnostics import InputError, TraceError
+from ....model.files import decode
+from ....model.source import Source, Span
+from ..mapping import Mapping
+from ..trace import Trace, parse_trace
+from .files import STANDARD_INPUT, Recording
+from .runs import read_lines
 
 POLL_SECONDS = 0.2
 """Seconds to wait before polling a file that has not grown."""

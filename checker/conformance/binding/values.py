@@ -11,12 +11,12 @@ from collections.abc import Callable, Iterable, Iterator
 from collections.abc import Mapping as MappingType
 from typing import Any, Final, NamedTuple
 
-from ...model.diagnostics import TraceError
-from ...model.source import Span
-from ...model.values import Value, boolean, expanded, from_itf, is_function
-from ...model.values.persistent_sequences import PersistentSequence
-from .json_places import Path
-from .mapping import Mapping, MappingError
+from ....model.diagnostics import TraceError
+from ....model.source import Span
+from ....model.values import Value, boolean, expanded, from_itf, is_function
+from ....model.values.persistent_sequences import PersistentSequence
+from ..logs.json_places import Path
+from ..mapping import Mapping, MappingError
 
 NAME = re.compile(r"[A-Za-z0-9_]*[A-Za-z_][A-Za-z0-9_]*")
 FIELD = re.compile(r"\.([A-Za-z0-9_]+)")

@@ -15,15 +15,15 @@ from hashlib import sha256
 from pathlib import Path, PurePath
 from typing import Any
 
-from ...model.diagnostics import InputError
-from ...model.files import read_source
-from ...model.semantics import ir
-from ...model.semantics.resolved import ResolvedModule
-from ..codegen.coverage import Coverage, Point
-from ..interpreted.program import Program, State
-from ..interpreted.runtime import EVALUATION_FAILURES
+from ....model.diagnostics import InputError
+from ....model.files import read_source
+from ....model.semantics import ir
+from ....model.semantics.resolved import ResolvedModule
+from ...codegen.coverage import Coverage, Point
+from ...interpreted.program import Program, State
+from ...interpreted.runtime import EVALUATION_FAILURES
+from ..binding.subject import Given, Steps, Subject
 from .search import Taken
-from .subject import Given, Steps, Subject
 
 FORMAT = 1
 PLACE = ("file", "line", "column", "end_line", "end_column")

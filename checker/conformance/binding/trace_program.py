@@ -8,17 +8,17 @@ from __future__ import annotations
 
 from collections.abc import Callable, Iterable
 
-from ...model.problem import Problem
-from ...model.values import Domain, Value
-from ...model.values.core import ATOMS, LONG_SEQUENCE
-from ...model.values.groups import Test
-from ...model.values.persistent_sequences import PersistentSequence
-from ...model.values.persistent_sets import PersistentSet
-from ...model.values.set_operators import difference, union
-from ...model.values.sets import cardinality, is_reducible, spelled
-from ..interpreted.interning import InternTable
-from ..interpreted.program import Program
-from ..interpreted.runtime import EVALUATION_FAILURES, Thunk, append, as_sequence, bounded, concatenate, iterate
+from ....model.problem import Problem
+from ....model.values import Domain, Value
+from ....model.values.core import ATOMS, LONG_SEQUENCE
+from ....model.values.groups import Test
+from ....model.values.persistent_sequences import PersistentSequence
+from ....model.values.persistent_sets import PersistentSet
+from ....model.values.set_operators import difference, union
+from ....model.values.sets import cardinality, is_reducible, spelled
+from ...interpreted.interning import InternTable
+from ...interpreted.program import Program
+from ...interpreted.runtime import EVALUATION_FAILURES, Thunk, append, as_sequence, bounded, concatenate, iterate
 
 LARGE_SET = 32
 """The size from which a set counts as large.

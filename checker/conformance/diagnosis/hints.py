@@ -13,17 +13,17 @@ from dataclasses import dataclass, field, replace
 from enum import IntEnum
 from itertools import islice
 
-from ...model.diagnostics import SpecError
-from ...model.semantics import ir
-from ...model.values import show
-from ..difference import changes
-from ..interpreted.program import State
-from .binding import BoundEvent, Step
-from .choices import Choices
+from ....model.diagnostics import SpecError
+from ....model.semantics import ir
+from ....model.values import show
+from ...difference import changes
+from ...interpreted.program import State
+from ..binding.events import BoundEvent, Step
+from ..binding.values import MISSING
+from ..replay.choices import Choices
+from ..replay.search import Search, StepLimitReached
 from .explanation import Kind, Refusal
 from .history import History
-from .reading import MISSING
-from .search import Search, StepLimitReached
 
 LOOKBACK = 12
 """How many events before the refused event are candidates for an edit."""

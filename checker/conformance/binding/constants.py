@@ -11,13 +11,13 @@ from dataclasses import dataclass, field
 from pathlib import Path
 from typing import Any
 
-from ...model.config import Assignment, ModelConfig, Replacement, read_config
-from ...model.diagnostics import SpecError, TraceError, did_you_mean
-from ...model.files import is_file, read_source
-from ...model.semantics.resolved import ResolvedModule
-from ...model.values import Value, model_value
-from .mapping import Mapping, MappingError
-from .trace import Trace
+from ....model.config import Assignment, ModelConfig, Replacement, read_config
+from ....model.diagnostics import SpecError, TraceError, did_you_mean
+from ....model.files import is_file, read_source
+from ....model.semantics.resolved import ResolvedModule
+from ....model.values import Value, model_value
+from ..mapping import Mapping, MappingError
+from ..trace import Trace
 
 CONFIG = ".cfg"
 

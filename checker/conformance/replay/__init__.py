@@ -1,0 +1,1 @@
+"""Searches for a behaviour of the specification that matches a trace."""

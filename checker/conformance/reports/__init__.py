@@ -1,0 +1,1 @@
+"""Formats validation results for terminals and CI servers."""
