@@ -341,7 +341,11 @@ class Binder(ABC, Generic[T]):
         """Test whether `nodes` read a variable that has no value yet in the state being built."""
         if not isinstance(self.next_state, dict) and not isinstance(self.current_state, dict):
             return False
-        return any(self._reads_missing(node, within) for node, within in self._parts(nodes, context))
+        parts = list(self._parts(nodes, context))
+        if any(facts.under_prime - facts.free for facts in (self.analysis.facts(node) for node, _ in parts)):
+            # An operator that is defined or passed inside `nodes` primes a parameter, whose argument may be any part.
+            parts += self._parts(nodes, context.under_prime())
+        return any(self._reads_missing(node, within) for node, within in parts)
 
     def _reads_missing(self, node: ir.Node, within: Context) -> bool:
         facts = self.analysis.facts(node)
@@ -585,10 +589,13 @@ class Binder(ABC, Generic[T]):
     def is_evaluated_at_startup(self, node: ir.Call, context: Context) -> bool:
         """Test whether `node` names a constant definition that TLC evaluates before the search.
 
-        An action that uses it sees only its value, and does not expand its body.
+        An action that uses it sees only its value, and does not expand its body. TLC does expand a definition that it
+        reaches through a replacement in the configuration.
         """
         definition, module = self._applied(node, context), self.program.problem.module
-        if not isinstance(definition, ir.Definition) or definition.name not in module.startup_values:
+        if not isinstance(definition, ir.Definition) or definition is not node.target:
+            return False
+        if definition.name not in module.startup_values:
             return False
         return module.definitions.get(definition.name) is definition and self.analysis.is_closed(node)
 

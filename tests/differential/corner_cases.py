@@ -98,6 +98,11 @@ P == <>(x = 1)""",
 }
 
 ENABLED = {
+    "through an operator argument that primes its parameter, under \\A": Corner(
+        COUNT + "Set(w) == w' = 1\nInv == ENABLED (\\A i \\in {0, 1} : LET On(F(_)) == F(x) IN On(Set))",
+        INVARIANT,
+        "pass 13 9 5",
+    ),
     "through a LET outside it": Corner(
         SUM, INVARIANT, BeyondTlc("pass 13 9 5"), "Can == LET Go == u < 3 /\\ u' = u + 1 IN ENABLED Go"
     ),
@@ -244,6 +249,11 @@ ASSIGNMENTS = {
 }
 
 REPLACEMENTS = {
+    "a guard by a constant that holds in two ways": Corner(
+        START + "Two == \\E i \\in {0, 1} : TRUE\nGuard == TRUE\nNext == Guard /\\ UNCHANGED <<x, y>>",
+        SEARCH + " CONSTANT Guard <- Two",
+        "pass 3 1 1",
+    ),
     "an operator by a state function, in a constraint": Corner(
         COUNT + "Size(S) == x\nLow == Cardinality({}) < 2",
         SEARCH + " CONSTRAINT Low CONSTANT Cardinality <- Size",
@@ -316,6 +326,14 @@ REPLACEMENTS = {
 }
 
 CLOSURES = {
+    "a filter of a packed set that passes its variable to an operator": Corner(
+        r"""Init == x = {} /\ y = 0
+Same(m) == m
+Next == \E m \in [tag : {"a", "b"}] : x' = x \cup {m} /\ y' = y
+Inv == {m \in x : ToString(y) \o m.tag = Same(m).tag} = {}""",
+        INVARIANT,
+        "pass 9 4 3",
+    ),
     "a filter that uses a LET definition": Corner(
         SETS + r"Inv == Cardinality({LET j == i + y IN {s \in SUBSET x : j \in s} : i \in x}) = 2",
         INVARIANT,

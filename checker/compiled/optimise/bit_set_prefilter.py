@@ -80,6 +80,8 @@ def _bit_test(
         is_exact = all(values[index] is TRUE for index in passing if remaining >> index & 1)
         return BitTest(conjunct, (sum(1 << index for index in passing),)), is_exact
     for relation, side, key in _orientations(conjunct):
+        if local in emitter.analysis.facts(key).free:
+            continue  # the key is evaluated before the loop binds its variable
         kind = _key_kind(emitter, key, context)
         values = None if kind is None else _tabulate(emitter, element, local, side, context)
         if kind is not None and values is not None:

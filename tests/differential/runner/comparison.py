@@ -96,6 +96,18 @@ def _primes_let_in_recursion(spec: Spec, ours: Outcome, theirs: Outcome) -> bool
     return primed is not None and re.search(rf"RECURSIVE .*LET {primed[1]} == [^']*? IN ", line) is not None
 
 
+def _splits_constant_guard(spec: Spec, ours: Outcome, theirs: Outcome) -> bool:
+    record = re.search(r'nonexistent field "\w+" from the record\s+(\[.*\])', theirs.message)
+    is_guarded = record is not None and re.search(rf"Prop == .*DOMAIN {re.escape(record[1])}", spec.files["Main.tla"])
+    return bool(is_guarded) and theirs.generated is None and ours.verdict != "error"
+
+
+def _reorders_initial_predicate(spec: Spec, ours: Outcome, theirs: Outcome) -> bool:
+    main = spec.files["Main.tla"]
+    is_split = re.search(r"(?m)^Init == .*LET \w+ == INSTANCE", main) and re.search(r"(?m)^Spec == Init /\\ \(", main)
+    return bool(is_split) and theirs.generated == 0 and "either undefined" in theirs.message and ours.verdict != "error"
+
+
 def _also_violated_finitely(spec: Spec, ours: Outcome, theirs: Outcome) -> bool:
     return ours.verdict == theirs.verdict == "property" and (ours.exit_code, theirs.exit_code) == (13, 12)
 
@@ -110,6 +122,8 @@ TOLERANCES: dict[str, Callable[[Spec, Outcome, Outcome], bool]] = {
     "an infinite set in a register, in the compiled engine": _stores_infinite_set,
     "a subscript of fairness in an instance, which the action assigns only in part": _leaves_subscript_open,
     "a primed LET definition in a recursive operator": _primes_let_in_recursion,
+    "a guarded constant expression in a temporal property": _splits_constant_guard,
+    "an initial predicate with a temporal definition in a LET instance": _reorders_initial_predicate,
     "both a finite and an infinite behaviour violate a property": _also_violated_finitely,
     "the exit code of an Assert that fails outside Next": _fails_in_assert,
 }
