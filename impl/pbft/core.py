@@ -155,6 +155,7 @@ class PbftCore(NormalCase):
             {record.client: record.timestamp for record in self.clients.records},
             {client: request.content.timestamp for client, request in self.clients.pending.items()},
             self._checkpoints.wanted is not None,
+            self._last_checkpoint,
         )
 
     def _on_signed(self, message: Signed[Request | Reply | ReplicaContent]) -> Refusal | None:

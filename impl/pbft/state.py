@@ -72,6 +72,8 @@ class Snapshot:
     view_changes  the view that each replica has last asked for
     timestamps    the timestamp of each client's last executed request
     waiting       the timestamp of each client's pending request
+
+    `last_checkpoint` is the sequence number of the last checkpoint that the replica has voted for.
     """
 
     view: int
@@ -84,3 +86,4 @@ class Snapshot:
     timestamps: Mapping[str, int]
     waiting: Mapping[str, int]
     is_missing_state: bool
+    last_checkpoint: int = 0

@@ -11,6 +11,8 @@ may cause several steps, in this order:
     CollectGarbage, TransferState   its low water mark rises to a stable checkpoint, with its own or a fetched state
     SendPrePrepare, AcceptPrePrepare, SendCommit
 
+A `Restart` event also observes the votes, the prepared certificates and the service state that the replica recovered.
+
 Each event observes the replica's view, whether it is active, its low water mark and its last executed sequence number
 after that step. Checkpoint events also observe the requests executed since the previous checkpoint, and their total
 number. An input that causes no step, such as a vote that completes no quorum, leaves no event.
@@ -26,6 +28,7 @@ from dataclasses import dataclass, replace
 
 from ..trace import Event, Function, Header, Value, record
 from .config import Config
+from .core import PbftCore
 from .effects import Effects
 from .encoding import Digest, digest_of
 from .inputs import Executed, Input, Receipt, Tick
@@ -81,8 +84,9 @@ class Tracer:
         self._batches: dict[Digest, _History] = {digest_of(NULL_BATCH): ()}
         # Newly seen batches with their digests. The caller may consume and clear this list.
         self.news: list[tuple[Digest, _History]] = []
-        # The history behind each service state, to explain the state that a replica receives in a transfer.
-        self._histories: dict[bytes, _History] = {}
+        # The history behind each checkpoint, to explain the state that a replica fetches or recovers. The key includes
+        # the sequence number, because different histories can leave the service in the same state.
+        self._histories: dict[tuple[int, bytes], _History] = {}
 
     def send_request(self, client: str, request: Request) -> Event:
         """Return the event for a client that signs `request`."""
@@ -109,6 +113,27 @@ class Tracer:
             self._pictures[node] = replace(picture, history=picture.history + fresh)
         return steps.events
 
+    def restart_event(self, core: PbftCore) -> Event:
+        """Return the event for a restart. `core` is the new core, before its first input."""
+        node, state, after = core.replica_id, core.state, core.snapshot()
+        slots = after.slots.values()
+        votes = frozenset(
+            (slot.view, slot.sequence, slot.digest)
+            for slot in slots
+            if slot.view is not None and slot.digest is not None
+        )
+        commits = frozenset((slot.prepared[0], slot.sequence, slot.prepared[1]) for slot in slots if slot.prepared)
+        history = () if state is None else self.history_of(state.sequence, state.service)
+        picture = _Picture(after.view, after.is_active, after.low, after.executed, history, 0, votes, commits)
+        steps = _Steps(self, node, picture)
+        steps.add("Restart", {}, picture, has_history=True)
+        self._pictures[node] = steps.picture
+        recovered: dict[str, Value] = {
+            f"VotedAt({node})": frozenset(sequence for view, sequence, _ in votes if view == after.view),
+            f"Reports({node})": frozenset((view, sequence, self.batch(digest)) for view, sequence, digest in commits),
+        }
+        return replace(steps.events[0], observations={**steps.events[0].observations, **recovered})
+
     def batch(self, digest: Digest) -> _History:
         """Return the batch with this digest, or a placeholder if the tracer has not seen it."""
         return self._batches.get(digest, (unseen(digest),))
@@ -125,13 +150,13 @@ class Tracer:
             sender=message.sender,
         )
 
-    def keep_history(self, service: bytes, history: _History) -> None:
-        """Record that a correct replica reached the state `service` by executing `history`."""
-        self._histories.setdefault(service, history)
+    def keep_history(self, sequence: int, service: bytes, history: _History) -> None:
+        """Record that a correct replica reached the state `service` at `sequence` by executing `history`."""
+        self._histories.setdefault((sequence, service), history)
 
-    def history_of(self, service: bytes) -> _History:
-        """Return the history by which a correct replica reached the state `service`."""
-        return self._histories.get(service, (UNKNOWN,))
+    def history_of(self, sequence: int, service: bytes) -> _History:
+        """Return the history by which a correct replica reached the state `service` at `sequence`."""
+        return self._histories.get((sequence, service), (UNKNOWN,))
 
     def learn(self, cause: Input, effects: Effects) -> None:
         """Record the batches that a replica received or sent with one input; see `news`."""
@@ -159,25 +184,25 @@ class _Steps:
         said = [send.message.content for send in effects.send if isinstance(send.message, Signed)]
         for client, timestamp in after.waiting.items():
             if timestamp > before.waiting.get(client, 0):
-                self._add("AcceptRequest", {"c": client, "t": timestamp}, self.picture)
+                self.add("AcceptRequest", {"c": client, "t": timestamp}, self.picture)
         for content in said:
             if isinstance(content, ViewChange) and content.view > self.picture.view:
                 if isinstance(cause, Tick):
-                    self._add("Timeout", {}, self.picture)
+                    self.add("Timeout", {}, self.picture)
                 picture = replace(self.picture, view=content.view, is_active=False)
-                self._add("SendViewChange", {"v": content.view}, picture)
+                self.add("SendViewChange", {"v": content.view}, picture)
         if after.is_active and (before.view, before.is_active) != (after.view, True):
             own = [content for content in said if isinstance(content, NewView)]
             self._enter("SendNewView" if own else "AcceptNewView", own[0] if own else _received(cause))
         if isinstance(cause, Executed):
-            self._execute(cause, said)
+            self._execute(cause, before, said)
         if effects.restore is not None:
-            history = self._tracer.history_of(effects.restore)
+            history = self._tracer.history_of(after.executed, effects.restore)
             low = max(self.picture.low, after.executed)
             picture = replace(self.picture, executed=after.executed, low=low, history=history, observed=0)
-            self._add("TransferState", {"n": after.executed}, picture, has_history=True)
+            self.add("TransferState", {"n": after.executed}, picture, has_history=True)
         if after.low > self.picture.low:
-            self._add("CollectGarbage", {"n": after.low}, replace(self.picture, low=after.low))
+            self.add("CollectGarbage", {"n": after.low}, replace(self.picture, low=after.low))
         self._agree(after)
 
     def _enter(self, action: str, content: NewView) -> None:
@@ -192,15 +217,19 @@ class _Steps:
         if action == "AcceptNewView":
             args["v"] = content.view
         picture = replace(self.picture, view=content.view, is_active=True, low=low, votes=self.picture.votes | votes)
-        self._add(action, args, picture)
+        self.add(action, args, picture)
 
-    def _execute(self, cause: Executed, said: Iterable[object]) -> None:
+    def _execute(self, cause: Executed, before: Snapshot, said: Iterable[object]) -> None:
         number = self.picture.executed + 1
-        self._add("Execute", {"n": number}, replace(self.picture, executed=number))
-        if any(isinstance(content, Checkpoint) for content in said):
+        is_checkpoint = any(isinstance(content, Checkpoint) for content in said)
+        # A checkpoint that the replica voted for before a restart is a retransmission, which is not a step.
+        is_repeated = is_checkpoint and number <= before.last_checkpoint
+        self.add("Execute", {"n": number}, replace(self.picture, executed=number), has_history=is_repeated)
+        if is_checkpoint:
             assert cause.outcome.state is not None
-            self._tracer.keep_history(cause.outcome.state, self.picture.history)
-            self._add("TakeCheckpoint", {"n": number}, self.picture, has_history=True)
+            self._tracer.keep_history(number, cause.outcome.state, self.picture.history)
+        if is_checkpoint and not is_repeated:
+            self.add("TakeCheckpoint", {"n": number}, self.picture, has_history=True)
 
     def _agree(self, after: Snapshot) -> None:
         is_primary = self._tracer.config.primary(after.view) == self._node
@@ -211,11 +240,12 @@ class _Steps:
             args: dict[str, Value] = {"n": sequence, "b": self._tracer.batch(slot.digest)}
             if place not in self.picture.votes:
                 action = "SendPrePrepare" if is_primary else "AcceptPrePrepare"
-                self._add(action, args, replace(self.picture, votes=self.picture.votes | {place}))
+                self.add(action, args, replace(self.picture, votes=self.picture.votes | {place}))
             if slot.is_prepared and place not in self.picture.commits:
-                self._add("SendCommit", args, replace(self.picture, commits=self.picture.commits | {place}))
+                self.add("SendCommit", args, replace(self.picture, commits=self.picture.commits | {place}))
 
-    def _add(self, action: str, args: Mapping[str, Value], picture: _Picture, *, has_history: bool = False) -> None:
+    def add(self, action: str, args: Mapping[str, Value], picture: _Picture, *, has_history: bool = False) -> None:
+        """Append the event for a step that leads to `picture`."""
         self.picture = picture
         node = self._node
         observed: dict[str, Value] = {

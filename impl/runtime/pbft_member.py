@@ -17,18 +17,26 @@ from .pbft_codec import PBFT_CODEC
 from .pbft_tracing import TracedCore
 from .storage import Recovered
 
+CHECKPOINT_FORMAT = 2
+"""Format 1 is a bare `DurableState`. Format 2 is a tuple: this number, the number of records so far, and the state."""
 
-def restore(recovered: Recovered) -> DurableState:
-    """What the core had made durable. Raises ValueError if it is something else."""
-    durable = DurableState() if recovered.checkpoint is None else PBFT_CODEC.decode(recovered.checkpoint)
-    assert isinstance(durable, DurableState)
+
+def restore(recovered: Recovered) -> tuple[int, DurableState]:
+    """Return the number of durable records and the core's durable state. Raises ValueError for other data."""
+    match DurableState() if recovered.checkpoint is None else PBFT_CODEC.decode(recovered.checkpoint):
+        case DurableState() as durable:
+            records = 0
+        case (number, int(records), DurableState() as durable) if number == CHECKPOINT_FORMAT:
+            pass
+        case _:
+            raise ValueError("the checkpoint has an unknown format")
     for record in recovered.records:
         persists = PBFT_CODEC.decode(record)
         assert isinstance(persists, tuple)
         for persist in persists:
             assert isinstance(persist, Persist)
             durable = durable.after(persist)
-    return durable
+    return records + len(recovered.records), durable
 
 
 class PbftMember(ByzantineMember):
@@ -46,7 +54,7 @@ class PbftMember(ByzantineMember):
     ) -> None:
         name = credentials.name
         super().__init__("PBFT", name, nodes, config.clients, PBFT_CODEC)
-        self._durable = restore(recovered)
+        self._records, self._durable = restore(recovered)
         self._machine = machine
         if self._durable.state is not None:
             machine.load(self._durable.state.service)
@@ -54,7 +62,7 @@ class PbftMember(ByzantineMember):
         self._persists: list[Persist] = []
         self._trace: TracedCore | None = None
         if trace is not None:
-            self._trace = TracedCore(self.core, trace, is_first_start=recovered == Recovered())
+            self._trace = TracedCore(self.core, trace, is_first_start=recovered == Recovered(), records=self._records)
 
     @property
     def leader(self) -> str | None:
@@ -69,8 +77,9 @@ class PbftMember(ByzantineMember):
         self._carry_out(self._give(Receipt(message)), done)
 
     def _take_record(self) -> bytes | None:
+        self._records += bool(self._persists)
         if self._trace is not None:
-            self._trace.write()
+            self._trace.write(self._records)
         persists, self._persists = tuple(self._persists), []
         for persist in persists:
             self._durable = self._durable.after(persist)
@@ -101,7 +110,7 @@ class PbftMember(ByzantineMember):
     # Checkpoints -----------------------------------------------------------------------------------------------------
 
     def make_checkpoint(self) -> bytes | None:
-        return PBFT_CODEC.encode(self._durable)
+        return PBFT_CODEC.encode((CHECKPOINT_FORMAT, self._records, self._durable))
 
     # Where it is -----------------------------------------------------------------------------------------------------
 

@@ -1,7 +1,7 @@
-"""What a member of PBFT writes to its trace, and how one trace is made of all of them.
+"""Writes the trace of one PBFT member, and completes the merged trace of a cluster.
 
-The specification has no restarts. So a member that has restarted, or has written nothing, counts as faulty in the
-trace, which says nothing of it then; there can be as many as the protocol tolerates.
+A member without a trace counts as faulty, and the merged trace omits it. So does a restarted member whose trace cannot
+be continued: it began after the member's first start, or was begun by a release that did not trace restarts.
 """
 
 from __future__ import annotations
@@ -22,27 +22,31 @@ from .trace_file import TraceFile
 
 PROTOCOL = "pbft"
 _SEEN = "SeenBatch"
-"""In a member's file: which batch a digest is of. Others may have to speak of it who have not seen it."""
+"""An event in a member's file that gives the batch behind a digest, for members that only saw the digest."""
 
 
 class TracedCore:
-    """Gives inputs to `core`, and writes to `path` what it does."""
+    """Passes inputs to `core`, and writes its steps to `path`.
 
-    def __init__(self, core: PbftCore, path: Path, *, is_first_start: bool) -> None:
-        config, member = core.config, core.replica_id
+    `records` is the number of records that the member has made durable; see `TraceFile`.
+    """
+
+    def __init__(self, core: PbftCore, path: Path, *, is_first_start: bool, records: int = 0) -> None:
+        config = core.config
         head = {
             "protocol": PROTOCOL,
-            "node": member,
+            "node": core.replica_id,
             "replicas": config.replicas,
             "interval": config.checkpoint_interval,
             "window": config.window,
+            "restarts": is_first_start,
         }
-        self._file = TraceFile(path, head)
+        self._file = TraceFile(path, head, records=records)
         self._core = core
         self._tracer = Tracer(config)
         self._state = core.snapshot()
-        self._has_restarted = not (is_first_start and self._file.is_new)
-        self._events = [Event(member, "Restart", {"i": member}, {})] if self._has_restarted else []
+        has_restarted = not (is_first_start and self._file.is_new)
+        self._events = [_without_unknown(self._tracer.restart_event(core))] if has_restarted else []
 
     def give(self, cause: Input) -> Effects:
         """Give one input to the core."""
@@ -52,12 +56,7 @@ class TracedCore:
         if effects.refused is None:
             self._events += [self._tracer.send_request(one.client, one) for one in _requests(cause)]
         member = self._core.replica_id
-        events: list[Event] = []
-        if not self._has_restarted:
-            events = self._tracer.derive_events(member, cause, before, effects, self._state)
-        elif effects.refused is None:
-            # The trace says nothing of this member, but others may have voted for what only it has seen.
-            self._tracer.learn(cause, effects)
+        events = self._tracer.derive_events(member, cause, before, effects, self._state)
         self._events += [
             Event(member, _SEEN, {"digest": digest.hex(), "b": batch}, {}) for digest, batch in self._tracer.news
         ]
@@ -65,9 +64,9 @@ class TracedCore:
         self._events += map(_without_unknown, events)
         return effects
 
-    def write(self) -> None:
-        """Write what the inputs so far have led to; nothing of it has left yet."""
-        self._file.write(self._events)
+    def write(self, record: int = 0) -> None:
+        """Write the pending events before their messages are sent. They count once that record is durable."""
+        self._file.write(self._events, record)
         self._events = []
 
     def close(self) -> None:
@@ -75,38 +74,37 @@ class TracedCore:
 
 
 def complete(heads: Sequence[dict[str, Any]], events: Iterable[dict[str, Any]]) -> tuple[Header, list[dict[str, Any]]]:
-    """Header and events of the trace of the members that have these heads. Raises ServiceError."""
+    """Return the header and events of the merged trace. Raises ServiceError if too many members count as faulty."""
     events = list(events)
     head = heads[0]
     replicas = tuple(head["replicas"])
     restarted = {event["node"] for event in events if event["action"] == "Restart"}
-    faulty = restarted | set(replicas).difference(one["node"] for one in heads)
+    traced = {one["node"] for one in heads if one.get("restarts") or one["node"] not in restarted}
+    faulty = set(replicas) - traced
     batches = {event["args"]["digest"]: event["args"]["b"] for event in events if event["action"] == _SEEN}
     requests: dict[str, dict[str, Any]] = {}
     kept: list[dict[str, Any]] = []
     for event in events:
         if event["action"] == "SendRequest":
-            # Each member tells of a request when it first sees it; the first of them counts.
+            # Every member logs a request when it sees it. Keep only the first of these events.
             name = json.dumps(event["args"], sort_keys=True)
             if name in requests:
                 continue
             requests[name] = dict(event["args"]["r"]["#map"])
         elif event["action"] == _SEEN or event["node"] in faulty:
             continue
-        kept.append({**event, "args": _with_batches(event["args"], batches)})
+        kept.append(_with_batches(event, batches))
     clients = sorted({request["client"] for request in requests.values()})
     config = Config(replicas, tuple(clients), head["interval"], head["window"])
     if len(faulty) > config.faults:
         names = ", ".join(sorted(faulty))
-        raise ServiceError(
-            f"{names} have restarted or have no trace: PBFT tolerates {config.faults} of {len(replicas)}"
-        )
+        raise ServiceError(f"{names} have no complete trace: PBFT tolerates {config.faults} of {len(replicas)}")
     operations = sorted({request["operation"].encode("latin-1") for request in requests.values()})
     return make_header(config, faulty, operations), kept
 
 
 def _with_batches(data: Any, batches: Mapping[str, Any]) -> Any:
-    """A copy of JSON data with the batches that somebody has seen in place of what stands for them; see `unseen`."""
+    """Return a copy of JSON data in which known batches replace their placeholders; see `unseen`."""
     if isinstance(data, dict):
         return {key: _with_batches(value, batches) for key, value in data.items()}
     if not isinstance(data, list):
@@ -119,7 +117,7 @@ def _with_batches(data: Any, batches: Mapping[str, Any]) -> Any:
 
 
 def _requests(cause: Input) -> list[Request]:
-    """The requests that a message has brought."""
+    """Return the requests in a received message."""
     message = cause.message if isinstance(cause, Receipt) else None
     if isinstance(message, Signed) and isinstance(message.content, Request):
         return [message.content]
@@ -127,7 +125,7 @@ def _requests(cause: Input) -> list[Request]:
 
 
 def _without_unknown(event: Event) -> Event:
-    """What a member was sent as a state has a history that it does not know: it observes none from then on."""
+    """Drop the observations of a history that the member does not know, because it fetched or recovered its state."""
     known = {
         path: value
         for path, value in event.observations.items()

@@ -1,21 +1,21 @@
 -------------------------- MODULE BasicHotStuffCore --------------------------
 (*****************************************************************************)
-(* This is the core of basic HotStuff: how replicas, of which less than a    *)
-(* third are faulty, decide on one value. They vote in views, in three       *)
-(* phases each: prepare, pre-commit and commit. In each phase after the      *)
-(* first, they vote for what a quorum has voted for in the phase before. A   *)
-(* value is decided when a quorum has voted to commit it in one view. A      *)
-(* replica that has voted to commit a value is locked on it: in later views  *)
-(* it prepares no other, unless a quorum has prepared that one since.        *)
+(* The core of basic HotStuff: replicas, of which fewer than a third are     *)
+(* faulty, decide one value. Each view has three voting phases: prepare,     *)
+(* pre-commit and commit. After the first phase, replicas vote for the value *)
+(* that a quorum voted for in the previous phase. A value is decided when a  *)
+(* quorum votes to commit it in one view. A replica that votes to commit a   *)
+(* value locks on it. In later views it prepares another value only if a     *)
+(* quorum has prepared that value since.                                     *)
 (*                                                                           *)
 (* Source:                                                                   *)
 (*                                                                           *)
 (*   [H]  M. Yin, D. Malkhi, M. K. Reiter, G. Golan Gueta, I. Abraham.       *)
-(*        HotStuff: BFT consensus with linearity and responsiveness.         *)
-(*        PODC 2019.  The numbers are those of its algorithms.               *)
+(*        HotStuff: BFT consensus with linearity and responsiveness. PODC    *)
+(*        2019. Numbers refer to its algorithms.                             *)
 (*                                                                           *)
-(* The state consists of the votes of the correct replicas, as in            *)
-(* HotStuffCore. A value stands for a branch of the tree of blocks.          *)
+(* As in HotStuffCore, the state consists of the correct replicas' votes. A  *)
+(* value stands for a branch of the block tree.                              *)
 (*****************************************************************************)
 EXTENDS HotStuffReplicas
 -----------------------------------------------------------------------------
@@ -24,14 +24,14 @@ CONSTANTS
   View      \* The set of views: numbers from 1 on.
 
 (*****************************************************************************)
-(* The rules of this specification: see HotStuffReplicas. BasicHotStuffViews *)
-(* has one that takes more views.                                            *)
+(* The guards of this module: see HotStuffReplicas. BasicHotStuffViews has a *)
+(* guard whose absence shows only after more views.                          *)
 (*****************************************************************************)
 BasicGuards ==
-  { "PrepareQuorum",    \* It takes a quorum to prepare a value,
-    "CommitQuorum",     \*   and a quorum to commit it.
-    "PhaseInVote",      \* A vote says which phase it is for.
-    "Lock" }            \* Replicas prepare what they are locked on.
+  { "PrepareQuorum",    \* Preparing a value needs a quorum,
+    "CommitQuorum",     \*   and so does committing it.
+    "PhaseInVote",      \* A vote names its phase.
+    "Lock" }            \* Votes to prepare respect the lock.
 
 ASSUME BasicAssumption == View \subseteq Nat \ {0}
 
@@ -48,7 +48,8 @@ BasicTypeOK == votes \in [Correct -> SUBSET (View \X Phase \X Value)]
 BasicInit == votes = [i \in Correct |-> {}]
 -----------------------------------------------------------------------------
 (*****************************************************************************)
-(* A quorum has voted for x in phase p of view v, or may say so.             *)
+(* A quorum, counting the faulty replicas, has voted for x in phase p of     *)
+(* view v.                                                                   *)
 (*****************************************************************************)
 IsShort(p) == \/ p = 1 /\ Dropped("PrepareQuorum")
               \/ p = 3 /\ Dropped("CommitQuorum")
@@ -62,15 +63,16 @@ Certified(v, p, x) ==
 Decided(x) == \E v \in View : Certified(v, 3, x)
 
 (*****************************************************************************)
-(* i votes once in each phase, and in no phase or view that it has left.     *)
+(* Replica i votes once per phase, and never in a phase or view that it has  *)
+(* left.                                                                     *)
 (*****************************************************************************)
 IsNext(i, v, p) ==
   \A b \in votes[i] : b[1] < v \/ (b[1] = v /\ b[2] < p)
 
 (*****************************************************************************)
-(* What i last voted to commit is what it is locked on. It may prepare x in  *)
-(* view v if it is not locked, or on x, or if a quorum has prepared x since  *)
-(* ([H] 1, 2).                                                               *)
+(* Replica i is locked on the last value that it voted to commit. It may     *)
+(* prepare x in view v if it has no lock, if it is locked on x, or if a      *)
+(* quorum has prepared x since the lock ([H] 1, 2).                          *)
 (*****************************************************************************)
 LockAllows(i, v, x) ==
   LET locks == {b \in votes[i] : b[2] = 3}
@@ -81,7 +83,7 @@ LockAllows(i, v, x) ==
                  \/ \E q \in View : lock[1] < q /\ q < v /\ Certified(q, 1, x)
 
 (*****************************************************************************)
-(* i votes for x in phase p of view v.                                       *)
+(* Replica i votes for x in phase p of view v.                               *)
 (*****************************************************************************)
 MayVote(i, v, p, x) ==
   /\ IsNext(i, v, p)
@@ -96,7 +98,7 @@ BasicNext ==
 BasicSpec == BasicInit /\ [][BasicNext]_votes
 -----------------------------------------------------------------------------
 (*****************************************************************************)
-(* Properties. Agreement: no two values are decided, in whatever views.      *)
+(* Properties. Agreement: at most one value is decided, across all views.    *)
 (*****************************************************************************)
 Agreement == Cardinality({x \in Value : Decided(x)}) <= 1
 
@@ -116,11 +118,10 @@ ChosenSafe ==
      v <= w /\ Certified(v, 3, x) /\ Certified(w, 1, y) => x = y
 
 (*****************************************************************************)
-(* What a correct replica signs never looks like a fault, however many       *)
-(* others are faulty. There are two faults that signatures prove:            *)
-(* equivocation, that is two votes in a phase; and amnesia, that is to       *)
-(* prepare another value than the one that it has voted to commit, while no  *)
-(* quorum has prepared that since.                                           *)
+(* A correct replica's votes never prove it faulty, however many others are  *)
+(* faulty. Signed votes can prove two kinds of fault. Equivocation is voting *)
+(* twice in a phase. Amnesia is preparing a value against an earlier vote to *)
+(* commit, although no quorum has prepared that value since.                 *)
 (*****************************************************************************)
 ForgetsLock(b, c) ==
   /\ b[2] = 3 /\ c[2] = 1 /\ b[1] < c[1] /\ b[3] # c[3]

@@ -1,31 +1,30 @@
 ------------------------- MODULE BasicHotStuffViews -------------------------
 (*****************************************************************************)
-(* The core of basic HotStuff with a whole view in one step, for more views  *)
-(* than BasicHotStuffCore can be checked with. Of past views only this has   *)
-(* to be known: which values a quorum has prepared, what each correct        *)
-(* replica is locked on, and what is decided.                                *)
+(* Basic HotStuff's core with one step per view, which allows checking more  *)
+(* views than BasicHotStuffCore. The past is summarised by the prepared      *)
+(* values, the lock of each correct replica, and the decided values.         *)
 (*                                                                           *)
-(* Votes to prepare a value that no quorum prepares are left out: nothing    *)
-(* follows from them. All else that the core can reach is reached in this    *)
-(* form too: MCBasicHotStuffCore checks it.                                  *)
+(* Votes for a value that no quorum prepares have no effect, and are         *)
+(* omitted. Every summary that BasicHotStuffCore can reach is reachable      *)
+(* here; MCBasicHotStuffCore checks that.                                    *)
 (*****************************************************************************)
 EXTENDS HotStuffReplicas
 -----------------------------------------------------------------------------
 CONSTANTS
   Value,    \* The set of values that may be decided.
-  Nil       \* None of them.
+  Nil       \* The absence of a value.
 
 (*****************************************************************************)
-(* The rule that takes three views to show its worth: see HotStuffReplicas.  *)
-(* BasicHotStuffCore has the others.                                         *)
+(* The guard whose absence shows only after three views: see                 *)
+(* HotStuffReplicas. BasicHotStuffCore has the others.                       *)
 (*****************************************************************************)
 BasicViewsGuards ==
-  { "NewerThanLock" }  \* What unlocks has been prepared after the lock.
+  { "NewerThanLock" }  \* Only a certificate newer than the lock unlocks.
 
 (*****************************************************************************)
-(* What is known of past views: the set of all <<v, x>> such that a quorum   *)
-(* has prepared x in view v; the last <<v, x>> that each correct replica has *)
-(* voted to commit; and the set of the values that are decided.              *)
+(* The summary of past views. `prepared' has each <<v, x>> such that a       *)
+(* quorum prepared x in view v. `locks' has the last <<v, x>> that each      *)
+(* correct replica voted to commit. `decided' is the set of decided values.  *)
 (*****************************************************************************)
 Beginning == [prepared |-> {},
               locks    |-> [i \in Correct |-> <<0, Nil>>],
@@ -40,7 +39,7 @@ LockAllows(past, i, x) ==
 Certifies(S) == Cardinality(S \cup Byzantine) >= Quorum
 
 (*****************************************************************************)
-(* What is known when a quorum has prepared x in view v, and the replicas in *)
+(* The summary after a quorum has prepared x in view v, and the replicas in  *)
 (* S have voted to commit it.                                                *)
 (*****************************************************************************)
 Add(past, v, x, S) ==
@@ -49,8 +48,8 @@ Add(past, v, x, S) ==
    decided  |-> IF Certifies(S) THEN past.decided \cup {x} ELSE past.decided]
 
 (*****************************************************************************)
-(* All that may be known after view v: a quorum has prepared one value       *)
-(* there, or none.                                                           *)
+(* The possible summaries after view v, in which at most one value is        *)
+(* prepared.                                                                 *)
 (*****************************************************************************)
 After(past, v) ==
   {past} \cup

@@ -1,57 +1,58 @@
 ------------------------------ MODULE HotStuff ------------------------------
 (*****************************************************************************)
-(* This is HotStuff with its messages: replicas agree on a chain of blocks.  *)
-(* In each view, a leader proposes a block, and the replicas vote for it.    *)
-(* The votes of a quorum are a certificate.                                  *)
+(* HotStuff at the level of messages. Replicas agree on a chain of blocks.   *)
+(* In each view a leader proposes a block, and the replicas vote for it. The *)
+(* votes of a quorum form a certificate.                                     *)
 (*                                                                           *)
-(*  - In basic HotStuff, a view has three phases: prepare, pre-commit and    *)
-(*    commit. In each, the replicas vote for what is certified in the phase  *)
-(*    before. The last certificate commits the block.                        *)
-(*  - In chained HotStuff, a view has one phase, and the next blocks serve   *)
-(*    as the others. A block is committed when it is certified and two       *)
-(*    blocks after it are too, in three views that follow each other.        *)
+(*   - In basic HotStuff, a view has three phases: prepare, pre-commit and   *)
+(*     commit. In each, the replicas vote for the block that the previous    *)
+(*     phase certified. The last certificate commits the block.              *)
+(*   - In chained HotStuff, a view has one phase, and the following blocks   *)
+(*     serve as the other phases. A block is committed when it, its child    *)
+(*     and its grandchild are certified in three consecutive views.          *)
 (*                                                                           *)
-(* HotStuffCore and BasicHotStuffCore specify the agreement inside. This     *)
-(* module refines them, by the mappings below.                               *)
+(* This module refines HotStuffCore and BasicHotStuffCore, by the mappings   *)
+(* below.                                                                    *)
 (*                                                                           *)
 (* Source:                                                                   *)
 (*                                                                           *)
 (*   [H]  M. Yin, D. Malkhi, M. K. Reiter, G. Golan Gueta, I. Abraham.       *)
-(*        HotStuff: BFT consensus with linearity and responsiveness.         *)
-(*        PODC 2019.  The numbers are those of its algorithms.               *)
+(*        HotStuff: BFT consensus with linearity and responsiveness. PODC    *)
+(*        2019. Numbers refer to its algorithms.                             *)
 (*                                                                           *)
-(* Signatures are facts. A message of a correct replica exists iff the       *)
-(* replica has sent it. A message of a faulty replica exists whenever it is  *)
-(* needed, whatever it says: that includes silence, and different proposals  *)
-(* to different replicas. The network loses no message for good, and has no  *)
-(* time limit.                                                               *)
+(* Signatures cannot be forged. A correct replica's message exists iff the   *)
+(* replica has sent it. A faulty replica's message exists whenever a step    *)
+(* needs it, whatever its content. That covers equivocation, forged          *)
+(* certificates and silence. Any replica may receive a message at any time   *)
+(* after it was sent, or never.                                              *)
 (*                                                                           *)
-(* Each action is what one replica does in one step, with the message that   *)
-(* it sends. Before the message leaves, the replica has stored all that it   *)
-(* knows of itself, and has it again after a crash.                          *)
+(* Each action is one step of one replica, with the message that it sends.   *)
+(* The replica persists its variables before it sends the message, and       *)
+(* recovers them after a crash. A read is ordered like any other command.    *)
 (*                                                                           *)
-(* Not modelled: time. A replica may give up its view whenever it likes.     *)
+(* Time is not modelled: a replica may time out at any moment. HotStuffSync  *)
+(* adds timing assumptions.                                                  *)
 (*****************************************************************************)
 EXTENDS HotStuffReplicas
 -----------------------------------------------------------------------------
 CONSTANTS
-  Phases,   \* How many phases a view has: 1 in chained HotStuff, 3 in basic.
+  Phases,   \* The number of phases per view: 1 in chained HotStuff, 3 in basic.
   Genesis   \* The name of the block that all chains begin with.
 
 (*****************************************************************************)
-(* The rules that a model may drop: see HotStuffReplicas.                    *)
+(* The guards that a model may drop: see HotStuffReplicas.                   *)
 (*****************************************************************************)
 Guards ==
-  { "PersistVotes",  \* After a crash, a replica remembers where it has voted,
-    "PersistLock" }  \*   and what it is locked on.
+  { "PersistVotes",  \* A replica's last voted view survives a restart,
+    "PersistLock" }  \*   as does its lock.
 
 ASSUME ProtocolAssumption == /\ Phases \in {1, 3}
                              /\ DroppedGuards \subseteq Guards
 
 (*****************************************************************************)
-(* A block is known by its name, a digest. These are the names that a block  *)
-(* of view v with the parent p may have: one for each content. A model gives *)
-(* these sets bounds.                                                        *)
+(* A block is identified by its name, a digest. Names(v, p) has a name for   *)
+(* each possible content of a block of view v with parent p. A model         *)
+(* replaces these sets with finite ones.                                     *)
 (*****************************************************************************)
 Names(v, p) == STRING
 
@@ -62,11 +63,11 @@ VARIABLES
   blocks,     \* The names, views and parents of all blocks that correct
               \*   replicas have proposed or voted for, and of Genesis.
   votes,      \* The set of all votes that correct replicas have sent.
-  timeouts,   \* timeouts[i] is the set of the views that i has given up.
+  timeouts,   \* timeouts[i] is the set of views in which i timed out.
   view,       \* view[i] is its view,
-  voted,      \*   and voted[i] the last that it has voted in or given up.
-  high,       \* high[i] is the last block that it knows to be certified,
-  phase,      \*   and phase[i] the last phase in which it knows it to be.
+  voted,      \*   and voted[i] the last in which it voted or timed out.
+  high,       \* high[i] is the block of its highest certificate,
+  phase,      \*   and phase[i] the phase of that certificate.
   locked,     \* locked[i] is the block that it is locked on.
   committed   \* committed[i] is the sequence of blocks that it has committed.
 
@@ -120,7 +121,8 @@ Branch(c, b) == IF b = c THEN <<>> ELSE Append(Branch(c, Parent(b)), b)
 Later(b, c) == IF ViewOf(c) > ViewOf(b) THEN c ELSE b
 -----------------------------------------------------------------------------
 (*****************************************************************************)
-(* Certificates: a quorum has voted for b in phase q, or has given up v.     *)
+(* Certificates: a quorum has voted for b in phase q, or has timed out of    *)
+(* view v.                                                                   *)
 (*****************************************************************************)
 IsQuorum(S) == Cardinality(S \cup Byzantine) >= Quorum
 
@@ -132,10 +134,9 @@ GivenUp(v) == IsQuorum({i \in Correct : v \in timeouts[i]})
 Vote(i, q, b) == [voter |-> i, view |-> view[i], phase |-> q, block |-> b]
 
 (*****************************************************************************)
-(* In basic HotStuff, b is committed by the certificate of the last phase    *)
-(* ([H] 2). In chained HotStuff, it is committed by the certificate of the   *)
-(* second block after it, if the views of the three follow each other        *)
-(* ([H] 5).                                                                  *)
+(* In basic HotStuff, the certificate of the last phase commits b ([H] 2).   *)
+(* In chained HotStuff, the certificate of its grandchild does, if the three *)
+(* blocks have consecutive views ([H] 5).                                    *)
 (*****************************************************************************)
 IsCommitted(b) ==
   IF Phases = 3
@@ -146,10 +147,10 @@ IsCommitted(b) ==
             /\ Certified(x.name, 1)
 
 (*****************************************************************************)
-(* i learns that b is certified in phase q. This is its highest certificate  *)
-(* unless it has a higher one. It locks i on a block of which a quorum has   *)
-(* seen the first certificate: b itself from phase 2 on, or in chained       *)
-(* HotStuff the parent of b ([H] 2, 5).                                      *)
+(* Replica i learns that b is certified in phase q, and keeps the higher of  *)
+(* this certificate and its own. It locks on a block whose first certificate *)
+(* a quorum has seen: b itself from phase 2 on, or the parent of b in        *)
+(* chained HotStuff ([H] 2, 5).                                              *)
 (*****************************************************************************)
 LockOf(b, q) == CASE Phases = 1 -> Parent(b)
                   [] q > 1      -> b
@@ -163,8 +164,8 @@ Take(i, b, q) ==
   /\ locked' = [locked EXCEPT ![i] = Later(@, LockOf(b, q))]
 -----------------------------------------------------------------------------
 (*****************************************************************************)
-(* i goes on to a later view. There is a certificate that ends the view      *)
-(* before it: a quorum has voted in its last phase, or has given it up.      *)
+(* Replica i enters a later view v. A certificate has ended view v - 1: a    *)
+(* quorum has voted in its last phase, or has timed out.                     *)
 (*****************************************************************************)
 EnterView(i, v) ==
   /\ v > view[i]
@@ -175,8 +176,8 @@ EnterView(i, v) ==
                  committed>>
 
 (*****************************************************************************)
-(* i leads its view, and proposes the block b, once. Its parent is the last  *)
-(* block that i knows to be certified ([H] 4).                               *)
+(* The leader i proposes one block b in its view. The parent is the block of *)
+(* its highest certificate ([H] 4).                                          *)
 (*****************************************************************************)
 Propose(i, b) ==
   /\ i = Leader(view[i])
@@ -189,18 +190,17 @@ Propose(i, b) ==
   /\ UNCHANGED <<votes, timeouts, view, voted, high, phase, locked, committed>>
 
 (*****************************************************************************)
-(* b is proposed in view v with the parent p. A faulty leader may propose    *)
-(* any block that is not another one's namesake.                             *)
+(* Block b is proposed in view v with parent p. A faulty leader may propose  *)
+(* any block whose name is not taken.                                        *)
 (*****************************************************************************)
 IsProposed(b, v, p) ==
   IF Named(b) = {} THEN Leader(v) \in Byzantine /\ b \in Names(v, p)
                    ELSE ViewOf(b) = v /\ Parent(b) = p
 
 (*****************************************************************************)
-(* i votes for the block b with the parent p, which is proposed in its view. *)
-(* The proposal carries a certificate of p, so that i learns of it. With     *)
-(* regard to its lock, i may vote if p extends the locked block, or is newer *)
-(* ([H] 1, 5).                                                               *)
+(* Replica i votes for the block b with parent p, proposed in its view, and  *)
+(* learns the certificate of p from the proposal. Its lock allows the vote   *)
+(* if p extends the locked block or is newer ([H] 1, 5).                     *)
 (*****************************************************************************)
 SendVote(i, b, p) ==
   /\ voted[i] < view[i]
@@ -216,8 +216,8 @@ SendVote(i, b, p) ==
   /\ UNCHANGED <<timeouts, view, committed>>
 
 (*****************************************************************************)
-(* In a later phase q of its view, i votes for the block b, which is         *)
-(* certified in the phase before ([H] 2). It need not have voted there.      *)
+(* In a later phase q of its view, replica i votes for the block b that the  *)
+(* previous phase certified ([H] 2). It need not have voted in that phase.   *)
 (*****************************************************************************)
 Confirm(i, b, q) ==
   /\ Named(b) # {}
@@ -231,7 +231,7 @@ Confirm(i, b, q) ==
   /\ UNCHANGED <<blocks, timeouts, view, committed>>
 
 (*****************************************************************************)
-(* i gives up its view. It does not vote there any more.                     *)
+(* Replica i times out, and casts no more votes in its view.                 *)
 (*****************************************************************************)
 SendTimeout(i) ==
   /\ view[i] \notin timeouts[i]
@@ -240,8 +240,8 @@ SendTimeout(i) ==
   /\ UNCHANGED <<blocks, votes, view, high, phase, locked, committed>>
 
 (*****************************************************************************)
-(* i learns that b is certified, other than by a vote. So it has a higher    *)
-(* certificate, or a later lock.                                             *)
+(* Replica i learns a certificate for b without voting, which raises its     *)
+(* highest certificate or its lock.                                          *)
 (*****************************************************************************)
 Learn(i, b) ==
   /\ Named(b) # {}
@@ -250,7 +250,7 @@ Learn(i, b) ==
   /\ UNCHANGED <<blocks, votes, timeouts, view, voted, committed>>
 
 (*****************************************************************************)
-(* i commits b, and the blocks before it that it has not committed yet.      *)
+(* Replica i commits b and its uncommitted ancestors.                        *)
 (*****************************************************************************)
 LastCommitted(i) ==
   IF committed[i] = <<>> THEN Genesis ELSE committed[i][Len(committed[i])]
@@ -264,8 +264,8 @@ Commit(i, b) ==
   /\ UNCHANGED <<blocks, votes, timeouts, view, voted, high, phase, locked>>
 
 (*****************************************************************************)
-(* i crashes and starts again with what it has stored. That is all it needs; *)
-(* so this changes nothing, unless a model drops a guard.                    *)
+(* Replica i crashes and restarts. All of its variables are durable, so      *)
+(* nothing changes unless a model drops a guard.                             *)
 (*****************************************************************************)
 Restart(i) ==
   /\ voted' = IF Kept("PersistVotes") THEN voted ELSE [voted EXCEPT ![i] = 0]
@@ -286,10 +286,9 @@ Next ==
 Spec == Init /\ [][Next]_vars
 -----------------------------------------------------------------------------
 (*****************************************************************************)
-(* The refinement mappings: what the variables of HotStuffCore and           *)
-(* BasicHotStuffCore are. In the first, a block is known by the views of its *)
-(* chain. The second is about the first decision. What counts there is the   *)
-(* branch that a block is on, named after the first block that is not        *)
+(* The refinement mappings. HotStuffCore identifies a block with the set of  *)
+(* views in its chain. BasicHotStuffCore covers only the first decision, so  *)
+(* a block maps to its branch, which is named after the first block above    *)
 (* Genesis.                                                                  *)
 (*****************************************************************************)
 RECURSIVE ViewsOf(_), BranchOf(_)
@@ -305,8 +304,8 @@ BasicVotes ==
      {<<x.view, x.phase, BranchOf(x.block)>> : x \in VotesOf(i)}]
 -----------------------------------------------------------------------------
 (*****************************************************************************)
-(* Agreement: of what two correct replicas have committed, one sequence      *)
-(* begins with the other.                                                    *)
+(* Agreement: of any two correct replicas' committed sequences, one is a     *)
+(* prefix of the other.                                                      *)
 (*****************************************************************************)
 Agreement ==
   \A i, j \in Correct : \A k \in DOMAIN committed[i] \cap DOMAIN committed[j] :

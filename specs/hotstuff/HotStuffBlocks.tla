@@ -1,32 +1,32 @@
 --------------------------- MODULE HotStuffBlocks ---------------------------
 (*****************************************************************************)
-(* The blocks of chained HotStuff: what a vote for a block locks, what its   *)
-(* certificate commits, and what must hold of certified blocks. This is what *)
-(* HotStuffCore and HotStuffViews have in common.                            *)
+(* Definitions shared by HotStuffCore and HotStuffViews: the blocks of       *)
+(* chained HotStuff, the rules for locks and commits, and the properties of  *)
+(* certified blocks.                                                         *)
 (*                                                                           *)
-(* Blocks of the same view and the same parent are not told apart. So a      *)
-(* block is known by its chain, the set of the views that have a block       *)
-(* there, its own included.                                                  *)
+(* Blocks with the same view and parent are not distinguished. A block is    *)
+(* therefore identified with the set of views in its chain, including its    *)
+(* own.                                                                      *)
 (*****************************************************************************)
 EXTENDS HotStuffReplicas
 -----------------------------------------------------------------------------
 CONSTANTS
   View,         \* The set of views: numbers from 1 on.
-  ChainLength   \* How many blocks in a row commit the first of them: 3, or 2
+  ChainLength   \* The number of consecutive blocks for a commit: 3, or 2
                 \*   in the variants with one phase less.
 
 (*****************************************************************************)
-(* The rules of this module: see HotStuffReplicas.                           *)
+(* The guards of this module: see HotStuffReplicas.                          *)
 (*****************************************************************************)
 BlockGuards ==
-  { "Quorum",           \* It takes a quorum to certify a block.
+  { "Quorum",           \* A certificate needs a quorum.
     "ParentCertified",  \* Replicas vote only for children of certified blocks.
     "Lock",             \* A replica votes for no block with a parent older
                         \*   than its lock,
     "ExactLock",        \*   not even if it is older by only one view.
-    "LockFirst",        \* What it is locked on is the first block that may be
-                        \*   committed, not the parent of that.
-    "Consecutive" }     \* What commits a block are views without a gap.
+    "LockFirst",        \* It locks on the block that may be committed next,
+                        \*   not on that block's parent.
+    "Consecutive" }     \* A commit needs consecutive views.
 
 ASSUME BlocksAssumption == View \subseteq Nat \ {0} /\ ChainLength \in {2, 3}
 
@@ -48,8 +48,8 @@ Extends(b, c) == c = {v \in b : v <= ViewOf[c]}
 
 (*****************************************************************************)
 (* The first of the last ChainLength blocks in the chain of b. The           *)
-(* certificate of b commits it if their views follow each other, and who     *)
-(* votes for b is locked on it ([H] 5, 7).                                   *)
+(* certificate of b commits that block if their views are consecutive. A     *)
+(* replica that votes for b locks on it ([H] 5, 7).                          *)
 (*****************************************************************************)
 First[b \in Block] == IF ChainLength = 3 THEN Parent[Parent[b]] ELSE Parent[b]
 
@@ -60,8 +60,8 @@ LockOf[b \in Block] == IF Kept("LockFirst") THEN First[b] ELSE Parent[First[b]]
 
 (*****************************************************************************)
 (* A replica that is locked on a block of view v may vote for b. The paper   *)
-(* asks that the parent of b extends the locked block, or is newer. As only  *)
-(* one block is certified in a view, that is the same.                       *)
+(* requires the parent of b to extend the locked block or be newer. That is  *)
+(* equivalent, because at most one block is certified per view.              *)
 (*****************************************************************************)
 LockAllows(v, b) ==
   CASE Dropped("Lock")      -> TRUE
@@ -69,7 +69,7 @@ LockAllows(v, b) ==
     [] OTHER                -> ViewOf[Parent[b]] >= v
 
 (*****************************************************************************)
-(* These correct replicas and the faulty ones are enough for a certificate.  *)
+(* The correct replicas in S and the faulty replicas together form a quorum. *)
 (*****************************************************************************)
 Certifies(S) ==
   Cardinality(S \cup Byzantine) >= IF Kept("Quorum") THEN Quorum ELSE Quorum - 1
@@ -77,7 +77,7 @@ Certifies(S) ==
 (*****************************************************************************)
 (* Properties of a set of certified blocks.                                  *)
 (*                                                                           *)
-(* The blocks that they commit.                                              *)
+(* The blocks that their certificates commit.                                *)
 (*****************************************************************************)
 Committed(certified) == {First[b] : b \in {b \in certified : Commits(b)}}
 
@@ -89,8 +89,7 @@ IsOneChain(certified) ==
   IN  \A b, c \in committed : Extends(b, c) \/ Extends(c, b)
 
 (*****************************************************************************)
-(* Once a block is committed, all that is certified in later views extends   *)
-(* it.                                                                       *)
+(* Every block certified in a later view than a committed block extends it.  *)
 (*****************************************************************************)
 IsChosenSafe(certified) ==
   \A b \in Committed(certified), c \in certified :

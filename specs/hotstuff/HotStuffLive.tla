@@ -1,28 +1,30 @@
 ---------------------------- MODULE HotStuffLive ----------------------------
 (*****************************************************************************)
-(* Liveness of basic HotStuff: once the network is calm, the first correct   *)
-(* leader has its value decided, whatever has happened before, and whatever  *)
-(* the faulty replicas do. That is what the third phase is for.              *)
+(* Liveness of basic HotStuff's locking rules: once the network is           *)
+(* synchronous, the first correct leader gets its value decided, whatever    *)
+(* locks exist and whatever the faulty replicas do. The third phase exists   *)
+(* for this purpose.                                                         *)
 (*                                                                           *)
-(* A step is a whole view, as in BasicHotStuffViews. In the first views,     *)
-(* which are stormy, messages are late or not; nobody knows how many views   *)
-(* that are. Then the network is calm: all correct replicas are in the same  *)
-(* view for long enough, and get in time what a correct leader sends them.   *)
+(* A step is a whole view, as in BasicHotStuffViews. An unknown number of    *)
+(* initial views are stormy: messages may be late. Later views are calm: all *)
+(* correct replicas stay in the same view long enough to receive a correct   *)
+(* leader's messages. HotStuffSync checks chained HotStuff without that      *)
+(* assumption.                                                               *)
 (*                                                                           *)
-(* Views are not bounded. Of past views only their order matters, so those   *)
-(* that are still remembered are numbered anew after each step.              *)
+(* Views are unbounded. Only the order of past views matters, so the views   *)
+(* that the state mentions are renumbered after each step.                   *)
 (*****************************************************************************)
 EXTENDS HotStuffReplicas
 -----------------------------------------------------------------------------
 CONSTANTS
   Value,       \* The set of values that may be decided.
-  Nil,         \* None of them.
-  MaxStormy,   \* There may be as many stormy views.
-  WaitsForAll  \* TRUE iff a leader hears of all correct replicas, when the
-               \*   network is calm, before it proposes: not only of a quorum.
+  Nil,         \* The absence of a value.
+  MaxStormy,   \* The maximum number of stormy views.
+  WaitsForAll  \* TRUE iff the leader of a calm view waits for all correct
+               \*   replicas, not just a quorum, before it proposes.
 
 (*****************************************************************************)
-(* The rule that a model may drop: see HotStuffReplicas.                     *)
+(* The guard that a model may drop: see HotStuffReplicas.                    *)
 (*****************************************************************************)
 LiveGuards ==
   { "ThirdPhase" }  \* A value is locked only when a quorum knows that it is
@@ -33,7 +35,7 @@ ASSUME LiveAssumption == DroppedGuards \subseteq LiveGuards
 
 VARIABLES
   turn,      \* Leader(turn) is the leader of the next view.
-  stormy,    \* How many views will be stormy.
+  stormy,    \* The number of stormy views left.
   prepared,  \* prepared[x] is the last view in which a quorum prepared x, or 0.
   high,      \* high[i] is the last <<v, x>> that i knows to be prepared,
   locked,    \*   and locked[i] the one that it is locked on.
@@ -56,11 +58,11 @@ IsCalm == stormy = 0
 IsQuorum(S) == Cardinality(S \cup Byzantine) >= Quorum
 
 (*****************************************************************************)
-(* What may be proposed: each <<v, x>> is x with the proof that a quorum     *)
-(* prepared it in view v, or with none if v = 0. A faulty leader proposes    *)
-(* any value, with the best proof that there is. A correct one hears what a  *)
-(* quorum knows to be prepared, the faulty replicas perhaps among them, and  *)
-(* proposes the last of it.                                                  *)
+(* The possible proposals. <<v, x>> is the value x with its prepare          *)
+(* certificate of view v, or with none if v = 0. A faulty leader proposes    *)
+(* any value, with that value's latest certificate. A correct leader         *)
+(* collects the highest certificates of a quorum, which may include faulty   *)
+(* replicas, and proposes the latest.                                        *)
 (*****************************************************************************)
 Proofs == {<<prepared[x], x>> : x \in Value}
 
@@ -81,7 +83,7 @@ Voters(b) ==
   {i \in Correct : locked[i][2] \in {b[2], Nil} \/ b[1] > locked[i][1]}
 -----------------------------------------------------------------------------
 (*****************************************************************************)
-(* Views are numbered anew, from 1 on, by their order.                       *)
+(* Renumber the views from 1, preserving their order.                        *)
 (*****************************************************************************)
 Remember(lasts, highs, locks) ==
   LET used    == {lasts[x] : x \in Value} \cup {highs[i][1] : i \in Correct}
@@ -95,8 +97,8 @@ ThisView ==
   1 + CHOOSE v \in {prepared[x] : x \in Value} : \A y \in Value : prepared[y] <= v
 
 (*****************************************************************************)
-(* A quorum prepares x. The replicas in `learners' learn of it, and those in *)
-(* `lockers' that a quorum has done so.                                      *)
+(* A quorum prepares x. The replicas in `learners' receive the prepare       *)
+(* certificate, and those in `lockers' lock on x.                            *)
 (*****************************************************************************)
 Prepare(x, learners, lockers) ==
   Remember([prepared EXCEPT ![x] = ThisView],
@@ -109,8 +111,8 @@ Lockers(learners) ==
     [] OTHER                 -> {{}}
 
 (*****************************************************************************)
-(* A view that is stormy, or has a faulty leader: any messages may be late,  *)
-(* and nobody need learn that the value is decided.                          *)
+(* A view that is stormy or has a faulty leader. Any message may be late,    *)
+(* and no replica need learn of a decision.                                  *)
 (*****************************************************************************)
 BadView(b) ==
   /\ UNCHANGED decided
@@ -120,8 +122,9 @@ BadView(b) ==
               Prepare(b[2], learners, lockers)
 
 (*****************************************************************************)
-(* A calm view with a correct leader. If all correct replicas vote for what  *)
-(* it proposes, that is decided; and otherwise if the faulty ones want it.   *)
+(* A calm view with a correct leader. Its proposal is decided if all correct *)
+(* replicas vote for it. Otherwise the outcome depends on the faulty         *)
+(* replicas.                                                                 *)
 (*****************************************************************************)
 GoodView(b) ==
   /\ decided' \in IF Voters(b) = Correct THEN {TRUE}
@@ -138,12 +141,12 @@ NextView ==
 Spec == Init /\ [][NextView]_vars /\ WF_vars(NextView)
 -----------------------------------------------------------------------------
 (*****************************************************************************)
-(* Progress: in the end a value is decided.                                  *)
+(* Progress: eventually a value is decided.                                  *)
 (*****************************************************************************)
 Progress == <>decided
 
 (*****************************************************************************)
-(* The first correct leader that has a calm view decides.                    *)
+(* The first calm view with a correct leader decides a value.                *)
 (*****************************************************************************)
 FirstDecides == [][IsCalm /\ Leader(turn) \in Correct => decided']_vars
 =============================================================================

@@ -1,20 +1,18 @@
 -------------------------- MODULE HotStuffReplicas --------------------------
 (*****************************************************************************)
-(* The replicas of HotStuff, how many of them are a quorum, and who leads a  *)
-(* view; and the means by which a model leaves out a rule. This is what the  *)
-(* specifications of HotStuff have in common.                                *)
+(* Definitions shared by the HotStuff specifications: replicas, leaders,     *)
+(* quorums and the switches for seeded bugs.                                 *)
 (*****************************************************************************)
 EXTENDS Naturals, FiniteSets, Sequences
 -----------------------------------------------------------------------------
 CONSTANTS
-  Replicas,      \* The replicas, as a sequence: they are leaders by turns.
-  Byzantine,     \* The set of the faulty ones.
-  DroppedGuards  \* The guards to be left out: the empty set, for HotStuff.
+  Replicas,      \* The replicas, in the order in which they lead.
+  Byzantine,     \* The set of faulty replicas.
+  DroppedGuards  \* The guards to drop. It is empty for correct HotStuff.
 
 (*****************************************************************************)
-(* Each rule that prevents an error bears a name. A model drops the rule by  *)
-(* naming it in DroppedGuards, to show that the error then occurs and that a *)
-(* property is violated.                                                     *)
+(* Each rule that prevents an error is a named guard. A model seeds a bug by *)
+(* listing the guard in DroppedGuards, and must then violate a property.     *)
 (*****************************************************************************)
 Dropped(guard) == guard \in DroppedGuards
 Kept(guard) == ~ Dropped(guard)
@@ -30,9 +28,9 @@ ASSUME ReplicaAssumption == /\ N > 0
 Leader(v) == Replicas[(v % N) + 1]
 
 (*****************************************************************************)
-(* Of N replicas, F may be faulty. Two quorums then have a correct replica   *)
-(* in common, and the correct replicas are a quorum. With N = 3F + 1, a      *)
-(* quorum is 2F + 1.                                                         *)
+(* N replicas tolerate F faults. Any two quorums then share a correct        *)
+(* replica, and the correct replicas form a quorum. With N = 3F + 1, a       *)
+(* quorum has 2F + 1 replicas.                                               *)
 (*****************************************************************************)
 F      == (N - 1) \div 3
 Quorum == (N + F) \div 2 + 1

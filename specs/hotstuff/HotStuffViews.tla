@@ -1,21 +1,19 @@
 ---------------------------- MODULE HotStuffViews ----------------------------
 (*****************************************************************************)
-(* The core of chained HotStuff with a whole view in one step, for more      *)
-(* views than HotStuffCore can be checked with. What a replica may vote for  *)
-(* depends on earlier views only. So votes can be taken view by view, and of *)
-(* past views only this has to be known: which blocks are certified, and     *)
-(* what each correct replica is locked on.                                   *)
+(* Chained HotStuff's core with one step per view, which allows checking     *)
+(* more views than HotStuffCore. A replica's vote depends only on earlier    *)
+(* views, so views can be taken in order. The past is summarised by the      *)
+(* certified blocks and the lock of each correct replica.                    *)
 (*                                                                           *)
-(* Votes for blocks that are not certified are left out. They do nothing but *)
-(* lock the replica, and so prevent other votes. Every set of blocks that is *)
-(* certified in the core is certified in this form too: MCHotStuffCore       *)
-(* checks it.                                                                *)
+(* Votes for uncertified blocks are omitted. They only raise a replica's     *)
+(* lock, which prevents other votes. Every set of blocks that HotStuffCore   *)
+(* can certify can be certified here; MCHotStuffCore checks that.            *)
 (*****************************************************************************)
 EXTENDS HotStuffBlocks
 -----------------------------------------------------------------------------
 (*****************************************************************************)
-(* What is known of past views: the certified blocks, and the view of the    *)
-(* block that each correct replica is locked on.                             *)
+(* The summary of past views: the certified blocks, and the view of each     *)
+(* correct replica's locked block.                                           *)
 (*****************************************************************************)
 Beginning == [certified |-> {Genesis}, locks |-> [i \in Correct |-> 0]]
 
@@ -27,7 +25,7 @@ Voters(past, b) ==
   {S \in SUBSET {i \in Correct : LockAllows(past.locks[i], b)} : Certifies(S)}
 
 (*****************************************************************************)
-(* What is known when b has been certified with the votes of S.              *)
+(* The summary after the votes of S have certified b.                        *)
 (*****************************************************************************)
 Later(v, w) == IF w > v THEN w ELSE v
 
@@ -38,8 +36,8 @@ Add(past, b, S) ==
                                ELSE past.locks[i]]]
 
 (*****************************************************************************)
-(* All that may be known after view v: one block is certified there, or      *)
-(* none.                                                                     *)
+(* The possible summaries after view v, in which at most one block is        *)
+(* certified.                                                                *)
 (*****************************************************************************)
 After(past, v) ==
   {past} \cup UNION {{Add(past, b, S) : S \in Voters(past, b)} :

@@ -1,7 +1,7 @@
 ------------------------- MODULE MCBasicHotStuffCore -------------------------
 (*****************************************************************************)
-(* Finite models of the core of basic HotStuff. models.toml has their        *)
-(* constants, and what checking each must find.                              *)
+(* Finite models of basic HotStuff's core. models.toml has their constants   *)
+(* and expected results.                                                     *)
 (*****************************************************************************)
 EXTENDS BasicHotStuffCore, TLC
 
@@ -16,9 +16,9 @@ FourReplicas == <<r1, r2, r3, r4>>
 Symmetry     == Permutations(Correct) \cup Permutations(Value)
 -----------------------------------------------------------------------------
 (*****************************************************************************)
-(* The votes of a phase depend on earlier phases only. So all states are     *)
-(* reached, in fewer ways, if all votes for a value are cast in one step,    *)
-(* phase by phase.                                                           *)
+(* The votes of a phase depend only on earlier phases. Casting all votes for *)
+(* a value in one step, in phase order, therefore reaches the same states    *)
+(* with fewer transitions.                                                   *)
 (*****************************************************************************)
 PhaseByPhase ==
   \E v \in View, p \in Phase, x \in Value :
@@ -30,7 +30,8 @@ PhaseByPhase ==
                           IF i \in S THEN votes[i] \cup {<<v, p, x>>} ELSE votes[i]]
 -----------------------------------------------------------------------------
 (*****************************************************************************)
-(* BasicHotStuffViews leaves out nothing that the core can reach.            *)
+(* BasicHotStuffViews reaches the summary of every state that the core       *)
+(* reaches.                                                                  *)
 (*****************************************************************************)
 Views == INSTANCE BasicHotStuffViews
 

@@ -1,7 +1,7 @@
 ----------------------------- MODULE MCHotStuff -----------------------------
 (*****************************************************************************)
-(* Finite models of chained HotStuff with its messages. models.toml has      *)
-(* their constants, and what checking each must find.                        *)
+(* Finite models of HotStuff at the level of messages. models.toml has their *)
+(* constants and expected results.                                           *)
 (*****************************************************************************)
 EXTENDS HotStuff, TLC
 
@@ -12,7 +12,7 @@ MCView  == 1..MaxView
 MCBlock == SUBSET MCView
 
 (*****************************************************************************)
-(* Replica 3 is correct, but silent: it leads no view here.                  *)
+(* Replica r3 is correct but silent. It leads none of the first three views. *)
 (*****************************************************************************)
 ThirdFirst == <<r3, r1, r4, r2>>
 Active     == {r1, r2} \ Byzantine
@@ -24,7 +24,7 @@ NoViews     == {}
 Chain(v, p) == {p \cup {v}}
 
 (*****************************************************************************)
-(* Replicas give up no other view than the first.                            *)
+(* Replicas time out only in the first view.                                 *)
 (*****************************************************************************)
 OneTimeout == \A i \in Correct : timeouts[i] \subseteq {1}
 -----------------------------------------------------------------------------
@@ -34,9 +34,9 @@ Basic == INSTANCE BasicHotStuffCore WITH
            Value <- {{v} : v \in View}
 
 (*****************************************************************************)
-(* Core!CoreSpec and Basic!BasicSpec, which a model checker takes longer to  *)
-(* check: it would look for an action of the core in each step, even if the  *)
-(* core does not change.                                                     *)
+(* These are equivalent to Core!CoreSpec and Basic!BasicSpec, but faster to  *)
+(* check: the checker need not look for a core action in steps that leave    *)
+(* the core's state unchanged.                                               *)
 (*****************************************************************************)
 CoreSpec ==
   Core!CoreInit /\ [][CoreVotes' = CoreVotes \/ Core!CoreNext]_CoreVotes

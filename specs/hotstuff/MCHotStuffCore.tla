@@ -1,7 +1,7 @@
 --------------------------- MODULE MCHotStuffCore ---------------------------
 (*****************************************************************************)
-(* Finite models of the core of chained HotStuff. models.toml has their      *)
-(* constants, and what checking each must find.                              *)
+(* Finite models of chained HotStuff's core. models.toml has their constants *)
+(* and expected results.                                                     *)
 (*****************************************************************************)
 EXTENDS HotStuffCore, TLC
 
@@ -17,9 +17,9 @@ Symmetry == Permutations(Correct)
 
 -----------------------------------------------------------------------------
 (*****************************************************************************)
-(* The votes of a view depend on earlier views only. So all states are       *)
-(* reached, in fewer ways, if all votes for a block are cast in one step,    *)
-(* block by block, in the order of views.                                    *)
+(* The votes of a view depend only on earlier views. Casting all votes for a *)
+(* block in one step, in view order, therefore reaches the same states with  *)
+(* fewer transitions.                                                        *)
 (*****************************************************************************)
 Rank[b \in Block] == IF b = Genesis THEN 0 ELSE 2^ViewOf[b] + Rank[Parent[b]]
 
@@ -32,8 +32,8 @@ BlockByBlock ==
                                                     ELSE votes[i]]
 -----------------------------------------------------------------------------
 (*****************************************************************************)
-(* HotStuffViews leaves out no set of certified blocks that the core can     *)
-(* reach, and has no later locks there.                                      *)
+(* HotStuffViews reaches every set of certified blocks that the core         *)
+(* reaches, with locks that are no higher.                                   *)
 (*****************************************************************************)
 Views == INSTANCE HotStuffViews
 

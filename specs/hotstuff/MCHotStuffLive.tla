@@ -1,6 +1,7 @@
 --------------------------- MODULE MCHotStuffLive ---------------------------
 (*****************************************************************************)
-(* Finite models of the liveness of HotStuff.                                *)
+(* Finite models of basic HotStuff's liveness. models.toml has their         *)
+(* constants and expected results.                                           *)
 (*****************************************************************************)
 EXTENDS HotStuffLive
 

@@ -1,15 +1,15 @@
 --------------------------- MODULE MCHotStuffViews ---------------------------
 (*****************************************************************************)
-(* Finite models of chained HotStuff with a view in one step. models.toml    *)
-(* has their constants, and what checking each must find.                    *)
+(* Finite models of chained HotStuff with one step per view. models.toml has *)
+(* their constants and expected results.                                     *)
 (*****************************************************************************)
 EXTENDS HotStuffViews, TLC
 
 CONSTANTS r1, r2, r3, r4,
   MaxView   \* The last view.
 
-VARIABLES view,    \* The last view that is past.
-          known    \* What is known of it and those before: see Beginning.
+VARIABLES view,    \* The last completed view.
+          known    \* The summary of completed views: see Beginning.
 
 ASSUME GuardsAssumption == DroppedGuards \subseteq BlockGuards
 

@@ -1,7 +1,7 @@
 ------------------------------- MODULE MCPBFT -------------------------------
 (*****************************************************************************)
-(* Finite models of PBFT. models.toml has their constants, and what checking *)
-(* each must find.                                                           *)
+(* Finite models of PBFT. models.toml has their constants and expected       *)
+(* results.                                                                  *)
 (*****************************************************************************)
 EXTENDS PBFT, TLC
 

@@ -1,7 +1,7 @@
 -------------------------- MODULE MCPBFTCheckpoint --------------------------
 (*****************************************************************************)
-(* Finite models of PBFT with checkpoints. models.toml has their constants,  *)
-(* and what checking each must find.                                         *)
+(* Finite models of PBFT with checkpoints. models.toml has their constants   *)
+(* and expected results.                                                     *)
 (*****************************************************************************)
 EXTENDS PBFTCheckpoint, TLC
 

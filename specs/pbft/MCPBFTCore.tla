@@ -1,9 +1,10 @@
 ----------------------------- MODULE MCPBFTCore -----------------------------
 (*****************************************************************************)
-(* Finite models of the core of PBFT. models.toml has their constants, and   *)
-(* what checking each must find.                                             *)
+(* Finite models of PBFT's core. models.toml has their constants and         *)
+(* expected results.                                                         *)
 (*                                                                           *)
-(* Replicas are primaries by turns, and so are not alike; requests are.      *)
+(* Requests are symmetric. Replicas are not, because they become primary in  *)
+(* a fixed order.                                                            *)
 (*****************************************************************************)
 EXTENDS PBFTCore, TLC
 

@@ -1,7 +1,7 @@
 ----------------------------- MODULE MCPBFTLive -----------------------------
 (*****************************************************************************)
-(* Finite models of the liveness of PBFT. models.toml has their constants,   *)
-(* and what checking each must find.                                         *)
+(* Finite models of PBFT's liveness. models.toml has their constants and     *)
+(* expected results.                                                         *)
 (*****************************************************************************)
 EXTENDS PBFTLive
 

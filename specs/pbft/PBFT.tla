@@ -1,60 +1,63 @@
 -------------------------------- MODULE PBFT --------------------------------
 (*****************************************************************************)
-(* This is PBFT with its messages: clients ask for operations, replicas      *)
-(* order them by the three phases of [O] section 4.2, execute them in that   *)
-(* order and reply, take checkpoints and forget what lies behind them, and   *)
-(* change views.  PBFTCore tells of the agreement that is inside; this is a  *)
-(* refinement of it, by the mapping below.                                   *)
+(* PBFT at the level of messages. Clients send requests. Replicas order them *)
+(* in the three phases of [O] section 4.2, execute them in that order and    *)
+(* reply. They also take checkpoints, discard old log entries, change views  *)
+(* and restart. This module refines PBFTCore, by the mapping below.          *)
 (*                                                                           *)
 (* Sources:                                                                  *)
 (*                                                                           *)
-(*   [O]  M. Castro, B. Liskov.  Practical Byzantine Fault Tolerance.        *)
-(*        OSDI 1999.                                                         *)
-(*   [T]  M. Castro, B. Liskov.  Practical Byzantine Fault Tolerance and     *)
-(*        Proactive Recovery.  ACM TOCS 20(4), 2002.                         *)
+(*   [O]  M. Castro, B. Liskov. Practical Byzantine Fault Tolerance. OSDI    *)
+(*        1999.                                                              *)
+(*   [T]  M. Castro, B. Liskov. Practical Byzantine Fault Tolerance and      *)
+(*        Proactive Recovery. ACM TOCS 20(4), 2002.                          *)
 (*                                                                           *)
-(* Signatures are facts.  A message of a correct replica exists iff it has   *)
-(* sent it: `messages' is the set of all of those.  A message of a faulty    *)
-(* replica exists whenever somebody would like it to, whatever it says: that *)
-(* takes in every equivocation, every forged or partial certificate, and     *)
-(* silence.  A certificate is worth what the signatures in it are worth; a   *)
-(* message that shows one is refused unless all of them are facts.  The      *)
-(* network loses nothing for good, and delivers nothing in time: a message   *)
-(* that is in `messages' may be received at any time, by anybody, or never.  *)
-(* Digests are taken to be what they are digests of.                         *)
+(* Signatures cannot be forged. A correct replica's message exists iff the   *)
+(* replica has sent it, and `messages' is the set of those messages. A       *)
+(* faulty replica's message exists whenever a step needs it, whatever its    *)
+(* content. That covers equivocation, forged and partial certificates, and   *)
+(* silence. A message with a certificate is accepted only if all of the      *)
+(* certificate's messages exist. Any replica may receive a message at any    *)
+(* time after it was sent, or never. A digest is identified with the data    *)
+(* that it stands for.                                                       *)
 (*                                                                           *)
-(* A replica logs what it decides, not what it receives: its own messages    *)
-(* are its log.  Each action is what one replica does in one step, with the  *)
-(* messages that it sends.                                                   *)
+(* A replica's log consists of the messages that it has sent, not those that *)
+(* it has received. Each action is one step of one replica, with the         *)
+(* messages that it sends. A read is an ordinary request.                    *)
 (*                                                                           *)
-(* Not modelled: time, and retransmission, as no message is lost; message    *)
-(* authentication codes in place of signatures, tentative execution and      *)
-(* read-only requests ([O] section 5, [T] sections 3.2.1 and 5.1); recovery. *)
+(* Not modelled: time; retransmission, which is unnecessary because messages *)
+(* stay available; message authentication codes, tentative execution and the *)
+(* read-only optimisation ([O] section 5, [T] sections 3.2.1 and 5.1);       *)
+(* proactive recovery.                                                       *)
 (*****************************************************************************)
 EXTENDS PBFTReplicas
 -----------------------------------------------------------------------------
 CONSTANTS
   Client,        \* The set of clients.
-  Operation,     \* The set of operations that they may ask for.
+  Operation,     \* The set of operations that they may request.
   Interval,      \* A replica takes a checkpoint at every Interval-th number.
-  LogSize        \* How many numbers lie between the water marks.
+  LogSize        \* The distance between the water marks.
 
 (*****************************************************************************)
-(* The rules that a model may drop: see PBFTReplicas.                        *)
+(* The guards that a model may drop: see PBFTReplicas.                       *)
 (*****************************************************************************)
 Guards ==
-  { "RequestsSigned",     \* Backups vote only for what clients have signed.
-    "ExecuteInOrder",     \* Requests are executed in the order of numbers,
+  { "RequestsSigned",     \* Backups vote only for signed requests.
+    "ExecuteInOrder",     \* Requests are executed in sequence order,
     "ExecuteOnce",        \*   and each only once.
-    "WeakReplies",        \* A client believes what F + 1 replicas tell it.
+    "WeakReplies",        \* A client waits for F + 1 matching replies.
     "CheckpointQuorum",   \* A checkpoint is stable once a quorum has it.
-    "ProofQuorum",        \* A proof that d was prepared has all signatures.
-    "DistinctSenders" }   \* A NEW-VIEW counts senders, not VIEW-CHANGEs.
+    "ProofQuorum",        \* A prepared certificate needs a quorum.
+    "DistinctSenders",    \* A NEW-VIEW counts senders, not VIEW-CHANGEs.
+    "PersistVotes",       \* A replica's votes survive a restart,
+    "PersistPrepared",    \*   as do its prepared certificates
+    "PersistView" }       \*   and its view.
 
 (*****************************************************************************)
-(* A request is known by its client and timestamp; a faulty client may sign  *)
-(* two with the same.  What gets a sequence number is a batch of requests;   *)
-(* the empty batch is the null request.  A model gives these sets bounds.    *)
+(* A request is identified by its client and timestamp, but a faulty client  *)
+(* may reuse a timestamp. Sequence numbers are assigned to batches of        *)
+(* requests, and the empty batch is the null request. A model replaces these *)
+(* sets with finite ones.                                                    *)
 (*****************************************************************************)
 View      == Nat
 Seqno     == Nat \ {0}
@@ -63,19 +66,26 @@ Request   == [client : Client, timestamp : Timestamp, operation : Operation]
 Batch     == Seq(Request)
 Null      == <<>>
 
+(*****************************************************************************)
+(* The replicas that may restart. A model may replace this with a smaller    *)
+(* set.                                                                      *)
+(*****************************************************************************)
+Restartable == Correct
+
 ASSUME ProtocolAssumption == /\ Interval \in Nat \ {0}
                              /\ LogSize \in Nat
                              /\ DroppedGuards \subseteq Guards
 
 (*****************************************************************************)
-(* The service appends requests to a history and answers with the number of  *)
-(* entries; so a state tells all that has ever been executed.                *)
+(* The service appends each request to a history and returns the new length. *)
+(* A state therefore records every request executed so far.                  *)
 (*****************************************************************************)
 State  == Seq(Request)
 Result == Nat
 
 (*****************************************************************************)
-(* A request is executed unless this or a later one of its client has been.  *)
+(* A request is skipped if it, or a later request of its client, has already *)
+(* been executed.                                                            *)
 (*****************************************************************************)
 IsNew(state, r) ==
   Kept("ExecuteOnce") =>
@@ -90,10 +100,10 @@ Apply(state, batch) ==
                                             ELSE state, Tail(batch))
 -----------------------------------------------------------------------------
 (*****************************************************************************)
-(* The messages.  In `prepared' a VIEW-CHANGE lists the <<view, seqno,       *)
-(* batch>> for which it carries proofs, in `stable' the checkpoint for which *)
-(* it does; a NEW-VIEW carries the VIEW-CHANGEs it rests on, and the batches *)
-(* that it orders, from behind the latest checkpoint among them on.          *)
+(* The messages. A VIEW-CHANGE proves its checkpoint `stable' and each       *)
+(* <<view, seqno, batch>> in `prepared'. A NEW-VIEW contains the             *)
+(* VIEW-CHANGEs that justify it, and the batches that it assigns after the   *)
+(* latest of their checkpoints.                                              *)
 (*****************************************************************************)
 PrePrepare(v, n, b) == [type |-> "PRE-PREPARE", view |-> v, seqno |-> n,
                         batch |-> b, sender |-> Primary(v)]
@@ -120,7 +130,7 @@ Reply(i, r, result) == [type |-> "REPLY", client |-> r.client,
 -----------------------------------------------------------------------------
 VARIABLES
   requests,      \* The set of all requests that clients have signed.
-  answers,       \* The set of all [request, result] that clients believe.
+  answers,       \* The set of all [request, result] that clients accepted.
   view,          \* view[i] is the view of the correct replica i.
   active,        \* active[i] is FALSE from its VIEW-CHANGE to its NEW-VIEW.
   low,           \* low[i] is the low water mark of i, its stable checkpoint.
@@ -175,7 +185,7 @@ Entries(i, types) == {m \in messages : m.sender = i /\ m.type \in types}
 
 Exists(m) == m.sender \in Byzantine \/ m \in messages
   (***************************************************************************)
-  (* True iff there is, or can be, the message m.                            *)
+  (* True iff the message m has been sent, or a faulty replica can send it.  *)
   (***************************************************************************)
 
 Init ==
@@ -191,14 +201,14 @@ Init ==
 (*****************************************************************************)
 (* Clients.                                                                  *)
 (*                                                                           *)
-(* A client signs the request r, or sends it again.                          *)
+(* A client signs the request r, or retransmits it.                          *)
 (*****************************************************************************)
 SendRequest(r) ==
   /\ requests' = requests \cup {r}
   /\ UNCHANGED <<answers, view, active, low, stateVars, messages>>
 
 (*****************************************************************************)
-(* A client believes a result that enough different replicas tell it.        *)
+(* A client accepts a result that F + 1 different replicas have sent.        *)
 (*****************************************************************************)
 AcceptReply(r, result) ==
   /\ r \in requests
@@ -211,7 +221,8 @@ AcceptReply(r, result) ==
 (*****************************************************************************)
 (* Normal operation ([O] section 4.2).                                       *)
 (*                                                                           *)
-(* The sequence numbers that i remembers to have voted for in its view.      *)
+(* The sequence numbers above its low water mark for which i has voted in    *)
+(* its view.                                                                 *)
 (*****************************************************************************)
 VotedAt(i) ==
   {m.seqno : m \in {m \in messages : /\ m.sender = i
@@ -224,7 +235,7 @@ InWindow(i, n) == low[i] < n /\ n <= low[i] + LogSize
 Signed(batch) == \A k \in DOMAIN batch : batch[k] \in requests
 
 (*****************************************************************************)
-(* The primary gives a batch the next sequence number.                       *)
+(* The primary assigns the next sequence number to a batch.                  *)
 (*****************************************************************************)
 SendPrePrepare(i, n, b) ==
   /\ i = Primary(view[i])
@@ -237,7 +248,8 @@ SendPrePrepare(i, n, b) ==
   /\ UNCHANGED <<clientVars, view, active, low, stateVars>>
 
 (*****************************************************************************)
-(* A backup accepts it, unless it has accepted another, and sends PREPARE.   *)
+(* A backup accepts a PRE-PREPARE and sends PREPARE, unless it has already   *)
+(* voted for that sequence number.                                           *)
 (*****************************************************************************)
 AcceptPrePrepare(i, n, b) ==
   /\ i # Primary(view[i])
@@ -251,8 +263,8 @@ AcceptPrePrepare(i, n, b) ==
   /\ UNCHANGED <<clientVars, view, active, low, stateVars>>
 
 (*****************************************************************************)
-(* It can be shown that b was prepared at n in view v: the PRE-PREPARE, and  *)
-(* PREPAREs of as many different backups as make a quorum with the primary.  *)
+(* A prepared certificate exists for b at n in view v: the PRE-PREPARE, and  *)
+(* PREPAREs from enough backups to form a quorum with the primary.           *)
 (*****************************************************************************)
 Prepared(v, n, b) ==
   /\ Exists(PrePrepare(v, n, b))
@@ -260,7 +272,7 @@ Prepared(v, n, b) ==
        >= Quorum - 1
 
 (*****************************************************************************)
-(* i has prepared b, and sends COMMIT.                                       *)
+(* Replica i has prepared b, and sends COMMIT.                               *)
 (*****************************************************************************)
 SendCommit(i, n, b) ==
   /\ active[i]
@@ -273,14 +285,15 @@ SendCommit(i, n, b) ==
   /\ UNCHANGED <<clientVars, view, active, low, stateVars>>
 
 (*****************************************************************************)
-(* There are COMMITs of a quorum for b.                                      *)
+(* A quorum has sent COMMIT for b.                                           *)
 (*****************************************************************************)
 Committed(v, n, b) ==
   Cardinality({i \in Replica : Exists(Commit(i, v, n, b))}) >= Quorum
 
 (*****************************************************************************)
-(* i executes what is committed at n, once it has executed all before, and   *)
-(* replies to the clients.  It has sent COMMIT for it itself.                *)
+(* Replica i executes the batch committed at n and replies to the clients.   *)
+(* It has executed all earlier batches, and has sent its own COMMIT for this *)
+(* one.                                                                      *)
 (*****************************************************************************)
 Execute(i, n) ==
   /\ n > low[i]
@@ -299,7 +312,7 @@ Execute(i, n) ==
 (*****************************************************************************)
 (* Checkpoints and garbage collection ([O] section 4.3).                     *)
 (*                                                                           *)
-(* i has just executed n, where a checkpoint is due.                         *)
+(* Replica i has just executed n, where a checkpoint is due.                 *)
 (*****************************************************************************)
 TakeCheckpoint(i, n) ==
   /\ n = executed[i]
@@ -310,23 +323,22 @@ TakeCheckpoint(i, n) ==
   /\ UNCHANGED <<clientVars, view, active, low, stateVars>>
 
 (*****************************************************************************)
-(* It can be shown that a quorum has this state at n.                        *)
+(* A quorum has sent CHECKPOINT for this state at n.                         *)
 (*****************************************************************************)
 Stable(n, state) ==
   Cardinality({i \in Replica : Exists(CheckpointOf(i, n, state))})
     >= IF Dropped("CheckpointQuorum") THEN WeakQuorum - 1 ELSE Quorum
 
 (*****************************************************************************)
-(* The states that can be said to be those at n: those that a correct        *)
-(* replica has said, and to show what happens if that is not needed, one     *)
-(* where nothing has been executed.                                          *)
+(* The candidate states at n: those that correct replicas have announced. If *)
+(* CheckpointQuorum is dropped, the initial state is added as a false claim. *)
 (*****************************************************************************)
 StatesAt(n) ==
   {m.state : m \in {m \in messages : m.type = "CHECKPOINT" /\ m.seqno = n}}
     \cup IF Dropped("CheckpointQuorum") THEN {<<>>} ELSE {}
 
 (*****************************************************************************)
-(* The checkpoint of i at n has become stable.                               *)
+(* Replica i learns that its checkpoint at n is stable.                      *)
 (*****************************************************************************)
 CollectGarbage(i, n) ==
   /\ n > low[i]
@@ -336,8 +348,8 @@ CollectGarbage(i, n) ==
   /\ UNCHANGED <<clientVars, view, active, stateVars, messages>>
 
 (*****************************************************************************)
-(* i has not come as far as n.  It fetches the state there, and believes it  *)
-(* because a quorum has it.                                                  *)
+(* Replica i has not executed n yet. It fetches the state of the stable      *)
+(* checkpoint at n.                                                          *)
 (*****************************************************************************)
 TransferState(i, n) ==
   /\ n > executed[i]
@@ -351,8 +363,8 @@ TransferState(i, n) ==
 (*****************************************************************************)
 (* View changes ([O] section 4.4).                                           *)
 (*                                                                           *)
-(* What i reports: for each number behind its checkpoint what it prepared    *)
-(* last.                                                                     *)
+(* The prepared set in the VIEW-CHANGE of i: the last batch that it prepared *)
+(* at each sequence number above its checkpoint.                             *)
 (*****************************************************************************)
 Reports(i) ==
   LET commits == {m \in Entries(i, {"COMMIT"}) : m.seqno > low[i]}
@@ -361,8 +373,8 @@ Reports(i) ==
                                    o.seqno = m.seqno => o.view <= m.view}}
 
 (*****************************************************************************)
-(* i gives up its view, for a later one: it has waited for too long, or F +  *)
-(* 1 others did.                                                             *)
+(* Replica i leaves its view for a later one, because its timer has expired  *)
+(* or F + 1 others have left.                                                *)
 (*****************************************************************************)
 SendViewChange(i, v) ==
   /\ v > view[i]
@@ -372,7 +384,7 @@ SendViewChange(i, v) ==
   /\ UNCHANGED <<clientVars, low, stateVars>>
 
 (*****************************************************************************)
-(* What can be shown to have been prepared before view v.                    *)
+(* The ballots of views before v that have a prepared certificate.           *)
 (*****************************************************************************)
 Provable(v) ==
   LET votes == {m \in messages : /\ m.type \in {"PRE-PREPARE", "PREPARE"}
@@ -385,8 +397,8 @@ Checkpoints ==
                                               /\ Stable(m.seqno, m.state)}}
 
 (*****************************************************************************)
-(* The VIEW-CHANGEs for view v that are accepted: faulty replicas may report *)
-(* and leave out what they like, but what they report they must prove.       *)
+(* The valid VIEW-CHANGEs for view v. A faulty replica may omit anything,    *)
+(* but must prove whatever it reports.                                       *)
 (*****************************************************************************)
 ViewChanges(v) ==
   {m \in messages : m.type = "VIEW-CHANGE" /\ m.view = v}
@@ -394,7 +406,7 @@ ViewChanges(v) ==
           prepared : SUBSET Provable(v), sender : Byzantine]
 
 (*****************************************************************************)
-(* The sets of VIEW-CHANGEs that a NEW-VIEW for view v may rest on.          *)
+(* The sets of VIEW-CHANGEs that can justify a NEW-VIEW for view v.          *)
 (*****************************************************************************)
 Proofs(v) ==
   {V \in SUBSET ViewChanges(v) :
@@ -405,9 +417,9 @@ Proofs(v) ==
                 /\ Cardinality(senders) = Cardinality(V)}
 
 (*****************************************************************************)
-(* The latest checkpoint in V; and what V says is to be ordered behind it:   *)
-(* at each number the batch that was prepared there in the latest view, and  *)
-(* the null request where none was, up to the last where one was.            *)
+(* The latest checkpoint in V, and the assignments that V dictates after it. *)
+(* Up to the last prepared sequence number, each gets the batch that was     *)
+(* prepared in the latest view, or else the null request.                    *)
 (*****************************************************************************)
 Base(V) == MaxOf({m.stable : m \in V})
 
@@ -425,8 +437,7 @@ Orders(V) ==
 Mark(i, V) == MaxOf({low[i], Base(V)})
 
 (*****************************************************************************)
-(* The primary of a view announces it, with its own VIEW-CHANGE among those  *)
-(* that the view rests on.                                                   *)
+(* The primary of a view sends NEW-VIEW, which includes its own VIEW-CHANGE. *)
 (*****************************************************************************)
 SendNewView(i, V, order) ==
   /\ i = Primary(view[i])
@@ -440,8 +451,8 @@ SendNewView(i, V, order) ==
   /\ UNCHANGED <<clientVars, view, stateVars>>
 
 (*****************************************************************************)
-(* A backup accepts it, after it has computed itself what V says, and sends  *)
-(* PREPARE for all that is ordered.                                          *)
+(* A backup accepts a NEW-VIEW whose assignment follows from V, and sends    *)
+(* PREPARE for each assigned batch.                                          *)
 (*****************************************************************************)
 AcceptNewView(i, v, V, order) ==
   /\ i # Primary(v)
@@ -455,13 +466,47 @@ AcceptNewView(i, v, V, order) ==
   /\ UNCHANGED <<clientVars, stateVars>>
 
 (*****************************************************************************)
-(* What a NEW-VIEW for view v can rest on as far as backups can see.         *)
+(* The sets of VIEW-CHANGEs that backups may find in a NEW-VIEW for view v.  *)
 (*****************************************************************************)
 Announced(v) ==
   IF Primary(v) \in Correct
     THEN {m.changes : m \in {m \in messages : /\ m.type = "NEW-VIEW"
                                               /\ m.view = v}}
     ELSE Proofs(v)
+-----------------------------------------------------------------------------
+(*****************************************************************************)
+(* Restarts.                                                                 *)
+(*                                                                           *)
+(* The types of log entries that a restart loses: none, unless a model drops *)
+(* a guard. The log is part of `messages', so the network loses those        *)
+(* entries too.                                                              *)
+(*****************************************************************************)
+Volatile ==
+  (IF Dropped("PersistVotes") THEN {"PRE-PREPARE", "PREPARE"} ELSE {})
+    \cup (IF Dropped("PersistPrepared") THEN {"COMMIT"} ELSE {})
+
+(*****************************************************************************)
+(* Replica i crashes and restarts. Its view, its low water mark and its log  *)
+(* are durable, and so is the state at its stable checkpoint. It loses the   *)
+(* effects of everything that it executed after that checkpoint, and has to  *)
+(* execute those batches again. If it was still fetching the checkpoint's    *)
+(* state, it restarts with the initial state.                                *)
+(*****************************************************************************)
+Restart(i) ==
+  /\ IF 0 < low[i] /\ low[i] <= executed[i]
+       THEN /\ executed' = [executed EXCEPT ![i] = low[i]]
+            /\ \E state \in StatesAt(low[i]) :
+                  /\ Stable(low[i], state)
+                  /\ history' = [history EXCEPT ![i] = state]
+       ELSE /\ executed' = [executed EXCEPT ![i] = 0]
+            /\ history' = [history EXCEPT ![i] = <<>>]
+  /\ IF Kept("PersistView")
+       THEN UNCHANGED <<view, active>>
+       ELSE /\ view' = [view EXCEPT ![i] = 0]
+            /\ active' = [active EXCEPT ![i] = TRUE]
+  /\ messages' = IF Volatile = {} THEN messages
+                                  ELSE messages \ Entries(i, Volatile)
+  /\ UNCHANGED <<clientVars, low>>
 -----------------------------------------------------------------------------
 Next ==
   \/ \E r \in Request : SendRequest(r)
@@ -478,11 +523,12 @@ Next ==
         SendNewView(i, V, order)
   \/ \E i \in Correct, v \in View \ {0} : \E V \in Announced(v) :
         \E order \in Orders(V) : AcceptNewView(i, v, V, order)
+  \/ \E i \in Restartable : Restart(i)
 
 Spec == Init /\ [][Next]_vars
 -----------------------------------------------------------------------------
 (*****************************************************************************)
-(* The refinement mapping: what the variables of PBFTCore are here.          *)
+(* The refinement mapping to the variables of PBFTCore.                      *)
 (*****************************************************************************)
 Ballots(i, types) == {<<m.view, m.seqno, m.batch>> : m \in Entries(i, types)}
 
@@ -494,25 +540,25 @@ coreNewViews == {[view |-> m.view, base |-> Base(m.changes),
                    m \in {m \in messages : m.type = "NEW-VIEW"}}
 -----------------------------------------------------------------------------
 (*****************************************************************************)
-(* Properties, besides those of PBFTCore.                                    *)
+(* Properties, in addition to those of PBFTCore.                             *)
 (*****************************************************************************)
 IsPrefix(s, t) == Len(s) <= Len(t) /\ s = SubSeq(t, 1, Len(s))
 
 (*****************************************************************************)
-(* Agreement: what a replica has executed, others execute in the same order. *)
+(* Agreement: correct replicas execute the same requests in the same order.  *)
 (*****************************************************************************)
 Agreement ==
   \A i, j \in Correct :
      executed[i] <= executed[j] => IsPrefix(history[i], history[j])
 
 (*****************************************************************************)
-(* Validity: only what a client has signed is executed.                      *)
+(* Validity: every executed request was signed by a client.                  *)
 (*****************************************************************************)
 Validity ==
   \A i \in Correct : \A k \in DOMAIN history[i] : history[i][k] \in requests
 
 (*****************************************************************************)
-(* No two requests of one client are executed with one timestamp.            *)
+(* At most one request is executed for each client and timestamp.            *)
 (*****************************************************************************)
 ExactlyOnce ==
   \A i \in Correct : \A k \in DOMAIN history[i] : \A earlier \in 1..(k - 1) :
@@ -520,14 +566,14 @@ ExactlyOnce ==
      \/ history[i][earlier].client # history[i][k].client
 
 (*****************************************************************************)
-(* What a client believes is what a correct replica has told it.             *)
+(* Every result that a client accepts was sent by a correct replica.         *)
 (*****************************************************************************)
 AnswersTrue ==
   \A a \in answers :
      \E i \in Correct : Reply(i, a.request, a.result) \in messages
 
 (*****************************************************************************)
-(* The checkpoints that can be shown to be stable are what was executed.     *)
+(* A stable checkpoint has the state that correct replicas computed.         *)
 (*****************************************************************************)
 CheckpointSafety ==
   \A m \in messages :
@@ -536,19 +582,23 @@ CheckpointSafety ==
           Stable(m.seqno, state) => state = m.state
 
 (*****************************************************************************)
-(* The water marks do not pass each other, nor does a checkpoint lie beyond  *)
-(* what correct replicas have executed.                                      *)
+(* Replicas vote only between their water marks, and F + 1 correct replicas  *)
+(* have reached each stable checkpoint. A replica that has voted for a       *)
+(* checkpoint has reached it, even if it has restarted since.                *)
 (*****************************************************************************)
+HasReached(j, n) ==
+  executed[j] >= n \/ \E m \in Entries(j, {"CHECKPOINT"}) : m.seqno >= n
+
 WaterMarks ==
   \A i \in Correct :
      /\ low[i] % Interval = 0
-     /\ low[i] > 0 => Cardinality({j \in Correct : executed[j] >= low[i]})
+     /\ low[i] > 0 => Cardinality({j \in Correct : HasReached(j, low[i])})
                         >= WeakQuorum
      /\ \A n \in VotedAt(i) : n <= low[i] + LogSize
 -----------------------------------------------------------------------------
 (*****************************************************************************)
-(* Witnesses: each says of something that ought to happen that it does not,  *)
-(* and has to be violated, lest the properties hold because nothing does.    *)
+(* Witnesses. Each states that a desired event never happens, and must be    *)
+(* violated. That shows that the properties do not hold vacuously.           *)
 (*****************************************************************************)
 NothingAnswered == answers = {}
 
@@ -557,8 +607,10 @@ NothingCollected == \A i \in Correct : low[i] = 0
 NothingFetched ==
   [][\A i \in Correct : executed'[i] > executed[i] => low'[i] = low[i]]_vars
 
+NothingRolledBack == [][\A i \in Correct : executed'[i] >= executed[i]]_vars
+
 (*****************************************************************************)
-(* No request that was prepared in a view is executed in a later one.        *)
+(* No batch that a NEW-VIEW assigns is committed in that view.               *)
 (*****************************************************************************)
 NothingSurvives ==
   \A m \in messages :

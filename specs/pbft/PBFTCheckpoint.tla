@@ -1,25 +1,25 @@
 --------------------------- MODULE PBFTCheckpoint ---------------------------
 (*****************************************************************************)
-(* This adds to the core of PBFT what replicas do with what they agree on:   *)
-(* they execute it, take checkpoints of their state, and when a quorum has   *)
-(* the same they forget what lies behind it.  So the log of a replica is as  *)
-(* long as the distance of its water marks.  A replica that has been left    *)
-(* behind fetches a stable checkpoint from others ([O] section 4.3, [T]      *)
-(* section 4.6).                                                             *)
+(* Adds execution and checkpoints to PBFTCore. Replicas execute committed    *)
+(* requests and take checkpoints of their state. Once a quorum has the same  *)
+(* checkpoint, they discard the log up to it, so the water marks bound the   *)
+(* log. A lagging replica fetches a stable checkpoint from others ([O]       *)
+(* section 4.3, [T] section 4.6).                                            *)
 (*                                                                           *)
-(* As in PBFTCore there are no messages.  A correct replica has sent its     *)
-(* CHECKPOINT for m as soon as it has executed m; a faulty one has sent any. *)
+(* As in PBFTCore, messages are not modelled. A correct replica has sent its *)
+(* CHECKPOINT for m once it has executed m. A faulty replica may have sent   *)
+(* any CHECKPOINT.                                                           *)
 (*****************************************************************************)
 EXTENDS PBFTCore
 -----------------------------------------------------------------------------
-CONSTANT LogSize  \* How many sequence numbers lie between the water marks.
+CONSTANT LogSize  \* The distance between the water marks.
 
 (*****************************************************************************)
-(* The rules that a model may drop besides those of PBFTCore.                *)
+(* The guards that a model may drop, in addition to those of PBFTCore.       *)
 (*****************************************************************************)
 CheckpointGuards ==
   { "CheckpointQuorum",  \* A checkpoint is stable once a quorum has it.
-    "ExecuteInOrder" }   \* Requests are executed in the order of numbers.
+    "ExecuteInOrder" }   \* Requests are executed in sequence order.
 
 ASSUME CheckpointAssumption == /\ LogSize \in Nat
                                /\ DroppedGuards \subseteq
@@ -31,7 +31,7 @@ vars == <<coreVars, done>>
 
 State == UNION {[1..m -> Digest] : m \in 0..MaxSeqno}
   (***************************************************************************)
-  (* The state after m is told by the first m digests executed.              *)
+  (* The state at m is the sequence of the first m digests executed.         *)
   (***************************************************************************)
 
 TypeOK == CoreTypeOK /\ done \in [Correct -> State]
@@ -41,7 +41,7 @@ InWindow(i, n) == n <= low[i] + LogSize
 StateAt(i, m) == SubSeq(done[i], 1, m)
 -----------------------------------------------------------------------------
 (*****************************************************************************)
-(* i executes what is next, when it is committed.                            *)
+(* Replica i executes the next request, once that is committed.              *)
 (*****************************************************************************)
 Execute(i, n) ==
   /\ n > low[i]
@@ -52,7 +52,7 @@ Execute(i, n) ==
   /\ UNCHANGED coreVars
 
 (*****************************************************************************)
-(* It can be shown that enough replicas have this state at m.                *)
+(* A quorum has this state at m.                                             *)
 (*****************************************************************************)
 Stable(m, state) ==
   Cardinality(Byzantine \cup {i \in Correct : /\ Len(done[i]) >= m
@@ -64,7 +64,7 @@ StableStates(m) == {state \in [1..m -> Digest] : Stable(m, state)}
 Bases == {0} \cup {m \in Checkpoint : StableStates(m) # {}}
 
 (*****************************************************************************)
-(* i learns that its checkpoint at m is stable.                              *)
+(* Replica i learns that its checkpoint at m is stable.                      *)
 (*****************************************************************************)
 CollectStable(i, m) ==
   /\ Len(done[i]) >= m
@@ -74,7 +74,7 @@ CollectStable(i, m) ==
   /\ UNCHANGED <<view, active, votes, commits, late, newViews, done>>
 
 (*****************************************************************************)
-(* i, which has not come as far as m, fetches the state there.               *)
+(* Replica i has not executed m yet, and fetches the state at m.             *)
 (*****************************************************************************)
 Transfer(i, m) ==
   /\ Len(done[i]) < m
@@ -110,22 +110,23 @@ Next ==
 Spec == Init /\ [][Next]_vars
 -----------------------------------------------------------------------------
 (*****************************************************************************)
-(* Replicas execute the same in the same order.                              *)
+(* Correct replicas execute the same requests in the same order.             *)
 (*****************************************************************************)
 SameHistory ==
   \A i, j \in Correct :
      Len(done[i]) <= Len(done[j]) => StateAt(j, Len(done[i])) = done[i]
 
 (*****************************************************************************)
-(* Checkpoint safety: whatever can be shown to be stable is the state of     *)
-(* every correct replica that has come so far.                               *)
+(* A stable checkpoint matches the state of every correct replica that has   *)
+(* reached it.                                                               *)
 (*****************************************************************************)
 CheckpointSafety ==
   \A m \in Checkpoint : \A state \in StableStates(m) :
      \A i \in Correct : Len(done[i]) >= m => StateAt(i, m) = state
 
 (*****************************************************************************)
-(* Nothing is forgotten before enough correct replicas have executed it.     *)
+(* No replica discards a request before F + 1 correct replicas have executed *)
+(* it.                                                                       *)
 (*****************************************************************************)
 NothingLost ==
   \A i \in Correct :
@@ -133,7 +134,7 @@ NothingLost ==
                      >= WeakQuorum
 -----------------------------------------------------------------------------
 (*****************************************************************************)
-(* Witnesses.                                                                *)
+(* Witnesses, which must be violated: see PBFTCore.                          *)
 (*****************************************************************************)
 NothingCollected == \A i \in Correct : low[i] = 0
 

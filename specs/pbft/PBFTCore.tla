@@ -1,68 +1,66 @@
 ------------------------------ MODULE PBFTCore ------------------------------
 (*****************************************************************************)
-(* This is the core of PBFT, Practical Byzantine Fault Tolerance: how a set  *)
-(* of replicas, of which fewer than a third may be faulty, agree on which    *)
-(* request has which sequence number.  They work in views.  The primary of a *)
-(* view proposes; the others, its backups, vote for what it proposes; what a *)
-(* quorum voted for is prepared, and what a quorum has prepared is           *)
-(* committed.  When a view makes no progress they go on to the next, whose   *)
-(* primary must propose again what may have been committed.                  *)
+(* The core of PBFT, Practical Byzantine Fault Tolerance: replicas, of which *)
+(* fewer than a third are faulty, agree on the request for each sequence     *)
+(* number. In each view the primary proposes requests, and the other         *)
+(* replicas, its backups, vote for them. A request is prepared when a quorum *)
+(* has voted for it, and committed when a quorum has prepared it. If a view  *)
+(* makes no progress, the replicas move to the next one, whose primary must  *)
+(* propose again every request that may have been committed.                 *)
 (*                                                                           *)
 (* Sources:                                                                  *)
 (*                                                                           *)
-(*   [O]  M. Castro, B. Liskov.  Practical Byzantine Fault Tolerance.        *)
-(*        OSDI 1999.                                                         *)
-(*   [T]  M. Castro, B. Liskov.  Practical Byzantine Fault Tolerance and     *)
-(*        Proactive Recovery.  ACM TOCS 20(4), 2002.                         *)
+(*   [O]  M. Castro, B. Liskov. Practical Byzantine Fault Tolerance. OSDI    *)
+(*        1999.                                                              *)
+(*   [T]  M. Castro, B. Liskov. Practical Byzantine Fault Tolerance and      *)
+(*        Proactive Recovery. ACM TOCS 20(4), 2002.                          *)
 (*                                                                           *)
-(* There are no messages here.  What a correct replica has said it has said  *)
-(* to everybody: `votes' and `commits' only grow, and any of it may have     *)
-(* reached any replica or not, as an action needs it or not.  A faulty       *)
-(* replica has no state: it may have said anything to anybody, so it         *)
-(* supports whatever it is asked to support.  What it cannot do is sign for  *)
-(* others.  So a certificate, that is, equal messages of enough different    *)
-(* replicas, can exist iff enough different replicas are either faulty or    *)
-(* have said it.  No guard ever becomes false by something being said, which *)
-(* is why no message need be remembered.                                     *)
+(* Messages are not modelled. `votes' and `commits' record what correct      *)
+(* replicas have broadcast, and only grow. A replica may or may not have     *)
+(* received any part of them. A faulty replica has no state: it may have     *)
+(* sent anything to anyone, but cannot sign for others. A certificate, a set *)
+(* of matching messages from enough different replicas, therefore exists iff *)
+(* enough replicas are faulty or have sent that message. No further message  *)
+(* can disable a guard, so received messages need not be recorded.           *)
 (*                                                                           *)
-(* A VIEW-CHANGE of a correct replica for view v exists iff the replica has  *)
-(* reached v; what it reports is what the replica had prepared in earlier    *)
-(* views, where it says nothing more.                                        *)
+(* A correct replica's VIEW-CHANGE for view v exists iff the replica has     *)
+(* reached v. It reports the requests that the replica prepared in earlier   *)
+(* views, where it sends nothing more.                                       *)
 (*                                                                           *)
-(* PBFT.tla is the protocol with messages, and implements this one.  This is *)
-(* a specification of safety; no fairness is assumed.                        *)
+(* PBFT.tla adds messages and refines this module. This module specifies     *)
+(* only safety, and has no fairness conditions.                              *)
 (*****************************************************************************)
 EXTENDS PBFTReplicas
 -----------------------------------------------------------------------------
 CONSTANTS
-  Value,         \* The set of requests that clients may ask for.
+  Value,         \* The set of requests that clients may send.
   Null,          \* The request that does nothing.
   MaxView,       \* The views are 0..MaxView,
   MaxSeqno,      \*   the sequence numbers 1..MaxSeqno.
   Checkpoint     \* The sequence numbers at which replicas take checkpoints.
 
 (*****************************************************************************)
-(* The rules of this specification: see PBFTReplicas.                        *)
+(* The guards of this module: see PBFTReplicas.                              *)
 (*****************************************************************************)
 CoreGuards ==
   { \* Certificates
-    "QuorumOfAll",      \* A quorum depends on how many replicas there are.
-    "CommitQuorum",     \* A quorum commits.
-    "PrimaryNoBackup",  \* The primary is none of the backups that prepare.
+    "QuorumOfAll",      \* The quorum size depends on N, not only on F.
+    "CommitQuorum",     \* A commit needs a quorum.
+    "PrimaryNoBackup",  \* The primary's PREPARE does not count.
     "SameDigest",       \* Only votes for the same request count together.
-    \* What a replica says in a view
+    \* Votes within a view
     "VoteOnce",         \* A backup votes once for each sequence number,
     "EnterFirst",       \*   and not before it has accepted the NEW-VIEW.
-    "StopInOldView",    \* It commits in no view that it has left.
+    "StopInOldView",    \* It sends no COMMIT in a view that it has left.
     \* View changes
-    "NewViewQuorum",    \* A NEW-VIEW rests on VIEW-CHANGEs of a quorum.
-    "ReportsCount",     \* What they report as prepared is proposed again.
-    "ReportsProven",    \* A report proves that it was prepared.
-    "HighestView",      \* Of reports that differ the latest view's counts.
-    "NullFill",         \* A gap is filled by a request that does nothing.
-    "BackupsCheck",     \* Backups check that the primary did all this.
+    "NewViewQuorum",    \* A NEW-VIEW needs a quorum of VIEW-CHANGEs.
+    "ReportsCount",     \* Requests reported as prepared are proposed again.
+    "ReportsProven",    \* A report needs a prepared certificate.
+    "HighestView",      \* The report from the latest view wins.
+    "NullFill",         \* A gap is filled with the null request.
+    "BackupsCheck",     \* Backups verify the NEW-VIEW.
     \* Garbage collection
-    "LowMark" }         \* Nothing is accepted for what has been collected.
+    "LowMark" }         \* Backups vote only above the low water mark.
 
 View   == 0..MaxView
 Seqno  == 1..MaxSeqno
@@ -109,7 +107,7 @@ CoreTypeOK ==
 (*****************************************************************************)
 (* Certificates.                                                             *)
 (*                                                                           *)
-(* The replicas that have voted for d, or may say so.                        *)
+(* The replicas that have voted for d, or are faulty and may claim so.       *)
 (*****************************************************************************)
 Voters(v, n, d) ==
   Byzantine \cup
@@ -118,8 +116,8 @@ Voters(v, n, d) ==
                        ELSE <<v, n, d>> \in votes[i]}
 
 (*****************************************************************************)
-(* d can be shown to be prepared at n in view v: there are the PRE-PREPARE   *)
-(* of the primary and the PREPAREs of backups that make a quorum with it     *)
+(* A prepared certificate exists for d at n in view v: the primary's         *)
+(* PRE-PREPARE, and PREPAREs from enough backups to form a quorum with it    *)
 (* ([O] section 4.2).                                                        *)
 (*****************************************************************************)
 Prepared(v, n, d) ==
@@ -133,15 +131,15 @@ Committers(v, n, d) ==
   {i \in Correct : <<v, n, d>> \in commits[i] \cup late[i]}
 
 (*****************************************************************************)
-(* d can be shown to be committed at n in view v, by COMMITs of a quorum.    *)
+(* A quorum has sent COMMIT for d at n in view v.                            *)
 (*****************************************************************************)
 Committed(v, n, d) ==
   Cardinality(Committers(v, n, d) \cup Byzantine)
     >= IF Dropped("CommitQuorum") THEN Quorum - 1 ELSE Quorum
 
 (*****************************************************************************)
-(* All sequence numbers up to m are committed, so that a checkpoint at m can *)
-(* have become stable: PBFTCheckpoint tells of how it does.                  *)
+(* All sequence numbers up to m are committed, so a checkpoint at m may be   *)
+(* stable. PBFTCheckpoint specifies how it becomes stable.                   *)
 (*****************************************************************************)
 Settled(m) ==
   \A n \in 1..m : \E v \in View, d \in Digest : Committed(v, n, d)
@@ -156,7 +154,7 @@ SettledBases == {0} \cup {m \in Checkpoint : Settled(m)}
 VotedAt(i) == {n \in Seqno : \E d \in Digest : <<view[i], n, d>> \in votes[i]}
 
 (*****************************************************************************)
-(* The primary of a view gives the request d the next sequence number.       *)
+(* The primary assigns the next sequence number to the request d.            *)
 (*****************************************************************************)
 Propose(i, n, d) ==
   /\ i = Primary(view[i])
@@ -166,8 +164,8 @@ Propose(i, n, d) ==
   /\ UNCHANGED <<view, active, commits, late, newViews, low>>
 
 (*****************************************************************************)
-(* A backup votes for what the primary of its view proposes.  Of what it has *)
-(* collected it does not remember whether it voted.                          *)
+(* A backup votes for the primary's proposal. It has forgotten its votes at  *)
+(* or below its low water mark.                                              *)
 (*****************************************************************************)
 Vote(i, n, d) ==
   /\ i # Primary(view[i])
@@ -179,7 +177,7 @@ Vote(i, n, d) ==
   /\ UNCHANGED <<view, active, commits, late, newViews, low>>
 
 (*****************************************************************************)
-(* A replica has prepared d in its view v, and says so by COMMIT.            *)
+(* Replica i has prepared d in its view v, and sends COMMIT.                 *)
 (*****************************************************************************)
 Commit(i, v, n, d) ==
   /\ Kept("StopInOldView") => v = view[i] /\ active[i]
@@ -193,7 +191,8 @@ Commit(i, v, n, d) ==
   /\ UNCHANGED <<view, active, votes, newViews, low>>
 
 (*****************************************************************************)
-(* A checkpoint of i at m has become stable: it forgets what lies behind.    *)
+(* The checkpoint of i at m has become stable, so i discards its log up to   *)
+(* m.                                                                        *)
 (*****************************************************************************)
 Collect(i, m) ==
   /\ m > low[i]
@@ -204,7 +203,7 @@ Collect(i, m) ==
 (*****************************************************************************)
 (* View changes ([O] section 4.4).                                           *)
 (*                                                                           *)
-(* A replica may give up its view at any time, for any later view.           *)
+(* A replica may leave its view at any time, for any later view.             *)
 (*****************************************************************************)
 ViewChange(i, v) ==
   /\ v > view[i]
@@ -213,9 +212,9 @@ ViewChange(i, v) ==
   /\ UNCHANGED <<votes, commits, late, newViews, low>>
 
 (*****************************************************************************)
-(* What the VIEW-CHANGE of the correct replica i for view v reports: what it *)
-(* had prepared.  What that of a faulty replica can report: whatever can be  *)
-(* proven to have been prepared.                                             *)
+(* The VIEW-CHANGE of a correct replica i for view v reports the ballots     *)
+(* that i has prepared. A faulty replica may report any ballots that have a  *)
+(* prepared certificate.                                                     *)
 (*****************************************************************************)
 Reports(i, v) == {b \in commits[i] : b[1] < v}
 
@@ -224,7 +223,7 @@ Claims(v) ==
      Prepared(b[1], b[2], b[3]) \/ Dropped("ReportsProven")}
 
 (*****************************************************************************)
-(* All that 2F + 1 VIEW-CHANGEs for view v may together report.              *)
+(* The sets of ballots that a quorum of VIEW-CHANGEs for view v may report.  *)
 (*****************************************************************************)
 Reported(v) ==
   LET arrived == {i \in Correct : view[i] >= v}
@@ -236,8 +235,9 @@ Reported(v) ==
          claims \in claimed}
 
 (*****************************************************************************)
-(* The digests that may be proposed at n if R has been reported: that of the *)
-(* latest view in which one was prepared.  There is only one.                *)
+(* The digests that may be proposed at n, given the reports R: those         *)
+(* prepared in the latest view. Unless a guard is dropped, there is only     *)
+(* one.                                                                      *)
 (*****************************************************************************)
 Choices(R, n) ==
   LET here == {b \in R : b[2] = n}
@@ -246,10 +246,10 @@ Choices(R, n) ==
                                          \/ Dropped("HighestView")}}
 
 (*****************************************************************************)
-(* The assignments O of digests to sequence numbers with which view v may    *)
-(* begin if R has been reported and the latest checkpoint among what was     *)
-(* sent is `base'.  Up to the last number at which anything was prepared     *)
-(* there is no gap: what was not prepared is filled by Null.                 *)
+(* The assignments of digests to sequence numbers (O in the paper) with      *)
+(* which a view may begin, given the reports R and their latest checkpoint   *)
+(* `base'. Gaps below the last prepared sequence number are filled with      *)
+(* Null.                                                                     *)
 (*****************************************************************************)
 Orders(R, base) ==
   LET numbers == {b[2] : b \in R} \ 1..base
@@ -261,8 +261,8 @@ Orders(R, base) ==
                 \A n \in covered : order[n] \in Choices(R, n)}
 
 (*****************************************************************************)
-(* The NEW-VIEWs for view v that backups accept, if `bases' are checkpoints  *)
-(* that can be shown to be stable, 0 among them.                             *)
+(* The valid NEW-VIEWs for view v. `bases' contains 0 and the stable         *)
+(* checkpoints.                                                              *)
 (*****************************************************************************)
 NewViews(v, bases) ==
   LET reported == Reported(v)
@@ -271,7 +271,7 @@ NewViews(v, bases) ==
              base \in bases}
 
 (*****************************************************************************)
-(* Replica i begins view m.view, with a vote for all that m orders.          *)
+(* Replica i enters view m.view, and votes for every digest that m assigns.  *)
 (*****************************************************************************)
 Enter(i, m) ==
   LET mark == MaxOf({low[i], m.base})
@@ -283,7 +283,7 @@ Enter(i, m) ==
       /\ UNCHANGED <<commits, late>>
 
 (*****************************************************************************)
-(* The primary of a view announces how it begins.  It does so once.          *)
+(* The primary of a view sends its only NEW-VIEW.                            *)
 (*****************************************************************************)
 Announce(i, bases) ==
   /\ i = Primary(view[i])
@@ -292,8 +292,8 @@ Announce(i, bases) ==
                                  /\ newViews' = newViews \cup {m}
 
 (*****************************************************************************)
-(* What backups can be brought to accept: what a correct primary has         *)
-(* announced; of a faulty one, anything that can be shown to be right.       *)
+(* The NEW-VIEWs that a backup may accept: the one that a correct primary    *)
+(* has sent, or any valid one if the primary is faulty.                      *)
 (*****************************************************************************)
 Acceptable(v, bases) ==
   IF Primary(v) \in Correct
@@ -302,7 +302,7 @@ Acceptable(v, bases) ==
                                     ELSE NewViews(v, bases)
 
 (*****************************************************************************)
-(* A backup accepts the beginning of its view, or of a later one.            *)
+(* A backup accepts the NEW-VIEW of its view, or of a later one.             *)
 (*****************************************************************************)
 Accept(i, v, bases) ==
   /\ i # Primary(v)
@@ -354,8 +354,9 @@ PreparedUnique ==
      Cardinality({d \in Digest : Prepared(v, n, d)}) <= 1
 
 (*****************************************************************************)
-(* What has been committed in a view is all that correct replicas vote for   *)
-(* in later ones.  From this and PreparedUnique follows Agreement.           *)
+(* After a request is committed, correct replicas vote for no other at its   *)
+(* sequence number in later views. With PreparedUnique, this implies         *)
+(* Agreement.                                                                *)
 (*****************************************************************************)
 ChosenSafe ==
   \A i \in Correct : \A b \in votes[i] :
@@ -363,8 +364,8 @@ ChosenSafe ==
         Committed(v, b[2], d) => d = b[3]
 
 (*****************************************************************************)
-(* What is committed has been prepared by F + 1 correct replicas, of which   *)
-(* every quorum has one.                                                     *)
+(* F + 1 correct replicas have prepared each committed request, so every     *)
+(* quorum contains one of them.                                              *)
 (*****************************************************************************)
 CommittedIsPrepared ==
   \A v \in View, n \in Seqno, d \in Digest :
@@ -372,8 +373,8 @@ CommittedIsPrepared ==
        Cardinality({i \in Correct : <<v, n, d>> \in commits[i]}) >= F + 1
 
 (*****************************************************************************)
-(* The primary of a view leaves no gap: up to the last sequence number that  *)
-(* it has given away, every one has a request that will be executed.         *)
+(* The primary leaves no gap: it has assigned a digest to every sequence     *)
+(* number up to the last one that it has used.                               *)
 (*****************************************************************************)
 NoGap ==
   \A i \in Correct : \A b \in votes[i] :
@@ -382,14 +383,14 @@ NoGap ==
           \E d \in Digest : <<b[1], n, d>> \in votes[i]
 -----------------------------------------------------------------------------
 (*****************************************************************************)
-(* Witnesses: each says of something that ought to happen that it does not,  *)
-(* and has to be violated, lest the properties hold because nothing does.    *)
+(* Witnesses. Each states that a desired event never happens, and must be    *)
+(* violated. That shows that the properties do not hold vacuously.           *)
 (*****************************************************************************)
 NothingCommits ==
   \A v \in View, n \in Seqno, d \in Digest : ~ Committed(v, n, d)
 
 (*****************************************************************************)
-(* A quorum begins a later view.                                             *)
+(* No quorum enters a later view.                                            *)
 (*****************************************************************************)
 NoViewChangeCompletes ==
   \A v \in View \ {0} :
@@ -400,8 +401,8 @@ NoGapFilled ==
   \A v \in View, n \in Seqno : ~ Committed(v, n, Null)
 
 (*****************************************************************************)
-(* A request that was prepared but not committed in a view is committed in a *)
-(* later one.                                                                *)
+(* A request that is prepared but not committed in one view is never         *)
+(* committed in a later one.                                                 *)
 (*****************************************************************************)
 NothingPreparedSurvives ==
   \A i \in Correct : \A b \in commits[i] :

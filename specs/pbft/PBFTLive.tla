@@ -1,16 +1,16 @@
 ------------------------------ MODULE PBFTLive ------------------------------
 (*****************************************************************************)
-(* Liveness of PBFT: under eventual synchrony, and if replicas fail by       *)
-(* crashing only, a request is committed.                                    *)
+(* Liveness of PBFT under eventual synchrony and crash faults: a request is  *)
+(* eventually committed. PBFTSync models the rules that start the timers,    *)
+(* and faulty replicas.                                                      *)
 (*                                                                           *)
-(* Time is told by one number.  Timeouts double from view to view ([O]       *)
-(* section 4.5.2), and at some time the network is quick enough: from the    *)
-(* view `good' on, which nobody knows, a timer no longer expires before a    *)
-(* primary that works has been heard.  Before that view timers may expire at *)
-(* any time.                                                                 *)
+(* Time is abstracted to one number. Timeouts double from view to view ([O]  *)
+(* section 4.5.2), so they eventually exceed the message delay. From the     *)
+(* unknown view `good' on, no timer expires while the primary works. In      *)
+(* earlier views, timers may expire at any time.                             *)
 (*                                                                           *)
-(* A replica that crashes is one that need not go on: for those in Crashing  *)
-(* there is no fairness.  They may stop at any time, or not at all.          *)
+(* A crash is modelled by the lack of fairness: replicas in Crashing may     *)
+(* stop at any time, or never.                                               *)
 (*****************************************************************************)
 EXTENDS PBFTCore
 -----------------------------------------------------------------------------
@@ -19,17 +19,17 @@ CONSTANT Crashing  \* The set of replicas that may crash.
 Working == Replica \ Crashing
 
 (*****************************************************************************)
-(* The rules that a model may drop besides those of PBFTCore.                *)
+(* The guards that a model may drop, in addition to those of PBFTCore.       *)
 (*****************************************************************************)
 LiveGuards ==
-  { "TimersRun",      \* Replicas give up a primary that has crashed.
-    "TimersDouble" }  \* From some view on they give up no other.
+  { "TimersRun",      \* Replicas time out if the primary has crashed.
+    "TimersDouble" }  \* Eventually they time out only then.
 
 ASSUME LiveAssumption == /\ Byzantine = {}
                          /\ Crashing \subseteq Replica
                          /\ DroppedGuards \subseteq CoreGuards \cup LiveGuards
 
-VARIABLE good  \* From this view on timers expire only where they ought to.
+VARIABLE good  \* The first view whose timeouts are long enough.
 
 vars == <<coreVars, good>>
 
@@ -37,12 +37,12 @@ TypeOK == CoreTypeOK /\ good \in View
 -----------------------------------------------------------------------------
 Done == \A n \in Seqno : \E v \in View, d \in Digest : Committed(v, n, d)
   (***************************************************************************)
-  (* Nobody waits for a request any more.                                    *)
+  (* A request is committed at every sequence number.                        *)
   (***************************************************************************)
 
 (*****************************************************************************)
-(* The timer of i expires: its view is not yet good, or its primary may have *)
-(* crashed.                                                                  *)
+(* The timer of i expires, because its view is before `good' or its primary  *)
+(* may have crashed.                                                         *)
 (*****************************************************************************)
 Expire(i) ==
   /\ ~ Done
@@ -77,8 +77,8 @@ Step(i) == \/ StartRequest(i)
            \/ AcceptNewView(i)
 -----------------------------------------------------------------------------
 (*****************************************************************************)
-(* There are views enough: of any F + 1 in a row one has a primary that      *)
-(* works.                                                                    *)
+(* The bound on views leaves room for a working primary at or after `good'.  *)
+(* Any F + 1 consecutive views have one.                                     *)
 (*****************************************************************************)
 Init ==
   /\ CoreInit
@@ -87,7 +87,7 @@ Init ==
 Next == \E i \in Replica : Expire(i) \/ Step(i)
 
 (*****************************************************************************)
-(* Replicas that work do what they can; a timer that has reason to expires.  *)
+(* Working replicas eventually take every enabled step, including timeouts.  *)
 (*****************************************************************************)
 Fairness ==
   \A i \in Working : /\ WF_vars(Step(i))
@@ -96,12 +96,12 @@ Fairness ==
 Spec == Init /\ [][Next]_vars /\ Fairness
 -----------------------------------------------------------------------------
 (*****************************************************************************)
-(* Progress: in the end a request is committed at every sequence number.     *)
+(* Progress: eventually a request is committed at every sequence number.     *)
 (*****************************************************************************)
 Progress == <>Done
 
 (*****************************************************************************)
-(* Witness: that it takes no view change.                                    *)
+(* A witness, which must be violated: nothing is committed after view 0.     *)
 (*****************************************************************************)
 DoneInFirstView ==
   \A n \in Seqno, d \in Digest, v \in View \ {0} : ~ Committed(v, n, d)

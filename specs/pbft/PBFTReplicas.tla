@@ -1,31 +1,29 @@
 ---------------------------- MODULE PBFTReplicas ----------------------------
 (*****************************************************************************)
-(* The replicas of PBFT, how many of them may be faulty, and how many make a *)
-(* quorum; and the means by which a model leaves out a rule.  This is what   *)
-(* PBFTCore and PBFT have in common.                                         *)
+(* Definitions shared by the PBFT specifications: replicas, primaries,       *)
+(* quorums and the switches for seeded bugs.                                 *)
 (*****************************************************************************)
 EXTENDS Naturals, FiniteSets, Sequences
 -----------------------------------------------------------------------------
 CONSTANTS
-  Replicas,      \* The replicas, as a sequence: they are primaries by turns.
-  Byzantine,     \* The set of those that are faulty.
-  DroppedGuards  \* The guards to be left out: the empty set, for PBFT.
+  Replicas,      \* The replicas, in the order in which they become primary.
+  Byzantine,     \* The set of faulty replicas.
+  DroppedGuards  \* The guards to drop. It is empty for correct PBFT.
 
 (*****************************************************************************)
-(* Each rule that prevents an error bears a name, and a model may drop it by *)
-(* naming it in DroppedGuards, to see that the error then occurs and that    *)
-(* one of the properties tells it.                                           *)
+(* Each rule that prevents an error is a named guard. A model seeds a bug by *)
+(* listing the guard in DroppedGuards, and must then violate a property.     *)
 (*****************************************************************************)
 Dropped(guard) == guard \in DroppedGuards
 Kept(guard) == ~ Dropped(guard)
   (***************************************************************************)
-  (* True iff the model leaves out this guard, or does not.                  *)
+  (* True if the model drops this guard, or keeps it.                        *)
   (***************************************************************************)
 
 N == Len(Replicas)
 F == (N - 1) \div 3
   (***************************************************************************)
-  (* The number of replicas, and of those that may be faulty.                *)
+  (* The number of replicas, and the number of faults that they tolerate.    *)
   (***************************************************************************)
 
 Replica == {Replicas[k] : k \in 1..N}
@@ -41,10 +39,10 @@ Primary(v) == Replicas[(v % N) + 1]
   (***************************************************************************)
 
 (*****************************************************************************)
-(* Two quorums have a correct replica in common, and the correct replicas    *)
-(* are a quorum.  With N = 3F + 1 this is 2F + 1, the number that is usually *)
-(* given; it is too few with N = 3F + 2 or more.  `comitia prove quorums'    *)
-(* proves this for all N.  Of F + 1 replicas one is correct.                 *)
+(* Any two quorums share a correct replica, and the correct replicas form a  *)
+(* quorum. With N = 3F + 1 the size is the usual 2F + 1, which is too small  *)
+(* for N = 3F + 2 or more. `comitia prove quorums' proves this for all N. A  *)
+(* weak quorum, F + 1 replicas, contains a correct one.                      *)
 (*****************************************************************************)
 Quorum == IF Dropped("QuorumOfAll") THEN 2 * F + 1
                                     ELSE (N + F) \div 2 + 1
@@ -53,6 +51,6 @@ WeakQuorum == F + 1
 
 MaxOf(S) == CHOOSE k \in S : \A l \in S : l <= k
   (***************************************************************************)
-  (* The greatest element of a finite set of numbers that is not empty.      *)
+  (* The maximum of a finite, non-empty set of numbers.                      *)
   (***************************************************************************)
 =============================================================================

@@ -1,7 +1,7 @@
 ---------------------------- MODULE MCTendermint ----------------------------
 (*****************************************************************************)
-(* Finite models of Tendermint with its messages, for one height. The        *)
-(* catalog has their constants, and what checking each must find.            *)
+(* Finite models of Tendermint at the level of messages. models.toml has     *)
+(* their constants and expected results.                                     *)
 (*****************************************************************************)
 EXTENDS Tendermint, TLC
 
@@ -12,9 +12,9 @@ CONSTANTS r1, r2, r3,
 MCRound == 0..MaxRound
 
 (*****************************************************************************)
-(* With a replica that weighs as much as two, three of them can do all that  *)
-(* four do: any two of them are a quorum if r1 is among them. The proposers  *)
-(* of rounds 0 and 1 are r3 and r2.                                          *)
+(* Three replicas, of which r1 has twice the weight of the others. A quorum  *)
+(* is r1 and at least one other replica. The proposers of rounds 0 and 1 are *)
+(* r3 and r2.                                                                *)
 (*****************************************************************************)
 HeavyFirst == [i \in Replica |-> IF i = r1 THEN 2 ELSE 1]
 ThirdFirst == <<r1, r3, r2>>
@@ -22,7 +22,7 @@ ThirdFirst == <<r1, r3, r2>>
 Symmetry == Permutations(MCValue \ Invalid)
 
 (*****************************************************************************)
-(* Replicas that have decided do nothing more.                               *)
+(* Replicas stop after their first decision.                                 *)
 (*****************************************************************************)
 OneHeight == \A m \in messages : m.height = 1
 -----------------------------------------------------------------------------

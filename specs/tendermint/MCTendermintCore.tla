@@ -1,7 +1,7 @@
 -------------------------- MODULE MCTendermintCore --------------------------
 (*****************************************************************************)
-(* Finite models of the core of Tendermint. The catalog has their constants, *)
-(* and what checking each must find.                                         *)
+(* Finite models of Tendermint's core. models.toml has their constants and   *)
+(* expected results.                                                         *)
 (*****************************************************************************)
 EXTENDS TendermintCore, TLC
 
@@ -17,7 +17,8 @@ EqualWeight == [i \in Replica |-> 1]
 Symmetry == Permutations(Correct) \cup Permutations(Value)
 -----------------------------------------------------------------------------
 (*****************************************************************************)
-(* TendermintRounds leaves out nothing that the core can reach.              *)
+(* TendermintRounds reaches the summary of every state that the core         *)
+(* reaches.                                                                  *)
 (*****************************************************************************)
 Rounds == INSTANCE TendermintRounds
 

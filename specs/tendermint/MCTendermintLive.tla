@@ -1,6 +1,7 @@
 -------------------------- MODULE MCTendermintLive --------------------------
 (*****************************************************************************)
-(* Finite models of the liveness of Tendermint.                              *)
+(* Finite models of Tendermint's liveness. models.toml has their constants   *)
+(* and expected results.                                                     *)
 (*****************************************************************************)
 EXTENDS TendermintLive
 

@@ -1,13 +1,14 @@
 ------------------------- MODULE MCTendermintRounds -------------------------
 (*****************************************************************************)
-(* Finite models of Tendermint with a round in one step.                     *)
+(* Finite models of Tendermint with one step per round. models.toml has      *)
+(* their constants and expected results.                                     *)
 (*****************************************************************************)
 EXTENDS TendermintRounds, TLC
 
 CONSTANT MaxRound  \* The last round.
 
 VARIABLES round,   \* The next round.
-          known    \* What is known of those before it: see Beginning.
+          known    \* The summary of earlier rounds: see Beginning.
 
 ASSUME GuardsAssumption == DroppedGuards \subseteq RoundsGuards
 

@@ -1,45 +1,47 @@
 ----------------------------- MODULE Tendermint -----------------------------
 (*****************************************************************************)
-(* This is Tendermint with its messages: replicas decide on one value after  *)
-(* the other, each in a height of its own. In each round of a height one     *)
-(* replica proposes a value, all vote on it twice, and what a quorum has     *)
-(* precommitted is decided. TendermintCore tells of the agreement that is    *)
-(* inside; this is a refinement of it, by the mapping below.                 *)
+(* Tendermint at the level of messages. Replicas decide a sequence of        *)
+(* values, one per height. In each round of a height, one replica proposes a *)
+(* value and all vote on it twice. A value that a quorum precommits is       *)
+(* decided. At each height this module refines TendermintCore, by the        *)
+(* mapping below.                                                            *)
 (*                                                                           *)
 (* Source:                                                                   *)
 (*                                                                           *)
-(*   [T]  E. Buchman, J. Kwon, Z. Milosevic.  The latest gossip on BFT       *)
-(*        consensus.  2018.  The numbers are lines of its algorithm 1.       *)
+(*   [T]  E. Buchman, J. Kwon, Z. Milosevic. The latest gossip on BFT        *)
+(*        consensus. 2018. Numbers refer to the lines of its algorithm 1.    *)
 (*                                                                           *)
-(* Signatures are facts. A message of a correct replica exists iff it has    *)
-(* sent it: `messages' is the set of all of those. A message of a faulty     *)
-(* replica exists whenever somebody would like it to, whatever it says: that *)
-(* takes in every equivocation and every forged certificate, and silence.    *)
-(* The network loses nothing for good, and delivers nothing in time.         *)
+(* Signatures cannot be forged. A correct replica's message exists iff the   *)
+(* replica has sent it. A faulty replica's message exists whenever a step    *)
+(* needs it, whatever its content. That covers equivocation, forged          *)
+(* certificates and silence. Any replica may receive a message at any time   *)
+(* after it was sent, or never.                                              *)
 (*                                                                           *)
-(* Each action is what one replica does in one step, with the message that   *)
-(* it sends. Before the message leaves, the replica has stored what it       *)
-(* voted for and what it is locked on, and has it again after a crash.       *)
+(* Each action is one step of one replica, with the message that it sends.   *)
+(* The replica persists its votes and its lock before it sends the message,  *)
+(* and recovers them after a crash. A read is ordered like any other         *)
+(* command.                                                                  *)
 (*                                                                           *)
-(* Not modelled: time. A replica may give up waiting at any time.            *)
+(* Time is not modelled: a timer may expire at any moment. TendermintSync    *)
+(* adds timing assumptions.                                                  *)
 (*****************************************************************************)
 EXTENDS TendermintReplicas, Integers, Sequences
 -----------------------------------------------------------------------------
 CONSTANTS
-  Proposers,     \* A sequence of replicas, which propose by turns.
+  Proposers,     \* The replicas, in the order in which they propose.
   Invalid,       \* The set of values that the application refuses.
-  Nil            \* What is voted for where no value is.
+  Nil            \* The vote for no value.
 
 (*****************************************************************************)
-(* The rules that a model may drop: see TendermintReplicas.                  *)
+(* The guards that a model may drop: see TendermintReplicas.                 *)
 (*****************************************************************************)
 Guards ==
   { "CheckValue",     \* Replicas prevote only what the application accepts.
-    "CheckProof",     \* A proposal proves that a quorum has prevoted it.
-    "PersistVotes" }  \* A replica remembers after a crash what it signed.
+    "CheckProof",     \* A proposal's polka is verified.
+    "PersistVotes" }  \* A replica's votes and lock survive a restart.
 
 (*****************************************************************************)
-(* A model gives these sets bounds.                                          *)
+(* A model replaces these sets with finite ones.                             *)
 (*****************************************************************************)
 Round  == Nat
 Height == Nat \ {0}
@@ -52,8 +54,8 @@ ASSUME ProtocolAssumption ==
 Proposer(h, r) == Proposers[((h + r) % Len(Proposers)) + 1]
 -----------------------------------------------------------------------------
 (*****************************************************************************)
-(* The messages. A proposal says in which round a quorum has prevoted it; -1 *)
-(* says that it is new.                                                      *)
+(* The messages. A proposal's `proof' is the round in which a quorum         *)
+(* prevoted its value, or -1 for a new value.                                *)
 (*****************************************************************************)
 Proposal(h, r, v, proof) ==
   [type |-> "PROPOSAL", height |-> h, round |-> r, value |-> v,
@@ -63,11 +65,11 @@ Vote(type, i, h, r, v) ==
   [type |-> type, height |-> h, round |-> r, value |-> v, sender |-> i]
 -----------------------------------------------------------------------------
 VARIABLES
-  decided,   \* decided[i] is the sequence of values that i has decided on.
+  decided,   \* decided[i] is the sequence of values that i has decided.
   round,     \* round[i] is its round,
-  step,      \*   and what it does there: "propose", "prevote", "precommit".
+  step,      \*   and step[i] its step: "propose", "prevote", "precommit".
   locked,    \* locked[i] is the last <<r, v>> that it has precommitted,
-  valid,     \* valid[i] the last that it knows a quorum to have prevoted.
+  valid,     \* valid[i] is the last <<r, v>> for which it knows a polka.
   messages   \* The set of all messages that correct replicas have sent.
 
 vars == <<decided, round, step, locked, valid, messages>>
@@ -91,7 +93,7 @@ TypeOK ==
 
 HeightOf(i) == Len(decided[i]) + 1
   (***************************************************************************)
-  (* The height that i is at: that of its next decision.                     *)
+  (* The height of i is that of its next decision.                           *)
   (***************************************************************************)
 
 Init ==
@@ -103,7 +105,7 @@ Init ==
   /\ messages = {}
 -----------------------------------------------------------------------------
 (*****************************************************************************)
-(* What there is, or can be.                                                 *)
+(* A message exists if it has been sent, or if a faulty replica can send it. *)
 (*****************************************************************************)
 Exists(m) == m.sender \in Byzantine \/ m \in messages
 
@@ -126,8 +128,8 @@ Heard(types, h, r) ==
 Types == {"PROPOSAL", "PREVOTE", "PRECOMMIT"}
 -----------------------------------------------------------------------------
 (*****************************************************************************)
-(* The proposer of a round proposes the last value that it knows a quorum to *)
-(* have prevoted, or else a new one ([T] 14 to 19).                          *)
+(* The proposer of a round proposes the value of the latest polka that it    *)
+(* knows, or else a new value ([T] 14 to 19).                                *)
 (*****************************************************************************)
 SendProposal(i, v) ==
   /\ i = Proposer(HeightOf(i), round[i])
@@ -141,8 +143,8 @@ SendProposal(i, v) ==
   /\ UNCHANGED <<decided, round, step, locked, valid>>
 
 (*****************************************************************************)
-(* With regard to its lock i may prevote what is proposed with this proof    *)
-(* ([T] 22 to 33).                                                           *)
+(* The lock of i allows a prevote for v, proposed with this proof ([T] 22 to *)
+(* 33).                                                                      *)
 (*****************************************************************************)
 LockAllows(i, v, proof) ==
   \/ locked[i] = None
@@ -158,8 +160,8 @@ MayPrevote(i, v) ==
             /\ LockAllows(i, v, proof)
 
 (*****************************************************************************)
-(* i prevotes what is proposed; or nil, because it may not, or because it    *)
-(* has waited for too long ([T] 57).                                         *)
+(* Replica i prevotes the proposed value. It prevotes nil if it must refuse  *)
+(* the value, or if its timer expires ([T] 57).                              *)
 (*****************************************************************************)
 SendPrevote(i, v) ==
   /\ step[i] = "propose"
@@ -169,8 +171,9 @@ SendPrevote(i, v) ==
   /\ UNCHANGED <<decided, round, locked, valid>>
 
 (*****************************************************************************)
-(* i precommits what a quorum has prevoted, and is locked on it ([T] 36); or *)
-(* nil, when a quorum has prevoted but not this ([T] 44, 61).                *)
+(* Replica i precommits and locks on a value that a quorum has prevoted ([T] *)
+(* 36). It may precommit nil once a quorum has cast any prevotes ([T] 44,    *)
+(* 61).                                                                      *)
 (*****************************************************************************)
 SendPrecommit(i, v) ==
   LET h == HeightOf(i)
@@ -186,9 +189,9 @@ SendPrecommit(i, v) ==
       /\ UNCHANGED <<decided, round>>
 
 (*****************************************************************************)
-(* i learns that a quorum has prevoted v in round r, too late for a          *)
-(* precommit ([T] 42). The paper wants it to learn so in round r itself; it  *)
-(* may do so later.                                                          *)
+(* Replica i learns that a quorum has prevoted v in round r, too late to     *)
+(* precommit it ([T] 42). The paper allows this only during round r; here it *)
+(* may also happen later.                                                    *)
 (*****************************************************************************)
 LearnPolka(i, r, v) ==
   /\ valid[i][1] < r /\ r <= round[i]
@@ -198,8 +201,9 @@ LearnPolka(i, r, v) ==
   /\ UNCHANGED <<decided, round, step, locked, messages>>
 
 (*****************************************************************************)
-(* i begins a later round: the next one when a quorum has precommitted in    *)
-(* its own ([T] 65); any if a correct replica is there ([T] 55).             *)
+(* Replica i enters the next round once a quorum has precommitted in its     *)
+(* current one ([T] 65), or skips to a round that a correct replica has      *)
+(* reached ([T] 55).                                                         *)
 (*****************************************************************************)
 StartRound(i, r) ==
   /\ r > round[i]
@@ -211,8 +215,8 @@ StartRound(i, r) ==
   /\ UNCHANGED <<decided, locked, valid, messages>>
 
 (*****************************************************************************)
-(* i decides on what a quorum has precommitted in some round, and goes on to *)
-(* the next height ([T] 49).                                                 *)
+(* Replica i decides a value that a quorum has precommitted in one round,    *)
+(* and moves to the next height ([T] 49).                                    *)
 (*****************************************************************************)
 Decide(i, r, v) ==
   /\ IsProposed(HeightOf(i), r, v)
@@ -225,8 +229,8 @@ Decide(i, r, v) ==
   /\ UNCHANGED messages
 
 (*****************************************************************************)
-(* i crashes and starts again with what it has stored. That is all it needs; *)
-(* so this changes nothing, unless a model drops the guard.                  *)
+(* Replica i crashes and restarts. All of its variables are durable, so      *)
+(* nothing changes unless a model drops PersistVotes.                        *)
 (*****************************************************************************)
 Restart(i) ==
   /\ step' = IF Kept("PersistVotes") THEN step
@@ -248,8 +252,8 @@ Next ==
 Spec == Init /\ [][Next]_vars
 -----------------------------------------------------------------------------
 (*****************************************************************************)
-(* The refinement mapping: what the variables of TendermintCore are in       *)
-(* height h. Votes for nil are none there.                                   *)
+(* The refinement mapping to the variables of TendermintCore, for height h.  *)
+(* It omits votes for nil.                                                   *)
 (*****************************************************************************)
 VotesFor(type, h) ==
   [i \in Correct |->
@@ -259,23 +263,23 @@ VotesFor(type, h) ==
                                                      /\ m.value # Nil}}]
 -----------------------------------------------------------------------------
 (*****************************************************************************)
-(* Properties, besides those of TendermintCore.                              *)
+(* Properties, in addition to those of TendermintCore.                       *)
 (*                                                                           *)
-(* Agreement: correct replicas decide on the same values, in the same order. *)
+(* Agreement: correct replicas decide the same values in the same order.     *)
 (*****************************************************************************)
 Agreement ==
   \A i, j \in Correct : \A h \in DOMAIN decided[i] \cap DOMAIN decided[j] :
      decided[i][h] = decided[j][h]
 
 (*****************************************************************************)
-(* Validity: the application accepts what is decided.                        *)
+(* Validity: the application accepts every decided value.                    *)
 (*****************************************************************************)
 Validity ==
   \A i \in Correct : \A h \in DOMAIN decided[i] : decided[i][h] \notin Invalid
 -----------------------------------------------------------------------------
 (*****************************************************************************)
-(* Witness, which has to be violated: nothing is decided that is proposed    *)
-(* again because a quorum has prevoted it in an earlier round.               *)
+(* A witness, which must be violated: a value that is proposed again with a  *)
+(* polka from an earlier round is never committed.                           *)
 (*****************************************************************************)
 NothingSurvives ==
   \A m \in messages :

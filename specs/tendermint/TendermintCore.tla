@@ -1,32 +1,32 @@
 --------------------------- MODULE TendermintCore ---------------------------
 (*****************************************************************************)
-(* This is the core of Tendermint: how a set of replicas, of which the       *)
-(* faulty ones have less than a third of the votes, decide on one value.     *)
-(* They vote in rounds, twice in each: a replica prevotes a value, and       *)
-(* precommits it when a quorum has prevoted it, which is called a polka.     *)
-(* What a quorum precommits in one round is committed. A replica that has    *)
-(* precommitted a value is locked on it: in later rounds it prevotes no      *)
-(* other, unless it is shown that a quorum has prevoted that one since.      *)
+(* The core of Tendermint: replicas decide one value, provided that the      *)
+(* faulty ones have less than a third of the voting weight. They vote twice  *)
+(* in each round. A replica first prevotes a value, and precommits it once a *)
+(* quorum has prevoted it; such a quorum is called a polka. A value that a   *)
+(* quorum precommits in one round is committed. A replica is locked on the   *)
+(* last value that it precommitted. In later rounds it prevotes another      *)
+(* value only if that value has had a polka since.                           *)
 (*                                                                           *)
 (* Source:                                                                   *)
 (*                                                                           *)
-(*   [T]  E. Buchman, J. Kwon, Z. Milosevic.  The latest gossip on BFT       *)
-(*        consensus.  2018.  The numbers are lines of its algorithm 1.       *)
+(*   [T]  E. Buchman, J. Kwon, Z. Milosevic. The latest gossip on BFT        *)
+(*        consensus. 2018. Numbers refer to the lines of its algorithm 1.    *)
 (*                                                                           *)
-(* The state consists of the votes of the correct replicas. All else follows *)
-(* from them, such as what a replica is locked on, or does not matter:       *)
+(* The state consists of the correct replicas' votes, from which their locks *)
+(* follow. These things are abstracted away:                                 *)
 (*                                                                           *)
-(*  - Messages. What was said is never unsaid, and may have reached anybody  *)
-(*    or nobody.                                                             *)
-(*  - Faulty replicas. One may have said anything to anybody, so it supports *)
-(*    whatever it is asked to support. It cannot sign for others.            *)
-(*  - Proposals. Any proposer may be faulty, so anything may be proposed,    *)
-(*    and different things to different replicas.                            *)
-(*  - Votes for nil, that is, for no value. They only help a round to end,   *)
-(*    and a replica may leave its round at any time.                         *)
+(*   - Messages. A sent message stays available, and any replica may or may  *)
+(*     not have received it.                                                 *)
+(*   - Faulty replicas. They may have sent anything to anyone, but cannot    *)
+(*     sign for others.                                                      *)
+(*   - Proposals. Any proposer may be faulty, so any value may be proposed   *)
+(*     to any replica.                                                       *)
+(*   - Votes for nil. They only help to end a round, and here a replica may  *)
+(*     leave its round at any time.                                          *)
 (*                                                                           *)
-(* Tendermint.tla is the protocol with its messages, and implements this     *)
-(* one. This is a specification of safety; no fairness is assumed.           *)
+(* Tendermint.tla adds messages and refines this module. This module         *)
+(* specifies only safety, and has no fairness conditions.                    *)
 (*****************************************************************************)
 EXTENDS TendermintReplicas
 -----------------------------------------------------------------------------
@@ -35,18 +35,18 @@ CONSTANTS
   Round     \* The set of rounds: natural numbers from 0 on.
 
 (*****************************************************************************)
-(* The rules of this specification: see TendermintReplicas. Others need more *)
-(* rounds to show their worth, and are in TendermintRounds.                  *)
+(* The guards of this module: see TendermintReplicas. Guards whose absence   *)
+(* shows only after more rounds are in TendermintRounds.                     *)
 (*****************************************************************************)
 CoreGuards ==
   { \* Certificates
-    "PrevoteQuorum",    \* It takes a quorum to prevote a value,
-    "PrecommitQuorum",  \*   and a quorum to precommit it.
-    \* What a replica votes for
+    "PrevoteQuorum",    \* A polka needs a quorum of prevotes,
+    "PrecommitQuorum",  \*   and a commit a quorum of precommits.
+    \* A replica's votes
     "StayInRound",      \* It does not vote in a round that it has left.
-    "PrevoteOnce",      \* It prevotes once a round.
-    "PolkaFirst",       \* It precommits what a quorum has prevoted.
-    "Lock" }            \* It prevotes what it is locked on.
+    "PrevoteOnce",      \* It prevotes once per round.
+    "PolkaFirst",       \* It precommits only a value with a polka.
+    "Lock" }            \* Its prevotes respect its lock.
 
 ASSUME CoreAssumption == /\ IsFiniteSet(Value)
                          /\ Round \subseteq Nat
@@ -54,7 +54,7 @@ ASSUME CoreAssumption == /\ IsFiniteSet(Value)
 VARIABLES
   prevotes,    \* prevotes[i] is the set of all <<r, v>> such that the correct
                \*   replica i has prevoted v in round r,
-  precommits   \* precommits[i] that of all that it has precommitted.
+  precommits   \* precommits[i] is the same for its precommits.
 
 coreVars == <<prevotes, precommits>>
 
@@ -67,8 +67,8 @@ CoreInit ==
   /\ precommits = [i \in Correct |-> {}]
 -----------------------------------------------------------------------------
 (*****************************************************************************)
-(* Certificates: enough different replicas have voted for v, or may say so.  *)
-(* Where a model drops the guard a vote of weight 1 may be missing.          *)
+(* Certificates: a quorum, counting the faulty replicas, has voted for v. If *)
+(* the guard is dropped, a vote of weight 1 may be missing.                  *)
 (*****************************************************************************)
 AreEnough(voters, guard) ==
   IF Kept(guard) THEN IsQuorum(voters)
@@ -83,7 +83,7 @@ Committed(r, v) ==
             "PrecommitQuorum")
 -----------------------------------------------------------------------------
 (*****************************************************************************)
-(* i has not left round r: it has voted in no later one.                     *)
+(* Replica i has not left round r: it has not voted in a later round.        *)
 (*****************************************************************************)
 MayVoteIn(i, r) ==
   Kept("StayInRound") => \A b \in prevotes[i] \cup precommits[i] : b[1] <= r
@@ -91,9 +91,9 @@ MayVoteIn(i, r) ==
 HasPrecommitted(i, r) == \E b \in precommits[i] : b[1] = r
 
 (*****************************************************************************)
-(* What i precommitted last is what it is locked on. It may prevote v in     *)
-(* round r if it is not locked, or on v, or if there is a polka for v that   *)
-(* is not older than the lock ([T] 22, 28).                                  *)
+(* Replica i is locked on its last precommit. It may prevote v in round r if *)
+(* it has no lock, if it is locked on v, or if v has a polka that is not     *)
+(* older than the lock ([T] 22, 28).                                         *)
 (*****************************************************************************)
 LockedRound(i) == MaxOf({b[1] : b \in precommits[i]})
 
@@ -104,7 +104,7 @@ LockAllows(i, r, v) ==
          \/ \E q \in Round : LockedRound(i) <= q /\ q < r /\ Polka(q, v)
 
 (*****************************************************************************)
-(* i prevotes v in round r. It does so once, and before it precommits.       *)
+(* Replica i prevotes v in round r, once, and before it precommits.          *)
 (*****************************************************************************)
 Prevote(i, r, v) ==
   /\ MayVoteIn(i, r)
@@ -116,7 +116,7 @@ Prevote(i, r, v) ==
   /\ UNCHANGED precommits
 
 (*****************************************************************************)
-(* i precommits v in round r, for which there is a polka ([T] 36).           *)
+(* Replica i precommits v, which has a polka in round r ([T] 36).            *)
 (*****************************************************************************)
 Precommit(i, r, v) ==
   /\ MayVoteIn(i, r)
@@ -134,7 +134,7 @@ CoreSpec == CoreInit /\ [][CoreNext]_coreVars
 (*****************************************************************************)
 (* Properties.                                                               *)
 (*                                                                           *)
-(* Agreement: no two values are committed, in whatever rounds.               *)
+(* Agreement: at most one value is committed, across all rounds.             *)
 (*****************************************************************************)
 Agreement ==
   Cardinality({v \in Value : \E r \in Round : Committed(r, v)}) <= 1
@@ -146,8 +146,8 @@ OnePolka ==
   \A r \in Round : Cardinality({v \in Value : Polka(r, v)}) <= 1
 
 (*****************************************************************************)
-(* Where a value has been committed, and in all later rounds, nothing else   *)
-(* gets a polka. From this follows Agreement.                                *)
+(* No other value gets a polka in or after the round in which a value is     *)
+(* committed. This implies Agreement.                                        *)
 (*****************************************************************************)
 ChosenSafe ==
   \A r \in Round, v \in Value :
@@ -155,18 +155,18 @@ ChosenSafe ==
        \A q \in Round, w \in Value : q >= r /\ Polka(q, w) => w = v
 
 (*****************************************************************************)
-(* What a correct replica signs never looks like a fault, however many       *)
-(* others are faulty. There are two faults that signatures prove.            *)
+(* A correct replica's votes never prove it faulty, however many others are  *)
+(* faulty. Signed votes can prove two kinds of fault.                        *)
 (*                                                                           *)
-(* Equivocation is to vote twice in a round.                                 *)
+(* Equivocation is casting two votes of one kind in a round.                 *)
 (*****************************************************************************)
 Equivocates(i) ==
   \/ \E b, c \in prevotes[i] : b[1] = c[1] /\ b # c
   \/ \E b, c \in precommits[i] : b[1] = c[1] /\ b # c
 
 (*****************************************************************************)
-(* Amnesia is to prevote another value than the one precommitted in an       *)
-(* earlier round, while no polka in between accounts for it.                 *)
+(* Amnesia is prevoting against an earlier precommit, without a polka in     *)
+(* between to justify it.                                                    *)
 (*****************************************************************************)
 ForgetsLock(i) ==
   \E c \in precommits[i], b \in prevotes[i] :
@@ -177,8 +177,8 @@ ForgetsLock(i) ==
 Innocent == \A i \in Correct : ~ Equivocates(i) /\ ~ ForgetsLock(i)
 -----------------------------------------------------------------------------
 (*****************************************************************************)
-(* Witnesses: each says of something that ought to happen that it does not,  *)
-(* and has to be violated, lest the properties hold because nothing does.    *)
+(* Witnesses. Each states that a desired event never happens, and must be    *)
+(* violated. That shows that the properties do not hold vacuously.           *)
 (*****************************************************************************)
 NothingCommits == \A r \in Round, v \in Value : ~ Committed(r, v)
 

@@ -1,30 +1,32 @@
 --------------------------- MODULE TendermintLive ---------------------------
 (*****************************************************************************)
-(* Liveness of Tendermint: once the network is calm a value is decided,      *)
-(* whatever has happened before, and whatever the faulty replicas do.        *)
+(* Liveness of Tendermint's locking rules: once the network is synchronous,  *)
+(* a value is eventually decided, whatever locks exist and whatever the      *)
+(* faulty replicas do.                                                       *)
 (*                                                                           *)
-(* A step is a whole round, as in TendermintRounds. In the first rounds,     *)
-(* which are stormy, messages are late or not; nobody knows how many rounds  *)
-(* that are. Then the network is calm: timeouts have grown long enough for   *)
-(* all correct replicas to be in the same round, and what one of them gets   *)
-(* all get in that round, if perhaps too late to vote.                       *)
+(* A step is a whole round, as in TendermintRounds. An unknown number of     *)
+(* initial rounds are stormy: messages may be late. Later rounds are calm:   *)
+(* all correct replicas are in the same round, and a message that one of     *)
+(* them receives reaches all in that round, though perhaps too late for      *)
+(* their votes. TendermintSync checks that the replicas reach a common       *)
+(* round.                                                                    *)
 (*                                                                           *)
-(* Rounds are not bounded. Of past rounds only their order matters, so those *)
-(* that are still remembered are numbered anew after each step.              *)
+(* Rounds are unbounded. Only the order of past rounds matters, so the       *)
+(* rounds that the state mentions are renumbered after each step.            *)
 (*****************************************************************************)
 EXTENDS TendermintReplicas
 -----------------------------------------------------------------------------
 CONSTANTS
   Value,     \* The set of values that may be decided.
-  Nil,       \* What is voted for where no value is.
-  MaxStormy  \* There may be as many stormy rounds.
+  Nil,       \* The vote for no value.
+  MaxStormy  \* The maximum number of stormy rounds.
 
 (*****************************************************************************)
-(* The rule that a model may drop: see TendermintReplicas.                   *)
+(* The guard that a model may drop: see TendermintReplicas.                  *)
 (*****************************************************************************)
 LiveGuards ==
-  { "ValidValue" }  \* A proposer proposes the last value that it knows to
-                    \*   have got a polka, not only what it is locked on.
+  { "ValidValue" }  \* A proposer proposes the value of the latest polka
+                    \*   that it knows, even if it is not locked on it.
 
 (*****************************************************************************)
 (* Replicas are numbers, and propose in that order.                          *)
@@ -34,9 +36,9 @@ ASSUME LiveAssumption == /\ Replica = 0..(Cardinality(Replica) - 1)
 
 VARIABLES
   proposer,  \* The proposer of the next round.
-  stormy,    \* How many rounds will be stormy.
+  stormy,    \* The number of stormy rounds left.
   locked,    \* locked[i] is the last <<r, v>> that i has precommitted,
-  valid,     \* valid[i] the last that it knows to have got a polka.
+  valid,     \* valid[i] is the last <<r, v>> for which it knows a polka.
   polkas,    \* polkas[v] is the last round in which v got a polka, or 0.
   decided    \* TRUE iff a value is decided.
 
@@ -53,8 +55,8 @@ Init ==
   /\ decided = FALSE
 -----------------------------------------------------------------------------
 (*****************************************************************************)
-(* What a correct proposer may propose: each <<r, v>> is v with the proof    *)
-(* that it got a polka in round r, or with none if r = 0.                    *)
+(* The proposals of a correct proposer. <<r, v>> is the value v with its     *)
+(* polka of round r, or with no polka if r = 0.                              *)
 (*****************************************************************************)
 Proposals(i) ==
   LET known == IF Kept("ValidValue") THEN valid[i] ELSE locked[i]
@@ -65,9 +67,9 @@ MayPrevote(i, proposal) ==
   \/ proposal[1] >= locked[i][1]
 
 (*****************************************************************************)
-(* The functions from correct replicas to what they prevote. In a calm round *)
-(* all get what a correct proposer proposes. A faulty one may propose any    *)
-(* value to anybody, with the best proof that there is.                      *)
+(* The possible prevotes, as functions on the correct replicas. In a calm    *)
+(* round, a correct proposer reaches all of them. A faulty proposer may send *)
+(* any value to anyone, with that value's latest polka.                      *)
 (*****************************************************************************)
 Answer(i, proposal) == IF MayPrevote(i, proposal) THEN proposal[2] ELSE Nil
 
@@ -81,9 +83,10 @@ Prevotes ==
                votes[i] # Nil => MayPrevote(i, <<polkas[votes[i]], votes[i]>>)}
 
 (*****************************************************************************)
-(* Those who see the polka for v in time precommit v, others learn of it     *)
-(* later. In a calm round all see it if the votes of correct replicas are    *)
-(* enough; and if one of them sees it the others at least learn of it.       *)
+(* Replicas that see the polka for v in time precommit v, and others may     *)
+(* learn of it later. In a calm round, all see it in time if the correct     *)
+(* replicas' votes suffice. Otherwise either all or none of them learn of    *)
+(* it.                                                                       *)
 (*****************************************************************************)
 Seen(votes, v) ==
   LET inTime == IF stormy = 0 /\ IsQuorum({i \in Correct : votes[i] = v})
@@ -94,7 +97,7 @@ Seen(votes, v) ==
          /\ stormy = 0 => learners \in {{}, Correct}}
 -----------------------------------------------------------------------------
 (*****************************************************************************)
-(* Rounds are numbered anew, from 1 on, by their order.                      *)
+(* Renumber the rounds from 1, preserving their order.                       *)
 (*****************************************************************************)
 Remember(locks, valids, lasts) ==
   LET used    == {locks[i][1] : i \in Correct} \cup {valids[i][1] : i \in Correct}
@@ -117,7 +120,7 @@ Vote(votes, v) ==
                      [polkas EXCEPT ![v] = ThisRound])
 
 (*****************************************************************************)
-(* A round: either no value can get a polka, or one does.                    *)
+(* One round, in which at most one value gets a polka.                       *)
 (*****************************************************************************)
 NextRound ==
   /\ ~ decided
@@ -133,7 +136,7 @@ NextRound ==
 Spec == Init /\ [][NextRound]_vars /\ WF_vars(NextRound)
 -----------------------------------------------------------------------------
 (*****************************************************************************)
-(* Progress: in the end a value is decided.                                  *)
+(* Progress: eventually a value is decided.                                  *)
 (*****************************************************************************)
 Progress == <>decided
 =============================================================================

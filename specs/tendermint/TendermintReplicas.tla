@@ -1,21 +1,19 @@
 ------------------------- MODULE TendermintReplicas -------------------------
 (*****************************************************************************)
-(* The replicas of Tendermint, what their votes weigh, and how many votes    *)
-(* are enough; and the means by which a model leaves out a rule. This is     *)
-(* what the specifications of Tendermint have in common.                     *)
+(* Definitions shared by the Tendermint specifications: replicas, voting     *)
+(* weights, quorums and the switches for seeded bugs.                        *)
 (*****************************************************************************)
 EXTENDS Naturals, FiniteSets
 -----------------------------------------------------------------------------
 CONSTANTS
   Replica,       \* The set of replicas.
-  Weight,        \* Weight[i] is what a vote of replica i weighs.
-  Byzantine,     \* The set of the faulty replicas.
-  DroppedGuards  \* The guards to be left out: the empty set, for Tendermint.
+  Weight,        \* Weight[i] is the voting weight of replica i.
+  Byzantine,     \* The set of faulty replicas.
+  DroppedGuards  \* The guards to drop. It is empty for correct Tendermint.
 
 (*****************************************************************************)
-(* Each rule that prevents an error bears a name, and a model may drop it by *)
-(* naming it in DroppedGuards, to see that the error then occurs and that    *)
-(* one of the properties tells it.                                           *)
+(* Each rule that prevents an error is a named guard. A model seeds a bug by *)
+(* listing the guard in DroppedGuards, and must then violate a property.     *)
 (*****************************************************************************)
 Dropped(guard) == guard \in DroppedGuards
 Kept(guard) == ~ Dropped(guard)
@@ -35,20 +33,21 @@ Power(S) == IF S = {} THEN 0
                            IN  Weight[i] + Power(S \ {i})
 
 (*****************************************************************************)
-(* A quorum has more than two thirds of all weight. As long as the faulty    *)
-(* replicas have less than a third, two quorums have a correct replica in    *)
-(* common, and the correct replicas are a quorum. With N = 3F + 1 replicas   *)
-(* of the same weight, 2F + 1 are a quorum.                                  *)
+(* A quorum has more than two thirds of the total weight. If the faulty      *)
+(* replicas have less than a third, any two quorums share a correct replica, *)
+(* and the correct replicas form a quorum. Of 3F + 1 replicas with equal     *)
+(* weights, 2F + 1 are a quorum.                                             *)
 (*****************************************************************************)
 IsQuorum(S) == 3 * Power(S) > 2 * Power(Replica)
 
 (*****************************************************************************)
-(* Of replicas that have more than a third of all weight one is correct.     *)
+(* A set with more than a third of the total weight contains a correct       *)
+(* replica.                                                                  *)
 (*****************************************************************************)
 HasCorrect(S) == 3 * Power(S) > Power(Replica)
 
 MaxOf(S) == CHOOSE k \in S : \A l \in S : l <= k
   (***************************************************************************)
-  (* The greatest element of a finite set of numbers that is not empty.      *)
+  (* The maximum of a finite, non-empty set of numbers.                      *)
   (***************************************************************************)
 =============================================================================

@@ -1,38 +1,37 @@
 -------------------------- MODULE TendermintRounds --------------------------
 (*****************************************************************************)
-(* The core of Tendermint with a whole round in one step, for more rounds    *)
-(* than TendermintCore can be checked with. What a replica may vote for      *)
-(* depends on earlier rounds only. So votes can be taken round by round, and *)
-(* of past rounds only this has to be known: which values a quorum has       *)
-(* prevoted, what each correct replica is locked on, and what is committed.  *)
+(* Tendermint's core with one step per round, which allows checking more     *)
+(* rounds than TendermintCore. A replica's votes depend only on earlier      *)
+(* rounds, so rounds can be taken in order. The past is summarised by the    *)
+(* polkas, the lock of each correct replica, and the committed values.       *)
 (*                                                                           *)
-(* Every state that the core reaches is reached in this form too, as far as  *)
-(* these three are concerned: MCTendermintCore checks it. No replica can     *)
-(* vote here in a round that it has left, so that bugs of that kind do not   *)
-(* show.                                                                     *)
+(* Every summary that TendermintCore can reach is reachable here;            *)
+(* MCTendermintCore checks that. A replica cannot vote in a round that it    *)
+(* has left, so this module cannot show bugs of that kind.                   *)
 (*****************************************************************************)
 EXTENDS TendermintReplicas
 -----------------------------------------------------------------------------
 CONSTANTS
   Value,    \* The set of values that may be decided.
-  Nil       \* What is voted for where no value is.
+  Nil       \* The vote for no value.
 
 (*****************************************************************************)
-(* The rules that take several rounds to show their worth: see               *)
+(* The guards whose absence shows only after several rounds: see             *)
 (* TendermintReplicas. TendermintCore has the others.                        *)
 (*****************************************************************************)
 RoundsGuards ==
-  { "RecentProof",  \* What unlocks is a polka since the lock,
-    "KeepLock",     \*   and one for a value, not for nil.
+  { "RecentProof",  \* Only a polka since the lock unlocks,
+    "KeepLock",     \*   and only a polka for a value, not for nil.
     "SameRound" }   \* Precommits of different rounds do not add up.
 
 NoLock == <<0, Nil>>
 
 (*****************************************************************************)
-(* What is known of past rounds: the set of all <<r, v>> such that a quorum  *)
-(* has prevoted v in round r; the last <<r, v>> that each correct replica    *)
-(* has precommitted; and the set of the values that are committed. `ever' is *)
-(* what each replica has ever precommitted, if a model needs to know.        *)
+(* The summary of past rounds. `polkas' has each <<r, v>> such that a quorum *)
+(* prevoted v in round r. `locks' has the last <<r, v>> that each correct    *)
+(* replica precommitted. `committed' is the set of committed values. `ever'  *)
+(* has all values that each replica precommitted, but only if SameRound is   *)
+(* dropped.                                                                  *)
 (*****************************************************************************)
 Beginning == [polkas    |-> {},
               locks     |-> [i \in Correct |-> NoLock],
@@ -49,15 +48,15 @@ MayPrevote(past, i, v) ==
             \/ polka[2] = Nil /\ polka[1] > lock[1]
 
 (*****************************************************************************)
-(* The values that a quorum has voted for if votes[i] is the vote of i.      *)
+(* The values that a quorum has voted for, where votes[i] is the vote of i.  *)
 (*****************************************************************************)
 Winners(votes) ==
   {v \in IF Kept("KeepLock") THEN Value ELSE Value \cup {Nil} :
      IsQuorum(Byzantine \cup {i \in Correct : votes[i] = v})}
 
 (*****************************************************************************)
-(* The sets of values that can get a polka next; there is more than one      *)
-(* value in them only if too many replicas are faulty.                       *)
+(* The sets of values that can get a polka in the next round. A set has      *)
+(* several values only if too many replicas are faulty.                      *)
 (*****************************************************************************)
 Polkas(past) ==
   {Winners(votes) : votes \in {votes \in [Correct -> Value \cup {Nil}] :
@@ -65,8 +64,8 @@ Polkas(past) ==
                                     MayPrevote(past, i, votes[i])}}
 
 (*****************************************************************************)
-(* What is known after round r, if `past' was known before it, the values in *)
-(* `polka' got one, and votes[i] is what i has precommitted.                 *)
+(* The summary after round r, given the previous summary `past', the values  *)
+(* in `polka' that got a polka, and the precommit votes[i] of each i.        *)
 (*****************************************************************************)
 Add(past, r, polka, votes) ==
   LET ever == [i \in Correct |-> IF Kept("SameRound")
@@ -87,7 +86,7 @@ After(past, r) ==
             votes \in [Correct -> polka \cup {Nil}]} : polka \in Polkas(past)}
 
 (*****************************************************************************)
-(* All that may be known after r rounds.                                     *)
+(* The possible summaries after r rounds.                                    *)
 (*****************************************************************************)
 RECURSIVE Known(_)
 Known(r) == IF r = 0 THEN {Beginning}

@@ -101,7 +101,27 @@ def test_a_repeated_event_is_refused(validator: Validator, length: int) -> None:
     assert result.exit_code == 1
 
 
+def restart(node: str, **observed: Any) -> Event:
+    return event("Restart", {f"{name}[{node}]": value for name, value in observed.items()}, i=node)
+
+
+def test_a_restarted_replica_resumes_from_its_stable_checkpoint(validator: Validator) -> None:
+    """r2 and r3 have a stable checkpoint. r1 has none, and executes its batch again."""
+    restarts = [
+        *(restart(node, view=1, active=True, low=1, executed=1, history=[X]) for node in ("r2", "r3")),
+        restart("r1", view=1, active=True, low=0, executed=0, history=[]),
+        event("Execute", {"history[r1]": [X]}, i="r1", n=1),
+    ]
+    header = {**HEADER, "observed": [*HEADER["observed"], "history"]}
+    assert replay(validator, numbered(header, [*RUN, *restarts])).exit_code == 0
+
+
 WRONG = {
+    "a second vote after a restart": [*PREPARED, restart("r1"), event("AcceptPrePrepare", i="r1", n=1, b=[Y])],
+    "a restart that loses a vote": [*PREPARED, event("Restart", {"VotedAt(r1)": {"#set": []}}, i="r1")],
+    "a restart that loses a certificate": [*PREPARED, event("Restart", {"Reports(r1)": {"#set": []}}, i="r1")],
+    "a restart that loses the view": [*PREPARED, *VIEW_CHANGE_SENT, restart("r1", view=0)],
+    "a restart that loses the stable checkpoint": [*RUN, restart("r2", executed=0)],
     "a vote for another batch at the same number": [
         *PREPARED,
         event("AcceptPrePrepare", i="r1", n=1, b=[Y]),

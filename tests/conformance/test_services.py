@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import asyncio
+import json
 
 import pytest
 from click.testing import CliRunner
@@ -41,7 +42,7 @@ def test_members_are_killed_while_another_attacks(tmp_path, request):
     """Kill and restart the servers of a real cluster while one server is Byzantine, and validate the trace.
 
     By default the test runs one round of crashes, with Tendermint. `--crashes 80` runs twenty rounds with each
-    protocol. PBFT's trace is not validated here, because PBFT.tla does not model restarts.
+    protocol.
     """
     rounds = max(1, request.config.getoption("--crashes") // 4)
     for protocol in BYZANTINE if rounds > 1 else ["tendermint"]:
@@ -58,19 +59,15 @@ def test_members_are_killed_while_another_attacks(tmp_path, request):
         logs = [(folder / f"{name}.log").read_text(encoding="utf-8") for name in NAMES[:3]]
         accused = {line for log in logs for line in log.splitlines() if "it has contradicted itself" in line}
         assert all("peer=n4" in line for line in accused)
-        if protocol != "pbft":
-            merge_and_validate(processes, protocol, faulty=["n4"])
+        merge_and_validate(processes, protocol, faulty=["n4"])
 
 
 @pytest.mark.slow
-def test_pbft_conforms_although_the_primary_is_killed(tmp_path, request):
-    """PBFT.tla does not model restarts, so a killed replica counts as faulty. The test therefore kills one per
-    cluster.
-    """
-    for number in range(max(1, request.config.getoption("--crashes") // 2)):
-        folder = tmp_path / str(number)
-        cluster = make_cluster(folder, "pbft", dict(zip(NAMES, free_addresses(4), strict=True)))
-        processes = Processes(folder, cluster, is_traced=True)
-        crashes = run_crashes(processes, 1, 2, 0.1, seed=number, leader_share=1, ends_with_crash=False)
-        assert asyncio.run(crashes).own
-        merge_and_validate(processes, "pbft")
+def test_pbft_conforms_although_its_members_are_killed(tmp_path, request):
+    cluster = make_cluster(tmp_path, "pbft", dict(zip(NAMES, free_addresses(4), strict=True)))
+    processes = Processes(tmp_path, cluster, ("--log-megabytes", "0.05"), is_traced=True)
+    rounds = max(1, request.config.getoption("--crashes") // 2)
+    assert asyncio.run(run_crashes(processes, rounds, 2, 0.1, leader_share=1)).own
+    merge_and_validate(processes, "pbft")
+    header = json.loads((tmp_path / "run.ndjson").read_text(encoding="utf-8").partition("\n")[0])
+    assert header["constants"]["Byzantine"] == {"#set": []}
