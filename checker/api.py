@@ -109,15 +109,18 @@ def run_check(target: Target, request: Request, observer: Observer | None = None
     with _ONE_AT_A_TIME:
         engine = make_engine(request.engine, request.workers)
         problem = _load(target, request)
+        unverified: Iterable[str] = ()
         if (checkpointing := request.options.checkpointing) is not None:
-            from .runs.checkpoints.header import set_aside
+            from .runs.checkpoints.header import set_aside, watch_data_files
 
+            if checkpointing.resume is not None:
+                unverified = watch_data_files(checkpointing.resume, problem)
             problem.warnings += set_aside(checkpointing, problem)
         if simulation is None:
             result = engine.check(problem, request.limits, observer, request.options)
         else:
             result = engine.simulate(problem, simulation, observer)
-    return replace(result, warnings=(*problem.warnings, *result.warnings))
+    return replace(result, warnings=(*problem.warnings, *result.warnings, *unverified))
 
 
 def generate_cpp(target: Target, request: Request) -> str:

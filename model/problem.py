@@ -93,6 +93,8 @@ class Problem(Struct, frozen=False):
     warnings: list[str] = field(default_factory=list)
     sources: list[Source] = field(default_factory=list)
     """The source texts of the modules (root first) and of the configuration."""
+    data_files: dict[str, str | None] = field(default_factory=dict)
+    """The hash of each file that the specification has read and not written, by name. None marks a missing file."""
 
     def resolve(self, target: object) -> object:
         """Follow the configuration's assignments and overrides from `target` to the final definition or value."""

@@ -19,6 +19,18 @@ from typing import BinaryIO
 DRAFT_PREFIX = ".comitia-"
 STANDARD_STREAMS = (1, 2)
 
+_protected: set[str] = set()
+
+
+def protect(path: Path) -> None:
+    """Mark a file as an input of this process, which `is_protected` then reports."""
+    _protected.add(os.path.realpath(path))
+
+
+def is_protected(path: Path) -> bool:
+    """Test whether `path` is an existing file that a specification has read."""
+    return os.path.realpath(path) in _protected and os.path.isfile(path)
+
 
 def write_text(path: Path, texts: Iterable[str], *, is_durable: bool = False) -> None:
     """Write the texts in order as UTF-8, using `open_output`.

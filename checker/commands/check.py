@@ -17,7 +17,7 @@ from ..report.progress import ProgressLine
 from ..result import CheckResult, StateGraph, Stats, Verdict
 from .check_options import CheckOptions, check_options, parse_check_options
 from .interrupts import STOP_REQUESTS
-from .output import STANDARD_OUTPUT, require_output, require_output_folder, write_json, write_output
+from .output import STANDARD_OUTPUT, require_distinct, require_output, require_output_folder, write_json, write_output
 from .target_options import settings_options, target_options
 
 
@@ -39,7 +39,9 @@ def check(
     """Check TARGET: a .tla file, or a name from `comitia list`."""
     find = lambda: find_target(target, config, library, Settings(constants, invariants, properties))  # noqa: E731
     parsed = parse_check_options(given)
-    for file in (parsed.emit_cpp, parsed.json, parsed.itf, parsed.graph):
+    outputs = (parsed.emit_cpp, parsed.json, parsed.itf, parsed.graph)
+    require_distinct(outputs)
+    for file in outputs:
         require_output(file, [config] if config else [])
     if parsed.request.options.checkpointing is not None:
         require_output_folder(parsed.request.options.checkpointing.folder)

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import math
 from collections.abc import Callable, Sequence
 from pathlib import Path
 from typing import Any
@@ -18,6 +19,18 @@ DEFAULT_MINUTES = 10.0
 
 _FOLDER = click.Path(path_type=Path, file_okay=False)
 _COUNT = click.IntRange(min=1)
+MAX_AMOUNT = 1e9
+
+
+class _Amount(click.FloatRange):
+    """A number of seconds, minutes or megabytes. `inf` stands for MAX_AMOUNT, which no search reaches."""
+
+    def convert(self, value: Any, param: click.Parameter | None, ctx: click.Context | None) -> float:
+        amount = super().convert(value, param, ctx)
+        if math.isnan(amount):
+            self.fail(f"{value} is not a number", param, ctx)
+        return min(amount, MAX_AMOUNT)
+
 
 SIMULATING: tuple[Callable[..., Any], ...] = (
     click.option("--simulate", is_flag=True, help="Check random behaviours instead of all states."),
@@ -61,7 +74,7 @@ OPTIONS: tuple[Callable[..., Any], ...] = (
     ),
     click.option(
         "--queue-megabytes",
-        type=click.FloatRange(min=0),
+        type=_Amount(min=0),
         metavar="N",
         help="Memory for the queue of the compiled engine; the rest goes to files.  [default: a quarter of all memory]",
     ),
@@ -72,7 +85,7 @@ OPTIONS: tuple[Callable[..., Any], ...] = (
     click.option("--max-depth", type=_COUNT, metavar="N", help="Do not explore states deeper than N."),
     click.option(
         "--stop-after",
-        type=click.FloatRange(min=0, min_open=True),
+        type=_Amount(min=0, min_open=True),
         metavar="SECONDS",
         help="Stop after this time and report the counts so far.",
     ),
@@ -102,7 +115,7 @@ OPTIONS: tuple[Callable[..., Any], ...] = (
     ),
     click.option(
         "--checkpoint-minutes",
-        type=click.FloatRange(min=0),
+        type=_Amount(min=0),
         metavar="N",
         help=f"Minutes between two checkpoints.  [default: {DEFAULT_MINUTES:g}]",
     ),

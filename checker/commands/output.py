@@ -13,7 +13,7 @@ from contextlib import contextmanager
 from pathlib import Path
 
 from ...model.diagnostics import InputError
-from ...model.writing import require_writable, require_writable_folder, write_text
+from ...model.writing import is_protected, require_writable, require_writable_folder, write_text
 
 STANDARD_OUTPUT = "-"
 INPUT_SUFFIXES = (".tla", ".cfg")
@@ -33,6 +33,18 @@ def require_output(destination: str | Path | None, inputs: Iterable[str | Path] 
                 raise InputError(f"will not overwrite {destination}, which is an input file")
 
 
+def require_distinct(destinations: Iterable[str | Path | None]) -> None:
+    """Check that no two outputs go to the same regular file, where one would replace the other."""
+    paths = [os.path.realpath(one) for one in destinations if one is not None and one != STANDARD_OUTPUT]
+    for path in paths:
+        if paths.count(path) > 1 and (os.path.isfile(path) or not os.path.exists(path)) and not _is_redirected(path):
+            raise InputError(f"two options write to {path}")
+
+
+def _is_redirected(path: str) -> bool:
+    return any(_is_same(Path(path), stream) for stream in ("/dev/stdout", "/dev/stderr") if os.path.exists(path))
+
+
 def _is_same(path: Path, other: str | Path) -> bool:
     return os.path.isfile(other) and path.samefile(other)
 
@@ -49,6 +61,8 @@ def write_output(destination: str | Path, texts: Iterable[str]) -> None:
         sys.stdout.writelines(texts)
         sys.stdout.flush()
         return
+    if is_protected(Path(destination)):
+        raise InputError(f"will not overwrite {destination}, which the specification reads")
     with naming_errors(destination):
         write_text(Path(destination), texts)
 

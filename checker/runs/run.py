@@ -331,8 +331,11 @@ class Run:
         return self.traversal.violations() if isinstance(self.traversal, Search) else ()
 
     def _base_result(self, verdict: Verdict, stats: Stats, violations: tuple[Violation, ...]) -> CheckResult:
+        is_cut_short = self.options.keep_going and violations and (verdict is Verdict.INCOMPLETE or stats.queue)
         verdict = violations[0].verdict if violations else verdict
         warnings = (*self.warnings, *self._warnings_about_no_states(verdict, stats))
+        if is_cut_short:
+            warnings += ("the search stopped before the end, so more properties may be violated",)
         result = CheckResult(verdict, stats, self.search.name, warnings=warnings, violations=violations)
         if not violations:
             return result

@@ -33,6 +33,10 @@ def run(command):
         ("check A.tla --property x<2", 0, "checked in initial states only"),
         ("check A.tla --invariant FALSE", 12, "FALSE"),
         ("check A.tla --invariant Inti", 151, "--invariant:1:1"),
+        ("check A.tla --stop-after nan", 2, "not a number"),
+        ("check A.tla --stop-after inf", 0, "no error found"),
+        ("check A.tla --json o.json --itf ./o.json", 255, "two options write to"),
+        ("check A.tla --invariant x#2 --invariant x#20 --continue --max-states 9", 12, "stopped before the end"),
         ("sweep A.tla --constant N=3..1", 2, "is empty"),
         ("sweep A.tla --constant N=1,2 --constant N=3", 0, "given more than once"),
     ],
@@ -73,3 +77,48 @@ def test_the_api_keeps_a_model_value_apart_from_the_string_of_its_name():
 def test_the_api_refuses_constants_that_are_no_mapping():
     with pytest.raises(TypeError, match="must be a dict"):
         comitia.check("A.tla", constants=[("N", 2)])
+
+
+READER = """---- MODULE Reader ----
+EXTENDS Integers, Json, IOUtils
+VARIABLE x
+Bad == JsonDeserialize(IOEnv.DATA).bad
+Init == x = 0
+Next == x' = (x + 1) % 30
+Inv == x # Bad
+====
+"""
+
+
+@pytest.fixture
+def reader(tmp_path, monkeypatch):
+    (tmp_path / "Reader.tla").write_text(READER)
+    (tmp_path / "Reader.cfg").write_text("INIT Init NEXT Next INVARIANT Inv")
+    (tmp_path / "data.json").write_text('{"bad": 99}')
+    monkeypatch.setenv("DATA", "data.json")
+
+
+@pytest.mark.parametrize("engine", ["interpreted", pytest.param("compiled", marks=pytest.mark.slow)])
+def test_a_search_resumes_only_with_the_same_input(engine, reader, tmp_path, monkeypatch):
+    check = f"check Reader.tla --engine {engine} --invariant x>=0"
+    assert run(f"{check} --invariant x<99 --checkpoint saved --max-states 9").exit_code == 3
+    assert "a change in --invariant" in run(f"{check} --invariant x#2 --resume saved").output
+    resume = f"{check} --invariant x<99 --resume saved"
+    (tmp_path / "data.json").write_text('{"bad": 2}')
+    assert "a change in data.json" in run(resume).output
+    (tmp_path / "data.json").write_text('{"bad": 99}')
+    (tmp_path / "other.json").write_text('{"bad": 2}')
+    with monkeypatch.context() as changed:
+        changed.setenv("DATA", "other.json")
+        assert "a change in the environment variable DATA" in run(resume).output
+    if engine == "compiled":
+        with monkeypatch.context() as changed:
+            changed.setenv("COMITIA_DISABLE", "packed_states")
+            assert "COMITIA_DISABLE as it was" in run(resume).output
+    result = run(resume)
+    assert (result.exit_code, "does not record" in result.output) == (0, False), result.output
+
+
+def test_an_output_never_overwrites_a_data_file(reader, tmp_path):
+    assert "will not overwrite" in run("check Reader.tla --json data.json").output
+    assert (tmp_path / "data.json").read_text() == '{"bad": 99}'

@@ -7,6 +7,7 @@ set, so that an untrusted specification cannot execute arbitrary commands.
 
 from __future__ import annotations
 
+import hashlib
 import os
 import re
 from collections.abc import Sequence
@@ -17,6 +18,7 @@ from ....model.files import decode
 from ....model.values.core import TRUE, Value, expanded, is_function, kind_of, record, sequence
 from ....model.values.order import ranked
 from ....model.values.text import brief, show
+from ....model.writing import protect
 from ..runtime import as_function, as_sequence, pairs_of
 from . import json_text
 
@@ -34,11 +36,39 @@ def _failed(operator: str, path: str, error: OSError) -> EvaluationError:
     return EvaluationError(f"{operator}: cannot open {path}: {error.strerror}")
 
 
-class Files:
-    """The file operators of one run. `folder` is the directory of the root module."""
+def file_hash(path: Path) -> str | None:
+    """Return the hash of a file's content, or None if it is not a readable regular file."""
+    if not os.path.isfile(path) or not os.access(path, os.R_OK):
+        return None
+    with path.open("rb") as file:
+        return hashlib.file_digest(file, "sha256").hexdigest()
 
-    def __init__(self, folder: Path | None = None) -> None:
+
+class Files:
+    """The file operators of one run.
+
+    `folder` is the directory of the root module. The operators record their input files in `hashes`, for checkpoints.
+    """
+
+    def __init__(self, folder: Path | None = None, hashes: dict[str, str | None] | None = None) -> None:
         self.folder = folder
+        self.hashes = {} if hashes is None else hashes
+        self._written: set[str] = set()
+
+    def input(self, name: str) -> Path:
+        """Resolve the path of a file that the specification reads, and record it as an input."""
+        path = self.resolve(name)
+        if name not in self.hashes and name not in self._written:
+            self.hashes[name] = file_hash(path)
+            protect(path)
+        return path
+
+    def output(self, name: str) -> Path:
+        """Create the folder of a file that the specification writes. Such a file does not count as an input."""
+        self._written.add(name)
+        self.hashes.pop(name, None)
+        Path(name).parent.mkdir(parents=True, exist_ok=True)
+        return Path(name)
 
     def resolve(self, path: str) -> Path:
         """Resolve the path of an input file: try the working directory, then the root module's directory."""
@@ -55,7 +85,7 @@ class Files:
     def read(self, operator: str, path: Value, encoding: str = "utf-8") -> str:
         name = _text(operator, path)
         try:
-            return self.resolve(name).read_text(encoding)
+            return self.input(name).read_text(encoding)
         except (UnicodeDecodeError, LookupError) as error:
             raise EvaluationError(f"{operator}: {name} cannot be read as {encoding}") from error
         except OSError as error:
@@ -65,7 +95,7 @@ class Files:
         """Return the lines of a text file. Any line ending and a byte order mark are accepted."""
         name = _text(operator, path)
         try:
-            source = decode(self.resolve(name).read_bytes(), name)
+            source = decode(self.input(name).read_bytes(), name)
         except InputError as error:
             raise EvaluationError(f"{operator}: {error.message}", hint=error.hint) from error
         except OSError as error:
@@ -78,8 +108,7 @@ class Files:
     def write(self, operator: str, path: Value, text: str, mode: str = "w", encoding: str = "utf-8") -> Value:
         name = _text(operator, path)
         try:
-            Path(name).parent.mkdir(parents=True, exist_ok=True)
-            with open(name, mode, encoding=encoding, newline="") as file:
+            with open(self.output(name), mode, encoding=encoding, newline="") as file:
                 file.write(text)
         except (UnicodeEncodeError, LookupError) as error:
             raise EvaluationError(f"{operator}: {name} cannot be written as {encoding}") from error
@@ -125,7 +154,7 @@ class Files:
     def csv_read(self, columns: Value, delimiter: Value, path: Value) -> Value:
         names = [_text("CSVRead", name) for name in as_sequence("CSVRead", columns)[1:]]
         between = re.compile(_text("CSVRead", delimiter))
-        if not self.resolve(_text("CSVRead", path)).exists():
+        if not self.input(_text("CSVRead", path)).exists():
             return sequence(())
         rows: list[Value] = []
         for number, line in enumerate(self.lines("CSVRead", path), 1):
@@ -138,9 +167,10 @@ class Files:
         return sequence(rows)
 
     def csv_records(self, path: Value) -> Value:
+        """Count the lines of a file. Checkpoints ignore it, because specifications use this on their own output."""
         if not self.resolve(_text("CSVRecords", path)).exists():
             return 0
-        return len(self.lines("CSVRecords", path))
+        return len(Files(self.folder).lines("CSVRecords", path))
 
     # --- IOUtils ------------------------------------------------------------------------------------------------------
 
@@ -152,8 +182,7 @@ class Files:
         data = streams.encode(value)
         name = _text("IOSerialize", path)
         try:
-            Path(name).parent.mkdir(parents=True, exist_ok=True)
-            Path(name).write_bytes(gzip.compress(data) if compress is TRUE else data)
+            self.output(name).write_bytes(gzip.compress(data) if compress is TRUE else data)
         except OSError as error:
             raise _failed("IOSerialize", name, error) from error
         return TRUE
@@ -165,7 +194,7 @@ class Files:
 
         name = _text("IODeserialize", path)
         try:
-            data = self.resolve(name).read_bytes()
+            data = self.input(name).read_bytes()
             return streams.read(gzip.decompress(data) if compressed is TRUE else data, name)
         except OSError as error:
             raise _failed("IODeserialize", name, error) from error

@@ -135,7 +135,7 @@ class Registers:
         """The operators that read and write files. Few specifications use them, so they load on demand."""
         from .files import Files
 
-        return Files(None if self.problem is None else _folder(self.problem))
+        return Files() if self.problem is None else Files(root_folder(self.problem), self.problem.data_files)
 
     @contextmanager
     def searching(self, run: Run) -> Iterator[None]:
@@ -436,7 +436,7 @@ class Registers:
         return sequence(len(self.random_set_of_subsets(picks, size, values)) for _ in range(5))
 
 
-def _folder(problem: Problem) -> Path | None:
+def root_folder(problem: Problem) -> Path | None:
     """Return the root module's directory, or None. Take it from the first declaration that has a source file."""
     for item in (*problem.module.variables, *problem.module.constants.values(), *problem.module.assumptions):
         if item.span is not None and item.span.source.path is not None:

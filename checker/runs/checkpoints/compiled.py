@@ -13,6 +13,7 @@ again from the initial states only if the audit finds a difference.
 
 from __future__ import annotations
 
+import os
 import sys
 from array import array
 from collections.abc import Mapping
@@ -22,6 +23,7 @@ from typing import Any
 from ....model.diagnostics import InputError
 from ....model.problem import Problem
 from ....model.values.order import set_string_order
+from ...codegen.optimisations import DISABLE_VARIABLE
 from ...compiled.driver.process import CheckpointArguments
 from ...compiled.generate.unit import Unit
 from ...compiled.optimise.layouts import Layouts
@@ -86,6 +88,7 @@ class Checkpoints:
         self.records_graph = records_graph
         self.required = {**options_of(problem, options), "--fingerprint": options.fingerprint, "--why": True}
         """A checkpoint can be resumed only if it was written with these option values."""
+        self.required[DISABLE_VARIABLE] = os.environ.get(DISABLE_VARIABLE) or None
         self.options = self.required | dict.fromkeys(GRAPH_OPTIONS, records_graph)
         for name, is_given in zip(GRAPH_OPTIONS, (options.record_graph, options.why is not None), strict=True):
             if not is_given:

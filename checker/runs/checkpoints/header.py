@@ -14,7 +14,7 @@ from __future__ import annotations
 import hashlib
 import json
 import re
-from collections.abc import Iterable, Mapping, Sequence
+from collections.abc import Iterable, Iterator, Mapping, Sequence
 from pathlib import Path
 from typing import Any
 
@@ -23,6 +23,7 @@ from ....model.modules.interning import tokens
 from ....model.problem import Problem
 from ....model.source import Source, Span
 from ...engine import Checkpointing, Options, damaged_checkpoint
+from .inputs import check_inputs, input_fields, unrecorded_file_warnings
 
 FORMAT, VERSION = "comitia checkpoint", 4
 FIRST_WITH_NAMES = 4
@@ -44,6 +45,7 @@ def make_header(engine: str, problem: Problem, options: Mapping[str, object], **
         "texts": _hashes(problem),
         "options": options,
         "predicates": _predicate_names(problem),
+        **input_fields(problem),
         **more,
     }
 
@@ -113,6 +115,11 @@ def set_aside(checkpointing: Checkpointing, problem: Problem) -> list[str]:
     except OSError as error:
         raise not_written(folder, error.strerror) from error
     return [f"{folder} had a checkpoint of module {module}, which is now in {folder / module}"]
+
+
+def watch_data_files(folder: Path, problem: Problem) -> Iterator[str]:
+    """Read the checkpoint in `folder` now, and return the warnings to collect after the search that resumes it."""
+    return unrecorded_file_warnings(read_header(folder / FILE), problem)
 
 
 def writer_of(folder: Path) -> str:
@@ -227,6 +234,7 @@ def check_header(
     if header.get("hash") != header_hash(header, data):
         raise damaged_checkpoint(path)
     _check_texts(header["texts"], path, problem)
+    check_inputs(header, path.parent, problem)
     for name, value in options.items():
         if header["options"].get(name) != value:
             raise InputError(

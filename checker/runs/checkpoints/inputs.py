@@ -1,0 +1,56 @@
+"""Records a search's inputs besides its modules and configuration, so that it never resumes with different ones.
+
+These are the expressions of `--invariant` and `--property`, the data files that the specification has read, and the
+environment variables that it names. Checkpoint formats 2 and 3 do not record them.
+"""
+
+from __future__ import annotations
+
+import hashlib
+import os
+from collections.abc import Iterator, Mapping
+from pathlib import Path
+from typing import Any
+
+from ....model.diagnostics import InputError
+from ....model.problem import Problem
+from ...interpreted.library.files import Files, file_hash
+from ...interpreted.library.registers import root_folder
+
+EXPRESSION_OPTIONS = ("--invariant", "--property")
+
+
+def input_fields(problem: Problem) -> dict[str, object]:
+    """Return the header fields that describe these inputs."""
+    return {"settings": _settings(problem), "files": dict(problem.data_files)}
+
+
+def check_inputs(header: Mapping[str, Any], folder: Path, problem: Problem) -> None:
+    """Raise InputError if an input differs from the one in the header of the checkpoint in `folder`."""
+    current, files = _settings(problem), Files(root_folder(problem))
+    stored = header.get("settings", current)
+    changed = [name for name in sorted({*stored, *current}) if stored.get(name) != current.get(name)]
+    changed += [name for name, digest in header.get("files", {}).items() if file_hash(files.resolve(name)) != digest]
+    if changed:
+        raise InputError(
+            f"the checkpoint in {folder} was written by a search with other input",
+            got=f"a change in {', '.join(changed)}",
+            hint="restore the input, or search again without --resume",
+        )
+    problem.data_files.update(header.get("files", {}))
+
+
+def unrecorded_file_warnings(header: Mapping[str, Any], problem: Problem) -> Iterator[str]:
+    """Yield a warning for each file that a resumed search has read and that its checkpoint does not record."""
+    for name in sorted(problem.data_files.keys() - header.get("files", {}).keys()):
+        yield f"the checkpoint does not record the content of {name}: the result holds only if that has not changed"
+
+
+def _settings(problem: Problem) -> dict[str, str]:
+    """Return hashes of the expressions on the command line and of the environment variables that IOEnv may read."""
+    texts = {name: repr([one.text for one in problem.sources if one.name == name]) for name in EXPRESSION_OPTIONS}
+    if any("IOEnv" in source.text for source in problem.sources):
+        texts |= {
+            f"the environment variable {name}": os.environ[name] for name in problem.strings if name in os.environ
+        }
+    return {name: hashlib.sha256(text.encode(errors="surrogatepass")).hexdigest() for name, text in texts.items()}
