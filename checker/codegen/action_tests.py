@@ -13,7 +13,7 @@ from ...model.semantics.enabled import with_own_variables
 from ...model.semantics.names import Name, free_names
 from ...model.semantics.substitute import substitute
 from ...model.structs import replace
-from .bindings import Binding, Context, Deferred, InlineOperator, LocalFunction, Named
+from .context import Binding, Context, Deferred, InlineOperator, LocalFunction, Named
 from .tree import Expr, Role, call
 from .walk import Walk
 

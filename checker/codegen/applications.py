@@ -10,7 +10,8 @@ from typing import Any
 
 from ...model.semantics import ir
 from ..operators import native_of
-from .bindings import Binder, Context, Deferred, Evaluated
+from .bindings import Binder
+from .context import Context, Deferred, Evaluated
 from .paths import Continuation, PathWriter
 from .reentry import call_function, walk_body
 

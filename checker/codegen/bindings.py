@@ -10,17 +10,27 @@ from __future__ import annotations
 from abc import ABC, abstractmethod
 from collections.abc import Callable, Iterable, Iterator, Sequence
 from contextlib import contextmanager
-from typing import Any, Generic, NamedTuple, Protocol, TypeVar
+from typing import Any, Generic, NamedTuple, TypeVar
 
 from ...model.diagnostics import UnsupportedError
 from ...model.semantics import ir
-from ...model.structs import Struct
 from ...model.values import sets
 from ...model.values.core import Value
 from ..analysis.facts import Analysis, Facts
 from ..analysis.problem import AnalysedProblem
 from ..analysis.strings import Traits
 from ..operators import Trait, has_trait, native_of
+from .context import (
+    Binding,
+    Context,
+    Deferred,
+    Evaluated,
+    InlineOperator,
+    LocalFunction,
+    Named,
+    Operand,
+    ThunkParameter,
+)
 from .optimisations import Optimisations
 from .tree import Expr, Name, Role, StateWord, has_role, with_role
 
@@ -47,97 +57,6 @@ def is_current_word(value: Expr) -> bool:
 def is_lazy(found: Expr | None) -> bool:
     """Test whether `found` names a lazy value (a slot or a thunk) that may not have been evaluated yet."""
     return has_role(found, Role.SLOT, Role.THUNK)
-
-
-class Operand(Protocol):
-    """The generated expression of a TLA+ value, with whatever its generator knows about its representation."""
-
-    @property
-    def boxed(self) -> Expr:
-        """The code for the value in the general, dynamically typed representation that can hold any TLA+ value."""
-        ...
-
-
-class Evaluated(Struct, frozen=False):
-    """The binding of a name whose value is available: a loop variable, an evaluated parameter or a constant."""
-
-    value: Any
-
-
-class Deferred(Struct, frozen=False):
-    """An argument or LET definition that has not been evaluated yet."""
-
-    expr: ir.Expr
-    context: Context
-
-
-class ThunkParameter(Struct, frozen=False):
-    """The binding of a TLA+ parameter that the generated function receives either as a value or as a thunk."""
-
-    name: Name
-
-
-class InlineOperator(Struct, frozen=False):
-    """An operator that is inlined at each call: a LAMBDA, a LET operator, or an operator argument."""
-
-    params: tuple[ir.Local, ...]
-    body: ir.Expr
-    context: Context
-
-
-class OperatorParameter(Struct, frozen=False):
-    """A parameter of a generated function that receives a TLA+ operator, in the form of a callable."""
-
-    name: Name
-
-
-class LocalFunction(Struct, frozen=False):
-    """A recursive LET operator and the context of its body. It becomes a nested function."""
-
-    definition: ir.Definition
-    context: Context
-
-
-class Named(Struct, frozen=False):
-    """A definition, constant operator or built-in operator that is passed as an argument."""
-
-    target: object
-
-
-Binding = Evaluated | Deferred | ThunkParameter | InlineOperator | OperatorParameter | LocalFunction | Named
-
-
-class Context(NamedTuple):
-    """The context in which an expression is translated.
-
-    It holds the bindings of the names in scope, whether the expression is under a prime, and the inlined calls that
-    enclose it, outermost first.
-    """
-
-    env: dict[object, Binding]
-    primed: bool = False
-    calls: tuple[ir.Call, ...] = ()
-
-    def with_env(self, env: dict[object, Binding]) -> Context:
-        return Context(env, self.primed, self.calls)
-
-    def bind(self, new: dict[object, Binding]) -> Context:
-        return self.with_env({**self.env, **new})
-
-    def primed_if(self, primed: bool) -> Context:
-        """Return this context, changed to be under a prime if `primed` is True."""
-        return Context(self.env, self.primed or primed, self.calls)
-
-    def under_prime(self) -> Context:
-        return self.primed_if(True)
-
-    def at_step(self) -> Context:
-        """Return a copy of this context without any outer prime, for the action inside an ENABLED or a composition."""
-        return Context(self.env, False, self.calls)
-
-    def entering(self, call: ir.Call, env: dict[object, Binding]) -> Context:
-        """Return the context of the inlined body of a call."""
-        return Context(env, self.primed, (*self.calls, call))
 
 
 class Needed(NamedTuple):

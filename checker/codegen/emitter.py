@@ -17,19 +17,8 @@ from ...model.semantics import ir
 from ...model.semantics.operators import Operator
 from ...model.source import Span
 from ...model.values.core import Value
-from .bindings import (
-    Binder,
-    Binding,
-    Context,
-    Deferred,
-    Evaluated,
-    LocalFunction,
-    Named,
-    OperatorParameter,
-    State,
-    T,
-    ThunkParameter,
-)
+from .bindings import Binder, State, T
+from .context import Binding, Context, Deferred, Evaluated, LocalFunction, Named, OperatorParameter, ThunkParameter
 from .tree import Expr, Name, join, prim
 
 Arguments = Sequence[ir.Argument]

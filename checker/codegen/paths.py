@@ -14,7 +14,7 @@ from typing import Any, NamedTuple
 
 from ...model.semantics import ir
 from ...model.structs import Struct, field
-from .bindings import Binding, Context
+from .context import Binding, Context
 from .coverage import Coverage
 from .tree import Expr, Name, NextValue, Role
 

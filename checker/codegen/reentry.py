@@ -13,7 +13,7 @@ from collections.abc import Callable, Sequence
 
 from ...model.diagnostics import UnsupportedError
 from ...model.semantics import ir
-from .bindings import Binding, Context, Deferred, Evaluated, Named, Operand, OperatorParameter
+from .context import Binding, Context, Deferred, Evaluated, Named, Operand, OperatorParameter
 from .paths import Continuation, Entry, Outcome, PathWriter
 from .tree import Expr, Name, NextValue
 

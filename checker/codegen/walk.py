@@ -21,7 +21,8 @@ from typing import Any
 
 from ...model.semantics import ir
 from .applications import walk_application
-from .bindings import Context, Deferred, is_current_word, is_lazy
+from .bindings import is_current_word, is_lazy
+from .context import Context, Deferred
 from .continuations import share
 from .coverage import Point
 from .paths import Continuation, Instances, PathWriter

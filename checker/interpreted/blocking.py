@@ -15,7 +15,8 @@ from collections import Counter
 from collections.abc import Callable, Iterable, Sequence
 
 from ...model.semantics import ir
-from ..codegen.bindings import CURRENT, Context, Deferred
+from ..codegen.bindings import CURRENT
+from ..codegen.context import Context, Deferred
 from ..codegen.tree import Expr, Name, call, prim
 from ..operators import native_of
 from ..result import Guard

@@ -28,8 +28,9 @@ from ...model.values.order import NewString, frozen_strings, string_count
 from ...model.values.text import brief
 from ...model.verifying import is_verifying
 from ..codegen import scopes
-from ..codegen.bindings import CURRENT, LOCAL_FUNCTION, Context, Evaluated
+from ..codegen.bindings import CURRENT, LOCAL_FUNCTION
 from ..codegen.bindings import State as StateCode
+from ..codegen.context import Context, Evaluated
 from ..codegen.coverage import Coverage
 from ..codegen.optimisations import Optimisations
 from ..codegen.tree import Name, Role, printed

@@ -10,7 +10,7 @@ from collections.abc import Callable, Collection, Iterator, Sequence
 from contextlib import AbstractContextManager, contextmanager
 
 from ....model.semantics import ir
-from ...codegen.bindings import Binding, Context
+from ...codegen.context import Binding, Context
 from ...codegen.coverage import Coverage
 from ...codegen.paths import Entry, Instances
 from ...codegen.tree import Do, Expr, Let, Name, NextValue, Return, Statement, StateWord, call, prim, printed

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from ....model.semantics import ir
 from ....model.values.sets import as_frozenset
-from ...codegen.bindings import Context
+from ...codegen.context import Context
 from ...codegen.tree import Expr, Name, call, join, prim
 from ..optimise.expression_layouts import (
     DIFFERENCE,

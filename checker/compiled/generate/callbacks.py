@@ -5,7 +5,7 @@ from __future__ import annotations
 from typing import Final
 
 from ....model.semantics.operators import Operator
-from ...codegen.bindings import Context
+from ...codegen.context import Context
 from ...codegen.tree import Expr, call, prim
 from ...operators import Key
 from ..optimise.effects import GET, LEVEL, Args, dependence_of, register_name

@@ -8,7 +8,7 @@ from __future__ import annotations
 
 from typing import Final, NamedTuple
 
-from ...codegen.bindings import Evaluated
+from ...codegen.context import Evaluated
 from ...codegen.tree import Const, Expr, Name, Role, call, join, prim
 from ..optimise.layouts import BitSet, Enumeration, Layout
 from .bits import bit_set_type

@@ -12,16 +12,8 @@ from contextlib import ExitStack, contextmanager
 
 from ....model.semantics import ir
 from ....model.semantics.operators import Operator
-from ...codegen.bindings import (
-    INLINE_SIZE,
-    Binding,
-    Context,
-    Deferred,
-    LocalFunction,
-    OperatorParameter,
-    State,
-    ThunkParameter,
-)
+from ...codegen.bindings import INLINE_SIZE, State
+from ...codegen.context import Binding, Context, Deferred, LocalFunction, OperatorParameter, ThunkParameter
 from ...codegen.emitter import Arguments
 from ...codegen.tree import Expr, Name, Role, Statement, StateWord, call, has_role, prim, with_role
 from ...operators import native_of

@@ -8,7 +8,7 @@ from contextlib import ExitStack, contextmanager
 from ....model.semantics import ir
 from ....model.values.core import Value
 from ....model.values.sets import Interval
-from ...codegen.bindings import Binding, Context
+from ...codegen.context import Binding, Context
 from ...codegen.tree import Const, call, join, prim
 from ..notation import INTEGER_LIMIT
 from ..optimise.expression_layouts import known_value, layout_of, layout_of_enumerated_sets

@@ -11,7 +11,7 @@ from collections.abc import Sequence
 
 from ....model.semantics import ir
 from ....model.values.core import FALSE, TRUE, Bool, Value, domain_of
-from ...codegen.bindings import Context
+from ...codegen.context import Context
 from ...codegen.tree import Expr, call, join, prim
 from ..optimise.expression_layouts import Constructor, constructor_of
 from ..optimise.layout_facts import NO_INDEX

@@ -15,7 +15,8 @@ from ....model.semantics import ir
 from ....model.source import Span
 from ....model.values.core import Value
 from ...analysis.facts import TOO_DEEP
-from ...codegen.bindings import Binding, Context, State
+from ...codegen.bindings import State
+from ...codegen.context import Binding, Context
 from ...codegen.coverage import Point
 from ...codegen.emitter import BaseEmitter
 from ...codegen.tree import Expr, Name, Role, Statement, StateWord, call, prim

@@ -7,7 +7,7 @@ from __future__ import annotations
 
 from ....model.semantics import ir
 from ...analysis.reachable import nodes_of
-from ...codegen.bindings import Context
+from ...codegen.context import Context
 from ...codegen.tree import Const, Expr, call, join, prim
 from ..optimise.expression_layouts import is_bit, is_bit_set, is_set_operation, known_value, layout_of
 from ..optimise.layout_facts import is_covered

@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Sequence
 
 from ....model.semantics import ir
-from ...codegen.bindings import Binding, Context
+from ...codegen.context import Binding, Context
 from ...codegen.tree import Const, Expr, Name, Prim, Role, StateWord, call, prim
 from ..optimise.expression_layouts import known_value, layout_of
 from ..optimise.layouts import Array, Enumeration

@@ -5,7 +5,7 @@ from __future__ import annotations
 from ....model.semantics import ir
 from ...analysis.conjuncts import variables_of
 from ...codegen.action_tests import composition_test, enabled_test
-from ...codegen.bindings import Context
+from ...codegen.context import Context
 from ...codegen.tree import Expr, join, prim
 from .actions import CppWalk
 from .cpp import FALSE, TRUE, Cpp, equality, failure

@@ -7,7 +7,7 @@ from typing import TypeGuard
 from ....model.semantics import ir
 from ....model.values.core import BOOLEANS, Value
 from ....model.values.sets import FunctionSet, Infinite, Interval, RecordSet, Subset, as_frozenset
-from ...codegen.bindings import Context
+from ...codegen.context import Context
 from ...codegen.tree import Expr, call, join, prim
 from ..notation import INTEGER_LIMIT
 from ..optimise.expression_layouts import UNION, known_value, layout_of, layout_of_enumerated_sets

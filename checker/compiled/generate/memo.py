@@ -13,7 +13,8 @@ from typing import Final
 from ....model.semantics import ir
 from ....model.semantics.names import bound_by
 from ...analysis.reachable import nodes_of
-from ...codegen.bindings import Context, Deferred, Evaluated, InlineOperator, ThunkParameter, stable_key
+from ...codegen.bindings import stable_key
+from ...codegen.context import Context, Deferred, Evaluated, InlineOperator, ThunkParameter
 from ...codegen.tree import Expr, Name, Return, call, join, prim
 from ...interpreted.program import Program
 from ...operators import Trait, has_trait

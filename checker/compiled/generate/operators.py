@@ -10,7 +10,7 @@ from typing import Final
 
 from ....model.semantics import ir
 from ....model.semantics.operators import Operator
-from ...codegen.bindings import Context
+from ...codegen.context import Context
 from ...codegen.tree import Const, Expr, call, prim
 from ...operators import Key, Row, row_of
 from ..optimise.expression_layouts import SET_OPERATIONS, known_value

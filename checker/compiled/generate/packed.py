@@ -7,7 +7,7 @@ as soon as they are read. Any operation that has no packed form works on the box
 from __future__ import annotations
 
 from ....model.semantics import ir
-from ...codegen.bindings import Context
+from ...codegen.context import Context
 from ...codegen.tree import Const, Expr, Name, Prim, StateWord, call, prim
 from ..optimise.expression_layouts import known_value, layout_of
 from ..optimise.layout_facts import NO_INDEX, is_comparable_with, is_covered

@@ -13,7 +13,7 @@ from ....model.problem import NamedExpr
 from ....model.semantics import ir
 from ....model.values.core import ModelValue
 from ...analysis.conjuncts import MAX_KEY, MIN_SIZE, conjuncts
-from ...codegen.bindings import Context
+from ...codegen.context import Context
 from ...codegen.tree import Const, Expr, Func, Loop, Name, Prim, Return, call, join, prim, statements_in, subexpressions
 from ...interpreted.program import NO_VALUES, Values
 from .cpp import CURRENT_STATE, FALSE, NEXT_STATE, TRUE, atom

@@ -8,7 +8,7 @@ from __future__ import annotations
 from functools import partial
 
 from ....model.semantics import ir
-from ...codegen.bindings import Context
+from ...codegen.context import Context
 from ...codegen.coverage import Point
 from ...codegen.tree import Const, Expr, Name, call, prim
 from ..optimise.expression_layouts import layout_of

@@ -12,7 +12,7 @@ from collections.abc import Iterator
 from ....model.semantics import ir
 from ....model.structs import Struct
 from ...analysis.conjuncts import innermost
-from ...codegen.bindings import Context
+from ...codegen.context import Context
 from ...codegen.tree import Name, StateWord, call
 from ...interpreted.program import Program
 from ..optimise.layouts import Layout

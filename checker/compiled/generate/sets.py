@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Sequence
 
 from ....model.semantics import ir
-from ...codegen.bindings import Binding, Context
+from ...codegen.context import Binding, Context
 from ...codegen.tree import Do, Expr, Name, Set, call, prim
 from ..optimise.expression_layouts import layout_of
 from ..optimise.layouts import BitSet

@@ -14,7 +14,8 @@ from ....model.values import core
 from ....model.values.core import Value
 from ....model.values.order import rank_of, string_order
 from ...analysis.conjuncts import variables_of
-from ...codegen.bindings import INLINE_SIZE, Context
+from ...codegen.bindings import INLINE_SIZE
+from ...codegen.context import Context
 from ...codegen.coverage import Coverage
 from ...codegen.optimisations import Optimisations
 from ...codegen.tree import Expr, Name, Return, call, prim, printed

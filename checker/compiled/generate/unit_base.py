@@ -18,7 +18,7 @@ from ....model.values import core, sets
 from ....model.values.core import ModelValue, Value, boolean, domain_of
 from ....model.values.order import rank_of
 from ....model.verifying import is_verifying
-from ...codegen.bindings import Context
+from ...codegen.context import Context
 from ...codegen.coverage import Coverage, Point
 from ...codegen.optimisations import Optimisations
 from ...codegen.scopes import verify

@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Sequence
 
 from ....model.semantics import ir
-from ...codegen.bindings import Context
+from ...codegen.context import Context
 from ...codegen.tree import Const, Expr, call, prim
 from ..optimise.layouts import Array, Layout
 from .cpp import Cpp, atom, layout_name

@@ -16,7 +16,7 @@ from ....model.semantics import ir
 from ....model.values import core
 from ....model.values.core import FALSE, TRUE, Value
 from ...analysis.reachable import nodes_of
-from ...codegen.bindings import Context, Deferred, Evaluated
+from ...codegen.context import Context, Deferred, Evaluated
 from ..generate.emitter import Emitter
 from .expression_layouts import deferred_of, known_value, layout_of
 from .layouts import Array, BitSet, Enumeration, Integers, Layout

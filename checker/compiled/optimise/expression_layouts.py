@@ -12,7 +12,7 @@ from math import prod
 from ....model.semantics import ir
 from ....model.structs import Struct
 from ....model.values.core import ModelValue, Value, domain_of
-from ...codegen.bindings import Context, Deferred, Evaluated
+from ...codegen.context import Context, Deferred, Evaluated
 from ..generate.emitter import Emitter
 from ..generate.memo import INNER
 from .layout_facts import NO_INDEX, entries_for, is_comparable_with

@@ -23,7 +23,7 @@ from ....model.values.core import Value
 from ....model.values.order import ordered
 from ...analysis.conjuncts import is_next, variables_of
 from ...codegen import bindings, tree
-from ...codegen.bindings import Context, Deferred
+from ...codegen.context import Context, Deferred
 from ...codegen.paths import Continuation
 from ...interpreted.program import Values
 from ...liveness.formula import Atom, Kind

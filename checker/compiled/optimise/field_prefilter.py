@@ -8,7 +8,7 @@ the loop reports the same errors as it would without this optimisation.
 from __future__ import annotations
 
 from ....model.semantics import ir
-from ...codegen.bindings import Context, Evaluated
+from ...codegen.context import Context, Evaluated
 from ..generate.emitter import Emitter
 from .expression_layouts import deferred_of
 from .leading_conjuncts import binary_operands, match_leading

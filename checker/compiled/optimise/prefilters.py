@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from ....model.semantics import ir
-from ...codegen.bindings import Context
+from ...codegen.context import Context
 from ..generate.emitter import Emitter
 from .bit_set_prefilter import bit_set_prefilter
 from .field_prefilter import field_prefilter

@@ -10,7 +10,7 @@ from __future__ import annotations
 from typing import TypeGuard
 
 from ....model.semantics import ir
-from ...codegen.bindings import Context, Deferred, Evaluated, InlineOperator
+from ...codegen.context import Context, Deferred, Evaluated, InlineOperator
 from ..generate.emitter import Emitter
 from ..generate.memo import has_complete_facts
 from .leading_conjuncts import binary_operands, match_leading

@@ -10,7 +10,7 @@ from collections.abc import Callable, Iterator, Sequence
 from contextlib import AbstractContextManager, contextmanager
 
 from ....model.semantics import ir
-from ...codegen.bindings import Binding, Context, Evaluated
+from ...codegen.context import Binding, Context, Evaluated
 from ...codegen.coverage import Coverage
 from ...codegen.paths import Entry, Instances
 from ...codegen.tree import Expr, Name, NextValue, Return, call, prim

@@ -8,7 +8,7 @@ from typing import Final
 from ....model.semantics import ir
 from ....model.semantics.operators import Operator
 from ...analysis.strings import operator_traits
-from ...codegen.bindings import Context
+from ...codegen.context import Context
 from ...codegen.emitter import Arguments
 from ...codegen.tree import Expr, Name, Role, call, join, prim
 from ...operators import Key, Row, row_of

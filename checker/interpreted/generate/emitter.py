@@ -7,7 +7,7 @@ from contextlib import contextmanager
 
 from ....model.semantics import ir
 from ....model.semantics.operators import Operator
-from ...codegen.bindings import Context, Evaluated
+from ...codegen.context import Context, Evaluated
 from ...codegen.emitter import Arguments
 from ...codegen.tree import Const, Expr, Name, call, prim
 from ...operators import Row

@@ -14,7 +14,8 @@ from contextlib import AbstractContextManager
 from ....model.semantics import ir
 from ....model.values.core import Value
 from ...analysis.strings import MAY_CREATE
-from ...codegen.bindings import Binding, Context, Deferred, Evaluated, LocalFunction, OperatorParameter, State
+from ...codegen.bindings import State
+from ...codegen.context import Binding, Context, Deferred, Evaluated, LocalFunction, OperatorParameter
 from ...codegen.coverage import Point
 from ...codegen.emitter import Arguments, BaseEmitter
 from ...codegen.tree import Expr, Name, Role, StateWord, call, has_role, join, prim, with_role

@@ -13,7 +13,8 @@ from typing import NamedTuple
 from ....model.semantics import ir
 from ....model.semantics.operators import LANGUAGE_OPERATORS
 from ....model.structs import replace
-from ...codegen.bindings import Context, Deferred, Evaluated, is_lazy
+from ...codegen.bindings import is_lazy
+from ...codegen.context import Context, Deferred, Evaluated
 from ...codegen.tree import Expr, call, prim
 from .expressions import Emitter
 from .membership import loop_domain

@@ -9,7 +9,7 @@ from ....model.semantics import ir
 from ....model.values import sets
 from ....model.values.core import Value, domain_of, sequence_domain
 from ....model.values.order import ordered
-from ...codegen.bindings import Context, Evaluated
+from ...codegen.context import Context, Evaluated
 from ...codegen.tree import Expr, Name, call, prim
 from ..runtime import EVALUATION_FAILURES
 from .expressions import Emitter

@@ -8,7 +8,7 @@ from ....model.semantics import ir
 from ....model.values import sets
 from ....model.values.core import boolean, domain_of, sequence_domain
 from ...codegen.action_tests import composition_test, enabled_test
-from ...codegen.bindings import Binding, Context, Evaluated
+from ...codegen.context import Binding, Context, Evaluated
 from ...codegen.tree import Do, Expr, Name, call, join, prim
 from . import builtins, membership
 from .actions import PythonWalk
