@@ -7,7 +7,8 @@ in that order, and completes each before it begins the next:
 1. `persist` must be written atomically and be durable (fsync has returned) before any message is sent. A replica that
    forgets in a crash what it signed may sign a conflicting statement, which makes it faulty.
 2. Any of the messages in `send` may be lost, duplicated, delayed or reordered.
-3. `decided` goes to the application. The core's next input must be `applied_decision()`.
+3. `decided` goes to the application. With checkpoints, `restore` may come instead: the application loads its `state`.
+   In both cases the core's next input must be `applied_decision()`.
 
 If the replica crashes before `persist` is durable, the input is treated as if it had never arrived.
 """
@@ -17,11 +18,12 @@ from __future__ import annotations
 from abc import ABC, abstractmethod
 from dataclasses import dataclass, replace
 from enum import Enum
-from typing import Any, Generic, Protocol, Self, TypeVar
+from typing import Any, Generic, Protocol, Self, TypeVar, runtime_checkable
 
 from .certificates import Electorate
 from .evidence import Evidence, Statement
 from .signing import Authentication, Signed
+from .snapshots import Snapshot
 
 
 class Application(Protocol):
@@ -46,6 +48,19 @@ class Application(Protocol):
 
     def decide(self, height: int, value: bytes) -> None:
         """Apply a decided value. The driver calls this for `Effects.decided`."""
+        ...
+
+
+@runtime_checkable
+class Restorable(Protocol):
+    """The additional methods that an application needs for checkpoints; see `comitia.impl.checkpointing`."""
+
+    def save(self) -> bytes:
+        """Return the whole state. Replicas prune only if the same decisions lead to the same bytes on each."""
+        ...
+
+    def load(self, state: bytes) -> None:
+        """Replace the whole state with what `save` returned. The driver calls this for `Effects.restore`."""
         ...
 
 
@@ -84,25 +99,43 @@ Decided = TypeVar("Decided", bound=Decision)
 
 @dataclass(frozen=True, slots=True)
 class Persist(Generic[Position, Decided]):
-    """An update of the durable state: a position that replaces the stored one, and possibly a decision to append."""
+    """An update of the durable state: a position that replaces the stored one, and possibly a decision to append.
+
+    A `snapshot` replaces the stored one, and the decisions up to the height `pruned` are then dropped.
+    """
 
     position: Position
     decision: Decided | None = None
+    snapshot: Snapshot | None = None
+    pruned: int = 0
 
 
 @dataclass(frozen=True, slots=True)
 class DurableState(Generic[Position, Decided]):
-    """The state on a replica's disk. The decision of height h is `decisions[h - 1]`."""
+    """The state on a replica's disk.
+
+    The decision of height h is `decisions[h - pruned - 1]`. The application's state is that of `snapshot`, if there is
+    one, followed by the decisions above the snapshot's height.
+    """
 
     position: Position
     decisions: tuple[Decided, ...] = ()
+    snapshot: Snapshot | None = None
+    pruned: int = 0
 
     def after(self, *persists: Persist[Position, Decided]) -> Self:
         """Return the state that results from applying these updates in order."""
         if not persists:
             return self
-        added = tuple([persist.decision for persist in persists if persist.decision is not None])
-        return replace(self, position=persists[-1].position, decisions=self.decisions + added)
+        decisions, snapshot, pruned = list(self.decisions), self.snapshot, self.pruned
+        for persist in persists:
+            if persist.decision is not None:
+                decisions.append(persist.decision)
+            if persist.snapshot is not None:
+                del decisions[: persist.pruned - pruned]
+                snapshot, pruned = persist.snapshot, persist.pruned
+        position = persists[-1].position
+        return replace(self, position=position, decisions=tuple(decisions), snapshot=snapshot, pruned=pruned)
 
 
 @dataclass(frozen=True, slots=True)
@@ -119,7 +152,8 @@ class Effects(Generic[Position, Message, Decided]):
     """The result of one input to a core.
 
     `refused` is set if the input was rejected. `evidence` proves that other replicas are faulty. `steps` lists the
-    protocol steps that the input caused, for tracing; a core may leave it empty.
+    protocol steps that the input caused, for tracing; a core may leave it empty. `restore` is a snapshot from another
+    replica, which replaces the application's state.
     """
 
     persist: Persist[Position, Decided] | None = None
@@ -128,10 +162,14 @@ class Effects(Generic[Position, Message, Decided]):
     evidence: tuple[Evidence, ...] = ()
     refused: Refusal | None = None
     steps: tuple[Any, ...] = ()
+    restore: Snapshot | None = None
 
 
 class Replica(ABC, Generic[Position, Message, Decided]):
-    """The base class of a core. `position` is its durable protocol state, and `decisions` its decided values.
+    """The base class of a core. `position` is its durable protocol state.
+
+    `decisions` are its decided values above the height `pruned`, and `snapshot` is its stable checkpoint. Without
+    checkpoints, `pruned` stays 0.
 
     Raises ValueError if `replica_id` is not in the configuration, or if the cluster has no name.
     """
@@ -155,6 +193,8 @@ class Replica(ABC, Generic[Position, Message, Decided]):
         self.position = self._persisted = durable.position
         self._make_durable = type(durable)
         self.decisions = list(durable.decisions)
+        self.snapshot = self._persisted_snapshot = durable.snapshot
+        self.pruned = durable.pruned
         self.refusals = dict.fromkeys(Refusal, 0)
         self._ticks = 0
         self._is_applying = False
@@ -163,10 +203,16 @@ class Replica(ABC, Generic[Position, Message, Decided]):
         self._evidence: list[Evidence] = []
         self._steps: list[Any] = []
         self._decided: Decided | None = None
+        self._restored: Snapshot | None = None
+
+    @property
+    def height(self) -> int:
+        """The height of the last decision."""
+        return self.pruned + len(self.decisions)
 
     def durable_state(self) -> DurableState[Position, Decided]:
         """Return the state that is on disk once the last effects have been carried out."""
-        return self._make_durable(self.position, tuple(self.decisions))
+        return self._make_durable(self.position, tuple(self.decisions), self.snapshot, self.pruned)
 
     # Inputs ----------------------------------------------------------------------------------------------------------
 
@@ -190,7 +236,7 @@ class Replica(ABC, Generic[Position, Message, Decided]):
         return self._effects()
 
     def applied_decision(self) -> Effects[Position, Message, Decided]:
-        """Begin the next height. Call this once the application has applied `Effects.decided`."""
+        """Begin the next height. Call this once the application has applied `Effects.decided` or `restore`."""
         assert self._is_applying
         self._is_applying = False
         self._begin_height()
@@ -236,12 +282,14 @@ class Replica(ABC, Generic[Position, Message, Decided]):
 
     def _effects(self, refused: Refusal | None = None) -> Effects[Position, Message, Decided]:
         persist = None
-        if self.position != self._persisted:
+        if self.snapshot is not self._persisted_snapshot:
+            persist = Persist(self.position, self._decided, self.snapshot, self.pruned)
+        elif self.position != self._persisted:
             persist = Persist(self.position, self._decided)
         evidence, steps = tuple(self._evidence), tuple(self._steps)
-        effects = Effects(persist, tuple(self._outbox), self._decided, evidence, refused, steps)
-        self._persisted = self.position
-        self._decided = None
+        effects = Effects(persist, tuple(self._outbox), self._decided, evidence, refused, steps, self._restored)
+        self._persisted, self._persisted_snapshot = self.position, self.snapshot
+        self._decided = self._restored = None
         self._outbox.clear()
         self._evidence.clear()
         self._steps.clear()

@@ -61,9 +61,9 @@ PROTOCOLS = tuple(
 IMPL_LAYERS = (
     ("impl/trace", "impl/quorum", "impl/linearizability", "impl/ballots", "impl/reads", "impl/encoding"),
     ("impl/replication", "impl/signing", "impl/transfers"),
-    ("impl/protocols", "impl/ed25519", "impl/evidence"),
+    ("impl/protocols", "impl/ed25519", "impl/evidence", "impl/snapshots"),
     ("impl/certificates",),
-    ("impl/agreement",),
+    ("impl/agreement", "impl/checkpointing"),
     PROTOCOLS,
     ("impl/simulator", "impl/runtime"),
     ("impl/commands", "impl/service_commands"),

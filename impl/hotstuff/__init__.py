@@ -14,6 +14,7 @@
 
 from ..evidence import Evidence, is_convincing
 from ..signing import Authentication, Scheme, Signed, SymmetricKeyring
+from ..snapshots import CheckpointPolicy
 from .basic import BasicHotStuffCore
 from .config import Config
 from .core import HotStuffCore
@@ -25,6 +26,7 @@ __all__ = [
     "Authentication",
     "BasicHotStuffCore",
     "Block",
+    "CheckpointPolicy",
     "Config",
     "DurableState",
     "Effects",

@@ -9,6 +9,8 @@ Two conflicting blocks can be committed only if more than a third of the replica
 
 Blocks contain the digests of their parents and votes contain the digests of blocks, so the votes in two commitments
 suffice to prove either offence. The two variants lock differently: pass `is_basic=True` for basic HotStuff.
+
+A commitment stays valid for ever, but a replica can produce one only for a height that it has not pruned.
 """
 
 from __future__ import annotations

@@ -6,6 +6,7 @@ from collections.abc import Collection
 from dataclasses import dataclass
 
 from ..quorum import byzantine_quorum, byzantine_witness
+from ..snapshots import CheckpointPolicy
 
 
 @dataclass(frozen=True, slots=True)
@@ -15,6 +16,8 @@ class Config:
     Times are in ticks. A replica times out of a view after `view_ticks`. Once every replica has led twice without a
     decision, each further view lasts `growth_ticks` longer than the one before. A leader proposes `pause_ticks` after
     its view begins. A replica that lacks a block requests it every `status_ticks`.
+
+    Without `checkpoints`, a replica keeps every decision.
     """
 
     replicas: tuple[str, ...]
@@ -23,6 +26,7 @@ class Config:
     pause_ticks: int = 0
     status_ticks: int = 4
     max_value_bytes: int = 1 << 20
+    checkpoints: CheckpointPolicy | None = None
 
     def __post_init__(self) -> None:
         if not self.replicas or len(set(self.replicas)) != len(self.replicas):

@@ -14,7 +14,10 @@ consensus with linearity and responsiveness" (2019).
             ancestors are committed. The application receives their values in order.
   time out  When a view takes too long, a replica sends a timeout to all. A quorum of timeouts ends the view. The
             replica's last vote also goes to all, because the leader that should collect it may be faulty.
+  skip      Replicas time out at once in the view of a leader that seems to be down, and send the votes that it
+            would collect to all.
   fetch     A replica that has a certificate but not its block requests the block and its ancestors.
+  prune     Optionally, snapshots replace old blocks; see `comitia.impl.checkpointing`.
 
 The safety rules are in `safety`, and view synchronisation is in `pacemaker`. Safety depends only on `position`, which
 is persisted before any signed message is sent and is restored after a crash.
@@ -35,6 +38,7 @@ from ..agreement import Application
 from ..certificates import Certificate
 from ..encoding import Digest, digest_of
 from ..signing import Authentication, Signature, Signed, make_votes
+from ..snapshots import CheckpointMessage, Offer, is_checkpoint_message
 from .accountability import Commitment
 from .config import Config
 from .effects import DurableState, Refusal
@@ -42,6 +46,7 @@ from .messages import (
     GENESIS_CERTIFICATE,
     MAX_BLOCKS_SENT,
     PREPARE,
+    Anchor,
     Block,
     Chain,
     Fetch,
@@ -52,6 +57,7 @@ from .messages import (
     ViewCertificate,
     Vote,
     fault_of,
+    is_anchor,
 )
 from .pacemaker import Pacemaker
 
@@ -113,14 +119,55 @@ class HotStuffCore(Pacemaker):
         return self._tree.root_view
 
     def commitment(self, height: int) -> Commitment:
-        """Return the proof of the decision at `height`; see `comitia.impl.hotstuff.accountability`."""
-        before = self.decisions[height - 2].header if height > 1 else None
+        """Return the proof of the decision at `height`; see `comitia.impl.hotstuff.accountability`.
+
+        Raises ValueError if that block or the header of its parent is pruned.
+        """
+        index = height - self.pruned - 1
+        before = self.decisions[index - 1].header if index > 0 else None
+        if self.snapshot is not None and self.snapshot.height == height - 1:
+            before = self.snapshot.offer.anchor.header
+        if self.pruned and before is None:
+            raise ValueError(f"the proof of height {height} is pruned: the history begins at {self.pruned + 1}")
         proof = self.position.proof
-        return Commitment(before, (*self.decisions[height - 1 :], *self._tree.branch(proof.vote.block)), proof)
+        return Commitment(before, (*self.decisions[index:], *self._tree.branch(proof.vote.block)), proof)
+
+    # Checkpoints -----------------------------------------------------------------------------------------------------
+
+    @property
+    def _known_height(self) -> int:
+        return self.position.committed_height
+
+    def _describe_tip(self) -> tuple[Digest, Anchor]:
+        block, proof = self.decisions[-1], self.position.proof
+        later = self._tree.branch(proof.vote.block)
+        return block.digest, Anchor(block.header, block.justify, later[0].justify if later else proof)
+
+    def _is_anchored(self, offer: Offer) -> bool:
+        anchor = offer.anchor
+        return (
+            is_anchor(anchor, self.config)
+            and anchor.block.digest == offer.checkpoint.tip
+            and self._is_certified(anchor.justify)
+            and self._is_certified(anchor.certificate)
+        )
+
+    def _resume_at(self, offer: Offer) -> None:
+        """Make the anchor the root. Its certificate raises the lock as if the replica had fetched the block."""
+        anchor: Anchor = offer.anchor
+        block = anchor.block
+        self._tree.skip_to(block)
+        self.position = replace(self.position, committed=block.digest, committed_height=block.height)
+        self._record_step("Transfer", block)
+        self._take_certificate(anchor.certificate)
+        self._tree.decide(block)
+        self._missing_ticks = 0
 
     # Messages --------------------------------------------------------------------------------------------------------
 
     def _take(self, message: object) -> Refusal | None:
+        if is_checkpoint_message(message):
+            return self._on_checkpoint_message(cast(CheckpointMessage, message))
         fault = fault_of(message, self.config)
         if fault is not None:
             return Refusal.MALFORMED if fault == "malformed" else Refusal.OVERSIZED
@@ -160,6 +207,7 @@ class HotStuffCore(Pacemaker):
     def _keep_vote(self, vote: Signed[Vote]) -> None:
         kept = self._votes[vote.sender]
         kept[vote.content.place] = vote
+        self._heard_from(vote.sender, vote.content.view)
         if len(kept) > VOTES_KEPT:
             del kept[min(kept)]
 
@@ -187,6 +235,7 @@ class HotStuffCore(Pacemaker):
         if not self._proves_entry(view, proposal.justify, proposal.entry):
             return Refusal.BAD_PROOF
         self._follow(view, proposal.justify, proposal.entry)
+        self._heard_from(header.sender, view)
         self._proposal, self._is_proposal_checked = proposal, False
         return None
 
@@ -335,8 +384,10 @@ class HotStuffCore(Pacemaker):
             return Refusal.BAD_SIGNATURE
         self._answered = {key: answer for key, answer in self._answered.items() if answer[0] > expired}
         self._answered[message.sender, tip] = self._ticks, fetch.height
-        blocks = self.decisions[fetch.height : fetch.height + MAX_BLOCKS_SENT]
-        blocks += self._tree.branch(tip)[max(0, fetch.height - len(self.decisions)) :]
+        blocks = self._decisions_for(message.sender, fetch.height, MAX_BLOCKS_SENT)
+        if blocks is None:
+            return None
+        blocks += self._tree.branch(tip)[max(0, fetch.height - self.height) :]
         if blocks:
             self._send(Chain(self._first_part(blocks)), message.sender)
         return None
@@ -389,13 +440,13 @@ class HotStuffCore(Pacemaker):
     # Rules that apply as soon as they can ----------------------------------------------------------------------------
 
     def _advance(self) -> None:
-        while self._decided is None and any(step() for step in self._rules()):
+        while not self._is_applying and any(step() for step in self._rules()):
             pass
         self._prune()
 
     def _rules(self) -> tuple[Callable[[], bool], ...]:
         """Return the rules in order of priority. Each rule returns True if it took a step."""
-        return self._count_votes, self._count_timeouts, self._propose, self._vote, self._decide
+        return self._count_votes, self._count_timeouts, self._propose, self._vote, self._skip, self._decide
 
     def _propose(self) -> bool:
         """Propose a block and vote for it, if this replica leads the view and has not voted in it."""
@@ -450,7 +501,9 @@ class HotStuffCore(Pacemaker):
         signed = self._sign_vote(vote)
         self._keep_vote(signed)
         collector = self.collector(vote.view)
-        if collector != self.replica_id:
+        if self._seems_down(collector):
+            self._send(signed, *self.others)
+        elif collector != self.replica_id:
             self._send(signed, collector)
 
     def collector(self, view: int) -> str:

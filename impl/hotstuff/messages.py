@@ -12,6 +12,7 @@ from typing import Literal, TypeAlias
 from .. import certificates
 from ..encoding import DIGEST_BYTES, Digest, digest_of
 from ..signing import Signed, Votes, is_digest, is_number, is_signed, is_votes
+from ..snapshots import CheckpointMessage
 from .config import Config
 
 PREPARE, PRE_COMMIT, COMMIT = range(3)
@@ -129,7 +130,21 @@ class Chain:
     blocks: tuple[Block, ...]
 
 
-Message: TypeAlias = Signed[Vote | Fetch] | Proposal | NewView | Chain | ViewCertificate
+@dataclass(frozen=True, slots=True)
+class Anchor:
+    """The last block of a snapshot: its header, its parent's certificate `justify`, and its own `certificate`."""
+
+    header: Header
+    justify: QuorumCertificate
+    certificate: QuorumCertificate
+
+    @property
+    def block(self) -> Block:
+        """The block without its value, which the snapshot already reflects."""
+        return Block(self.header, b"", self.justify)
+
+
+Message: TypeAlias = Signed[Vote | Fetch] | Proposal | NewView | Chain | ViewCertificate | CheckpointMessage
 
 Fault: TypeAlias = Literal["malformed", "oversized"]
 """A defect that can be seen in a message alone: a wrong shape or an excessive size."""
@@ -190,6 +205,16 @@ def _fault_of_block(block: object, config: Config) -> Fault | None:
     if type(block.value) is not bytes or parent.block != block.header.parent or parent.view >= block.header.view:
         return _BAD
     return "oversized" if len(block.value) > config.max_value_bytes else None
+
+
+def is_anchor(anchor: object, config: Config) -> bool:
+    """Return True if this is a well-formed anchor whose certificates name its block and that block's parent."""
+    return (
+        type(anchor) is Anchor
+        and _fault_of_block(anchor.block, config) is None
+        and _is_certificate(anchor.certificate, config)
+        and anchor.certificate.vote.block == anchor.block.digest
+    )
 
 
 def _is_header(content: object) -> bool:

@@ -2,6 +2,12 @@
 
 A view ends with a certificate: a quorum has either voted for its block or timed out. Every proposal and timeout carries
 proof that the previous view has ended, so a single message brings a lagging replica into the current view.
+
+A leader seems to be down if its view timed out and it has neither proposed nor voted since. Replicas skip its later
+views by timing out at once. The order of leaders stays fixed, so replicas need not agree on who is down, and a wrong
+guess costs at most a view. Once every replica has led twice without a decision, no view is skipped until the next
+decision. Liveness therefore does not depend on the guesses. Among 3f + 1 replicas of which f are down, three others
+always lead in a row, which is enough to commit.
 """
 
 from __future__ import annotations
@@ -34,12 +40,19 @@ class Pacemaker(SafetyRules):
         self._view_ticks = 0
         # The latest timeout of each replica.
         self._timeouts: dict[str, Signed[Timeout]] = {}
+        # The last view in which each replica has proposed or voted, and the last of its own views that has timed out.
+        self._active = dict.fromkeys(config.replicas, 0)
+        self._missed = dict.fromkeys(config.replicas, 0)
+
+    @property
+    def _views_overdue(self) -> int:
+        """The number of views without a decision beyond two turns of every replica."""
+        return max(0, self.position.view - self._tree.root_view - 2 * len(self.config.replicas))
 
     @property
     def _timeout_ticks(self) -> int:
-        """The view timeout in ticks. It grows once every replica has led twice without a decision."""
-        lost = self.position.view - self._tree.root_view - 2 * len(self.config.replicas)
-        return self.config.view_ticks + self.config.growth_ticks * max(0, lost)
+        """The view timeout in ticks. It grows while a decision is overdue."""
+        return self.config.view_ticks + self.config.growth_ticks * self._views_overdue
 
     def _has_begun(self) -> bool:
         """Return True if some replica wants a decision. Until then, the view does not time out."""
@@ -59,6 +72,8 @@ class Pacemaker(SafetyRules):
             self.position = replace(self.position, view=certificate.vote.view + 1, entry=certificate)
             self._view_ticks = 0
             self._record_step("EnterView")
+            if isinstance(certificate.vote, Timeout):
+                self._missed[self.config.leader(certificate.vote.view)] = certificate.vote.view
 
     def _proves_entry(self, view: int, certified: QuorumCertificate, entry: ViewCertificate | None) -> bool:
         """Return True if one of the certificates ends the view before `view`. The caller has verified `certified`."""
@@ -72,6 +87,23 @@ class Pacemaker(SafetyRules):
     def _entry_proof(self, certified: QuorumCertificate) -> ViewCertificate | None:
         """Return the proof of entry into the current view, or None if `certified` already is that proof."""
         return None if self._is_entry(self.position.view, certified) else self.position.entry
+
+    # Skipping leaders that are down ----------------------------------------------------------------------------------
+
+    def _heard_from(self, replica: str, view: int) -> None:
+        """Record an authentic proposal or vote. Timeouts do not count: a replica that hears nobody sends them too."""
+        self._active[replica] = max(self._active[replica], view)
+
+    def _seems_down(self, replica: str) -> bool:
+        return replica != self.replica_id and self._missed[replica] > self._active[replica] and not self._views_overdue
+
+    def _skip(self) -> bool:
+        """Time out at once if the leader seems to be down and there is work."""
+        view = self.position.view
+        if not self._seems_down(self.config.leader(view)) or self.position.voted >= view or not self._has_begun():
+            return False
+        self._time_out()
+        return True
 
     # Timeouts --------------------------------------------------------------------------------------------------------
 

@@ -12,8 +12,9 @@ from __future__ import annotations
 from collections.abc import Collection
 from dataclasses import replace
 
-from ..agreement import Application, Replica
+from ..agreement import Application
 from ..certificates import is_certified
+from ..checkpointing import CheckpointingReplica
 from ..encoding import digest_of
 from ..signing import Authentication, Signed
 from .config import Config
@@ -32,7 +33,7 @@ from .messages import (
 from .tree import BlockTree
 
 
-class SafetyRules(Replica[Position, Message, Block]):
+class SafetyRules(CheckpointingReplica[Position, Message, Block]):
     """The part of a replica that enforces the safety rules on its `position`."""
 
     def __init__(
@@ -45,7 +46,8 @@ class SafetyRules(Replica[Position, Message, Block]):
     ) -> None:
         super().__init__(replica_id, config, authentication, application, durable)
         self.config = config
-        self._tree = BlockTree(durable.decisions, durable.position.blocks)
+        base = None if durable.snapshot is None else durable.snapshot.offer.anchor.header
+        self._tree = BlockTree(durable.decisions, durable.position.blocks, base)
 
     # Authentication --------------------------------------------------------------------------------------------------
 

@@ -4,17 +4,21 @@ from __future__ import annotations
 
 from collections.abc import Iterable, Iterator, Sequence
 
-from ..encoding import Digest
-from .messages import GENESIS, Block
+from ..encoding import Digest, digest_of
+from .messages import GENESIS, Block, Header
 
 
 class BlockTree:
-    """The blocks that descend from `root`, the last decided block, which was proposed in `root_view`."""
+    """The blocks that descend from `root`, the last decided block, which was proposed in `root_view`.
 
-    def __init__(self, decisions: Sequence[Block], blocks: Iterable[Block]) -> None:
-        self.root = decisions[-1].digest if decisions else GENESIS
-        self.root_view = decisions[-1].header.view if decisions else 0
-        self.height = len(decisions)
+    `base` is the header of the snapshot's last block. It is the root if there are no `decisions`.
+    """
+
+    def __init__(self, decisions: Sequence[Block], blocks: Iterable[Block], base: Header | None = None) -> None:
+        last = decisions[-1].header if decisions else base
+        self.root = GENESIS if last is None else digest_of(last)
+        self.root_view = 0 if last is None else last.view
+        self.height = 0 if last is None else last.height
         self._blocks: dict[Digest, Block] = {}
         for block in blocks:
             self.add(block)
@@ -62,6 +66,11 @@ class BlockTree:
         assert block.header.parent == self.root
         self.root, self.root_view, self.height = block.digest, block.header.view, block.height
         del self._blocks[self.root]
+
+    def skip_to(self, block: Block) -> None:
+        """Make `block` a child of the root, however many heights lie between them. `decide` must follow."""
+        self.root, self.height = block.header.parent, block.height - 1
+        self.add(block)
 
     def keep(self, tips: Iterable[Digest]) -> tuple[Block, ...]:
         """Drop all blocks that are not on a path from the root to one of `tips`, and return the remaining ones."""

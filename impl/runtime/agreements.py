@@ -1,4 +1,4 @@
-"""What services and traces need to know of a protocol that agrees on one value after the other."""
+"""Describes Tendermint or HotStuff to the runtime: its core, its encoding and its trace events."""
 
 from __future__ import annotations
 
@@ -9,20 +9,36 @@ from typing import Any
 from ..agreement import DurableState, Effects, Replica
 from ..quorum import tolerated_byzantine_faults
 from ..signing import Authentication
+from ..snapshots import Checkpoint, CheckpointPolicy, Offer, Part, PartRequest, Snapshot
 from ..trace import Event, Header
 from .errors import ServiceError
 from .ledger import Ledger
 from .value_codec import ValueCodec
+
+CHECKPOINTS = CheckpointPolicy()
+"""The checkpoint settings of services. They are part of the wire protocol, because all members must share them."""
+
+
+@dataclass(frozen=True, slots=True)
+class Stored:
+    """A log record or checkpoint on disk, with the number of its format."""
+
+    format: int
+    content: tuple[Any, ...]
+
+
+CHECKPOINT_CLASSES = (Stored, Checkpoint, Offer, PartRequest, Part, Snapshot)
+"""The classes that each protocol's codec needs for checkpoints. Their order is part of the format."""
 
 
 @dataclass(frozen=True, slots=True)
 class Agreement:
     """A protocol whose core is a `comitia.impl.agreement.Replica`.
 
-    `make_core` gets the replica's name, all replicas, its keys, the application and what was durable. `derive_events`
-    makes the events of a trace of the core's position before an input, the effects, and the position after;
-    `restart_event` is for a start that is not the first; `make_header` gets all replicas and the faulty ones. `where`
-    says for people where the core is.
+    `make_core` takes the replica's name, all replicas, its keys, the application and the durable state. `derive_events`
+    builds trace events from the core's position before an input, the effects, and the position after. `restart_event`
+    is for every start but the first. `make_header` takes all replicas and the faulty ones. `where` turns a position
+    into fields of the member's status.
     """
 
     name: str
@@ -38,9 +54,9 @@ class Agreement:
     def complete(
         self, heads: Sequence[Mapping[str, Any]], events: Iterable[dict[str, Any]]
     ) -> tuple[Header, list[dict[str, Any]]]:
-        """Header and events of the trace of the members that have these heads; the others count as faulty.
+        """Return the header and events of a merged trace. `heads` are the first lines of the members' trace files.
 
-        Raises ServiceError if there are more of these than the protocol tolerates.
+        A member without a trace counts as faulty. Raises ServiceError if the protocol does not tolerate that many.
         """
         replicas: list[str] = heads[0]["replicas"]
         faulty = set(replicas).difference(head["node"] for head in heads)

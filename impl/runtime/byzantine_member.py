@@ -62,7 +62,10 @@ class ByzantineMember(Member):
 
     def message_received(self, sender: str, frame: bytes) -> None:
         # Whatever it is: the core judges it.
-        self._messages.append(self._codec.decode(frame))
+        self._messages.append(self._decode(frame))
+
+    def _decode(self, frame: bytes) -> object:
+        return self._codec.decode(frame)
 
     def request_received(self, client: str, kind: Kind, body: bytes, answer: Answer) -> None:
         if kind is not Kind.MESSAGE:

@@ -1,4 +1,4 @@
-"""HotStuff as services and traces need it."""
+"""Describes HotStuff to the runtime."""
 
 from __future__ import annotations
 
@@ -9,7 +9,7 @@ from ..certificates import Certificate
 from ..hotstuff import Config, DurableState, HotStuffCore, Position, messages
 from ..hotstuff.tracing import derive_events, make_header, restart_event
 from ..signing import Authentication
-from .agreements import Agreement
+from .agreements import CHECKPOINT_CLASSES, CHECKPOINTS, Agreement
 from .ledger import MAX_VALUE_BYTES, Ledger
 from .value_codec import ValueCodec
 
@@ -27,6 +27,8 @@ _CODEC = ValueCodec(
         Position,
         Persist,
         DurableState,
+        *CHECKPOINT_CLASSES,
+        messages.Anchor,
     )
 )
 
@@ -34,7 +36,7 @@ _CODEC = ValueCodec(
 def _make_core(
     name: str, replicas: Sequence[str], authentication: Authentication, ledger: Ledger, durable: DurableState
 ) -> HotStuffCore:
-    config = Config(tuple(replicas), view_ticks=6, max_value_bytes=MAX_VALUE_BYTES)
+    config = Config(tuple(replicas), view_ticks=6, max_value_bytes=MAX_VALUE_BYTES, checkpoints=CHECKPOINTS)
     return HotStuffCore(name, config, authentication, ledger, durable)
 
 

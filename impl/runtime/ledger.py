@@ -1,7 +1,7 @@
-"""What replicas agree on where a protocol decides on values: each value is a batch of clients' signed requests.
+"""The application that Tendermint and HotStuff run in a service. Each decided value is a batch of signed requests.
 
-Every replica judges a batch by itself, and no correct one votes for a request that its client has not signed. A request
-is executed once, however often it is decided on.
+Every replica validates a batch itself, so no correct one votes for a request that its client has not signed. A request
+is executed once, even if it appears in several decided batches.
 """
 
 from __future__ import annotations
@@ -17,20 +17,17 @@ from .operations import execute
 from .value_codec import ValueCodec
 
 MAX_BATCH_BYTES = 2**20
-"""How much the operations of a batch have together, unless it has one only."""
+"""The limit for the total size of a batch's operations, unless it has only one."""
 MAX_VALUE_BYTES = 2 * MAX_BATCH_BYTES
 
 NOTHING = b""
-"""The value that has no requests."""
+"""The value of an empty batch."""
 
 _CODEC = ValueCodec((ClientRecord,))
 
 
 class Ledger:
-    """The application of a replica: the state machine, and what clients wait for.
-
-    `replies` are for the replica to sign and send.
-    """
+    """A replica's state machine and its clients' pending requests. The replica must sign and send `replies`."""
 
     def __init__(self, config: Config, authentication: Authentication, machine: StateMachine) -> None:
         self.height = 0
@@ -40,11 +37,11 @@ class Ledger:
         self._authentication = authentication
         self._machine = machine
         self._clients = Clients()
-        # Which requests the last known batches of heights that are not decided yet have, by client and timestamp.
+        # For each undecided height, the client and timestamp of each request in its latest known batch.
         self._under_way: dict[int, set[tuple[str, int]]] = {}
 
     def request(self, message: Signed[Request]) -> None:
-        """A client asks for something, perhaps again."""
+        """Queue a client's request, or repeat the reply if it has been executed."""
         request = message.content
         if fault_of_batch((message,), self._config) is not None or not self._is_genuine(message):
             self.refused += 1
@@ -63,7 +60,7 @@ class Ledger:
         return bool(self._clients.pending)
 
     def propose(self, height: int) -> bytes:
-        """What no height before has; those who have waited longest come first."""
+        """Return a batch of the oldest pending requests that no earlier undecided height contains."""
         taken = {place for before, places in self._under_way.items() if before < height for place in places}
         batch: list[Signed[Request]] = []
         size = 0
@@ -100,19 +97,28 @@ class Ledger:
                 assert record is not None
                 self._reply(record)
 
-    # What is stored --------------------------------------------------------------------------------------------------
+    # Saved state -----------------------------------------------------------------------------------------------------
 
     def save(self) -> bytes:
-        """All of the state that decisions have led to."""
+        """Return the state that results from the decisions so far, including each client's last reply."""
         return _CODEC.encode((self.height, self._machine.save(), self._clients.records))
 
-    def restore(self, state: bytes | None, decided: Iterable[bytes]) -> None:
-        """Take over what `save` returned, if anything, and what was decided since the first height."""
+    def load(self, state: bytes) -> None:
+        """Replace the state with one that `save` returned, and answer the pending requests that it has executed."""
+        self.height, service, records = _CODEC.decode(state)  # pyright: ignore[reportGeneralTypeIssues]
+        self._machine.load(service)
+        waiting = set(map(_place_of, self._clients.pending.values()))
+        self._clients.restore(records)
+        self._under_way.clear()
+        for record in self._clients.records:
+            if (record.client, record.timestamp) in waiting:
+                self._reply(record)
+
+    def restore(self, state: bytes | None, decided: Iterable[bytes], pruned: int = 0) -> None:
+        """Load a saved state, if any, and apply the values above its height. `decided` begins after `pruned`."""
         if state is not None:
-            self.height, service, records = _CODEC.decode(state)  # pyright: ignore[reportGeneralTypeIssues]
-            self._machine.load(service)
-            self._clients.restore(records)
-        for height, value in enumerate(decided, 1):
+            self.load(state)
+        for height, value in enumerate(decided, pruned + 1):
             if height > self.height:
                 self.decide(height, value)
         self.replies.clear()
@@ -132,7 +138,7 @@ class Ledger:
 
 
 def _decode(value: bytes) -> Batch:
-    """The batch that a value stands for; what it consists of is not known yet. Raises ValueError if there is none."""
+    """Decode a value as a batch, without checking its items. Raises ValueError if it is not a tuple."""
     batch = _CODEC.decode(value) if value != NOTHING else ()
     if not isinstance(batch, tuple):
         raise ValueError("a value is a batch of requests")

@@ -1,4 +1,4 @@
-"""Tendermint as services and traces need it."""
+"""Describes Tendermint to the runtime."""
 
 from __future__ import annotations
 
@@ -8,7 +8,7 @@ from ..certificates import Certificate
 from ..signing import Authentication
 from ..tendermint import Config, DurableState, TendermintCore, effects, messages
 from ..tendermint.tracing import derive_events, make_header, restart_event
-from .agreements import Agreement
+from .agreements import CHECKPOINT_CLASSES, CHECKPOINTS, Agreement
 from .ledger import MAX_VALUE_BYTES, Ledger
 from .value_codec import ValueCodec
 
@@ -27,6 +27,7 @@ _CODEC = ValueCodec(
         effects.Persist,
         effects.DurableState,
         effects.Decision,
+        *CHECKPOINT_CLASSES,
     )
 )
 
@@ -35,7 +36,12 @@ def _make_core(
     name: str, replicas: Sequence[str], authentication: Authentication, ledger: Ledger, durable: DurableState
 ) -> TendermintCore:
     config = Config(
-        tuple(replicas), propose_ticks=10, vote_ticks=2, max_value_bytes=MAX_VALUE_BYTES, max_decisions_sent=128
+        tuple(replicas),
+        propose_ticks=10,
+        vote_ticks=2,
+        max_value_bytes=MAX_VALUE_BYTES,
+        max_decisions_sent=128,
+        checkpoints=CHECKPOINTS,
     )
     return TendermintCore(name, config, authentication, ledger, durable)
 

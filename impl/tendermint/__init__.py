@@ -15,6 +15,7 @@ Replicas decide on a sequence of values, provided that the faulty ones hold less
 
 from ..evidence import Evidence, is_convincing
 from ..signing import Authentication, Scheme, Signed, SymmetricKeyring
+from ..snapshots import CheckpointPolicy
 from .accountability import Amnesia, evidence_of, investigate
 from .config import Config
 from .core import TendermintCore
@@ -26,6 +27,7 @@ __all__ = [
     "Application",
     "Authentication",
     "Certified",
+    "CheckpointPolicy",
     "Config",
     "DurableState",
     "Effects",

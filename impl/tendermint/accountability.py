@@ -6,7 +6,8 @@ A fork needs replicas with more than a third of the weight to break one of two r
   amnesia       A replica precommits one value and later prevotes another, although no polka has released its lock.
 
 Signatures cannot prove that a polka does not exist. So every replica stores the polkas that it acts on, and can always
-show the one that released its lock. `investigate` uses the polkas that the replicas hand in.
+show the one that released its lock. `investigate` uses the polkas that the replicas hand in. Once a correct
+replica has pruned a height, only equivocation can be proved there, with `evidence_of`.
 """
 
 from __future__ import annotations

@@ -5,6 +5,8 @@ from __future__ import annotations
 from collections.abc import Collection
 from dataclasses import dataclass
 
+from ..snapshots import CheckpointPolicy
+
 
 @dataclass(frozen=True, slots=True)
 class Config:
@@ -18,6 +20,8 @@ class Config:
     has voted without agreeing. Both timeouts grow by `growth_ticks` with each round. A height begins `pause_ticks`
     after the previous decision. A replica that makes no progress asks the others every `status_ticks`, and receives up
     to `max_decisions_sent` decisions from each.
+
+    Without `checkpoints`, a replica keeps every decision.
     """
 
     replicas: tuple[str, ...]
@@ -30,6 +34,7 @@ class Config:
     status_ticks: int = 8
     max_value_bytes: int = 1 << 20
     max_decisions_sent: int = 8
+    checkpoints: CheckpointPolicy | None = None
 
     def __post_init__(self) -> None:
         if not self.replicas or len(set(self.replicas)) != len(self.replicas):

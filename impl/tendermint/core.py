@@ -16,6 +16,7 @@ prevotes for one value, and a commit is a quorum of precommits.
   rounds      When votes are split or missing, replicas time out and vote nil, and the next round begins.
   status      A replica that makes no progress reports its height. The others send it their votes, proposal and polka,
               or the decision. So every correct replica eventually learns what one of them knows.
+  checkpoint  Optionally, snapshots replace old decisions; see `comitia.impl.checkpointing`.
 
 Safety depends only on `position`, which is persisted before any signed message is sent. It contains the replica's own
 votes and proposal, so a restarted replica signs nothing that conflicts with them.
@@ -25,9 +26,11 @@ from __future__ import annotations
 
 from collections.abc import Callable
 from dataclasses import replace
+from typing import cast
 
 from ..encoding import Digest, digest_of
 from ..signing import Authentication, Signed, make_votes
+from ..snapshots import CheckpointMessage, Offer, is_checkpoint_message
 from .config import Config
 from .effects import Application, Choice, Decision, DurableState, Position, Refusal
 from .messages import (
@@ -94,10 +97,15 @@ class TendermintCore(Rules):
         return sum(1 for _ in self._ballots)
 
     def polkas(self, height: int) -> tuple[Certificate, ...]:
-        """Return the polkas that justify this replica's votes at `height`; see `accountability.investigate`."""
+        """Return the polkas that justify this replica's votes at `height`; see `accountability.investigate`.
+
+        Raises ValueError if the height is pruned. An empty answer could get this replica accused of amnesia.
+        """
+        if 1 <= height <= self.pruned:
+            raise ValueError(f"the polkas of height {height} are pruned: the history begins at {self.pruned + 1}")
         if height == self.position.height:
             return self.position.relied_on
-        decision = self.decisions[height - 1] if 1 <= height <= len(self.decisions) else None
+        decision = self.decisions[height - self.pruned - 1] if 1 <= height <= self.height else None
         return decision.relied_on if isinstance(decision, Decision) else ()
 
     def _begin_height(self) -> None:
@@ -105,9 +113,24 @@ class TendermintCore(Rules):
         for message in early.values():
             self._take(message)
 
+    # Checkpoints -----------------------------------------------------------------------------------------------------
+
+    def _describe_tip(self) -> tuple[Digest, None]:
+        return digest_of(self.decisions[-1].value), None
+
+    def _is_anchored(self, offer: Offer) -> bool:
+        return offer.anchor is None
+
+    def _resume_at(self, offer: Offer) -> None:
+        self.position = Position(offer.checkpoint.height + 1)
+        self._forget_height()
+        self._send_status()
+
     # Messages --------------------------------------------------------------------------------------------------------
 
     def _take(self, message: object) -> Refusal | None:
+        if is_checkpoint_message(message):
+            return self._on_checkpoint_message(cast(CheckpointMessage, message))
         fault = fault_of(message, self.config)
         if fault is not None:
             return Refusal.MALFORMED if fault == "malformed" else Refusal.OVERSIZED
@@ -213,8 +236,10 @@ class TendermintCore(Rules):
     def _ask(self) -> None:
         waited = self._height_ticks - self.config.pause_ticks
         if self._decided is None and waited > 0 and waited % self.config.status_ticks == 0:
-            status = self.authentication.sign(Status(self.position.height, self.position.round))
-            self._send(status, *self.others)
+            self._send_status()
+
+    def _send_status(self) -> None:
+        self._send(self.authentication.sign(Status(self.position.height, self.position.round)), *self.others)
 
     def _on_status(self, message: Signed[object], status: Status) -> Refusal | None:
         """Send a replica what it has missed, at a limited rate.
@@ -244,7 +269,7 @@ class TendermintCore(Rules):
     def _send_decisions(self, dest: str, height: int) -> None:
         """Send the decisions from `height` on, up to the limits on their number and size."""
         size = 0
-        for decision in self.decisions[height - 1 : height - 1 + self.config.max_decisions_sent]:
+        for decision in self._decisions_for(dest, height - 1, self.config.max_decisions_sent) or ():
             size += len(decision.value)
             if size > max(MAX_DECISION_BYTES_SENT, len(decision.value)):
                 break
@@ -299,7 +324,7 @@ class TendermintCore(Rules):
             self._prevote,
             self._precommit,
         )
-        while self._decided is None and any(step() for step in steps):
+        while not self._is_applying and any(step() for step in steps):
             pass
 
     def _find(self, kind: type[Prevote] | type[Precommit], round_: int) -> Certified | None:

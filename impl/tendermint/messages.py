@@ -12,6 +12,7 @@ from typing import Literal, TypeAlias
 from .. import certificates
 from ..encoding import Digest
 from ..signing import Signed, is_digest, is_number, is_signed, is_votes
+from ..snapshots import CheckpointMessage
 from .config import Config
 
 NEW = -1
@@ -101,7 +102,7 @@ class Missed:
     votes: tuple[Signed[Vote], ...]
 
 
-Message: TypeAlias = Signed[Vote | Status] | Proposal | Certified | Missed
+Message: TypeAlias = Signed[Vote | Status] | Proposal | Certified | Missed | CheckpointMessage
 
 Fault: TypeAlias = Literal["malformed", "oversized"]
 """A defect that can be seen in a message alone: a wrong shape or an excessive size."""

@@ -8,8 +8,8 @@ from __future__ import annotations
 
 from collections.abc import Collection
 
-from ..agreement import Replica
 from ..certificates import is_certified
+from ..checkpointing import CheckpointingReplica
 from ..encoding import Digest
 from ..signing import Signed
 from .config import Config
@@ -17,7 +17,7 @@ from .effects import Choice, Position
 from .messages import NEW, Certificate, Certified, Message, Prevote, Proposal
 
 
-class Rules(Replica[Position, Message, Certified]):
+class Rules(CheckpointingReplica[Position, Message, Certified]):
     """The part of a replica that determines what it may accept and vote for at its `position`."""
 
     config: Config

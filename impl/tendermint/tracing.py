@@ -8,6 +8,7 @@ from its position:
     LearnPolka      it has learnt that a quorum has prevoted for a value
     SendProposal, SendPrevote, SendPrecommit
     Decide          it has decided, and is at the next height
+    Transfer        it has loaded another replica's snapshot, and is at the height after it
 
 A trace identifies a value by a prefix of its digest.
 """
@@ -55,7 +56,10 @@ def derive_events(node: str, before: Position, effects: Effects, after: Position
                 steps.propose(message)
         elif isinstance(message, Signed) and isinstance(message.content, Prevote | Precommit):
             steps.vote(message.content, after)
-    if effects.decided is None:
+    if effects.restore is not None:
+        height, name = effects.restore.height, name_of(effects.restore.offer.checkpoint.tip)
+        steps.add("Transfer", {"h": height}, {f"decided[{node}][{height}]": name, **_observed(node, after)})
+    elif effects.decided is None:
         steps.reach(after)
     else:
         vote = effects.decided.certificate.vote

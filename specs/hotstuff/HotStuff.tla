@@ -264,6 +264,18 @@ Commit(i, b) ==
   /\ UNCHANGED <<blocks, votes, timeouts, view, voted, high, phase, locked>>
 
 (*****************************************************************************)
+(* State transfer: i loads a snapshot that ends with the block b. A correct  *)
+(* replica has signed it, and so has committed b.                            *)
+(*****************************************************************************)
+Transfer(i, b) ==
+  /\ \E j \in Correct :
+        \E h \in (Len(committed[i]) + 1)..Len(committed[j]) :
+           /\ committed[j][h] = b
+           /\ committed' = [committed EXCEPT ![i] =
+                               @ \o SubSeq(committed[j], Len(@) + 1, h)]
+  /\ UNCHANGED <<blocks, votes, timeouts, view, voted, high, phase, locked>>
+
+(*****************************************************************************)
 (* Replica i crashes and restarts. All of its variables are durable, so      *)
 (* nothing changes unless a model drops a guard.                             *)
 (*****************************************************************************)
@@ -280,7 +292,7 @@ Next ==
      \/ \E p \in Block : \E b \in Names(view[i], p) : SendVote(i, b, p)
      \/ \E b \in Block, q \in 2..Phases : Confirm(i, b, q)
      \/ SendTimeout(i)
-     \/ \E b \in Block : Learn(i, b) \/ Commit(i, b)
+     \/ \E b \in Block : Learn(i, b) \/ Commit(i, b) \/ Transfer(i, b)
      \/ Restart(i)
 
 Spec == Init /\ [][Next]_vars

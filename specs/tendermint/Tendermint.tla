@@ -229,6 +229,22 @@ Decide(i, r, v) ==
   /\ UNCHANGED messages
 
 (*****************************************************************************)
+(* State transfer: i loads a snapshot of height h, which a correct replica   *)
+(* has signed, and continues at the next height.                             *)
+(*****************************************************************************)
+Transfer(i, h) ==
+  /\ h >= HeightOf(i)
+  /\ \E j \in Correct :
+        /\ h < HeightOf(j)
+        /\ decided' = [decided EXCEPT ![i] =
+                          @ \o SubSeq(decided[j], HeightOf(i), h)]
+  /\ round' = [round EXCEPT ![i] = 0]
+  /\ step' = [step EXCEPT ![i] = "propose"]
+  /\ locked' = [locked EXCEPT ![i] = None]
+  /\ valid' = [valid EXCEPT ![i] = None]
+  /\ UNCHANGED messages
+
+(*****************************************************************************)
 (* Replica i crashes and restarts. All of its variables are durable, so      *)
 (* nothing changes unless a model drops PersistVotes.                        *)
 (*****************************************************************************)
@@ -247,6 +263,7 @@ Next ==
      \/ \E r \in Round, v \in Value : LearnPolka(i, r, v)
      \/ \E r \in Round : StartRound(i, r)
      \/ \E r \in Round, v \in Value : Decide(i, r, v)
+     \/ \E h \in UNION {DOMAIN decided[j] : j \in Correct} : Transfer(i, h)
      \/ Restart(i)
 
 Spec == Init /\ [][Next]_vars

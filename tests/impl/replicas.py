@@ -41,6 +41,12 @@ class Ledger:
         assert height == len(self.decided) + 1
         self.decided.append(value)
 
+    def save(self) -> bytes:
+        return b"".join(value + b"\n" for value in self.decided)
+
+    def load(self, state: bytes) -> None:
+        self.decided = state.splitlines()
+
 
 def keys(member: str, cluster: str = "test") -> Authentication:
     return Authentication(SymmetricKeyring(member, SECRETS), Scheme.SIGNATURES, cluster)
@@ -92,8 +98,11 @@ class Cluster:
         for send in effects.send:
             self.sent += len(send.dests)
             self.queue.extend((name, dest, send.message) for dest in send.dests)
+        if effects.restore is not None:
+            self.ledgers[name].load(effects.restore.state)
         if effects.decided is not None:
             self.ledgers[name].decide(effects.decided.height, effects.decided.value)
+        if effects.restore or effects.decided:
             self.carry_out(name, self.cores[name].applied_decision())
 
     def deliver(self) -> None:
