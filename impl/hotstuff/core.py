@@ -285,10 +285,7 @@ class HotStuffCore(Pacemaker):
             return Refusal.STALE
         if not self._is_certified(certificate):
             return Refusal.BAD_CERTIFICATE
-        if isinstance(certificate.vote, Vote):
-            self._take_certificate(Certificate(certificate.vote, certificate.votes))
-        else:
-            self._enter_view(certificate)
+        self._take_view_certificate(certificate)
         return None
 
     # Certificates ----------------------------------------------------------------------------------------------------
@@ -316,10 +313,20 @@ class HotStuffCore(Pacemaker):
             self._send(before.vote, *self.others)
 
     def _follow(self, view: int, certified: QuorumCertificate, entry: ViewCertificate | None) -> None:
-        """Enter `view` on certificates that `_proves_entry` has accepted, unless the replica is already there."""
+        """Enter `view` on certificates that `_proves_entry` has accepted, unless the replica is already there.
+
+        If `entry` certifies a block, the replica learns it too. A faulty leader could otherwise use that certificate to
+        end a view, build on an older block, and so break every chain of three views.
+        """
         self._take_certificate(certified)
         if entry is not None and self.position.view < view:
-            self._enter_view(entry)
+            self._take_view_certificate(entry)
+
+    def _take_view_certificate(self, certificate: ViewCertificate) -> None:
+        if isinstance(certificate.vote, Vote):
+            self._take_certificate(Certificate(certificate.vote, certificate.votes))
+        else:
+            self._enter_view(certificate)
 
     def _take_certificate(self, certificate: QuorumCertificate) -> None:
         """Apply a verified certificate, or mark its block for fetching if the block is missing."""

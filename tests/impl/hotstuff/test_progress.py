@@ -7,7 +7,7 @@ from dataclasses import replace
 from typing import Any
 
 import pytest
-from comitia.impl.hotstuff import HotStuffCore, Refusal
+from comitia.impl.hotstuff import BasicHotStuffCore, HotStuffCore, Refusal
 from comitia.impl.hotstuff.messages import GENESIS, PREPARE, Chain, Fetch, NewView, Timeout, Vote
 
 from ..replicas import keys
@@ -112,3 +112,46 @@ def test_votes_and_fetches_of_a_faulty_replica_do_not_grow_the_memory() -> None:
         core.step(keys("d").sign(Fetch(view, view.to_bytes(32))))
         sizes.append(len(pickle.dumps(core)))
     assert sizes[-1] == sizes[10]
+
+
+def test_a_certificate_that_serves_only_as_proof_of_entry_is_learnt() -> None:
+    core = alone()
+    core.step(propose(ONE))
+    core.step(propose(TWO))
+    core.step(replace(propose(child(3, b"fork", ONE)), entry=certified(vote_for(TWO))))
+    assert (core.position.view, core.position.high.vote) == (3, vote_for(TWO))
+
+
+SLOW_TIMEOUTS = replace(QUICK, view_ticks=20)
+
+
+def heights_gained(cluster: Cluster, ticks: int) -> int:
+    before = min(map(len, cluster.decided()))
+    cluster.run(ticks)
+    return min(map(len, cluster.decided())) - before
+
+
+@pytest.mark.parametrize("make_core", [HotStuffCore, BasicHotStuffCore])
+@pytest.mark.parametrize("down", "abcd")
+def test_a_leader_that_is_down_is_skipped_without_a_timeout(down: str, make_core: Any) -> None:
+    cluster = type("Cluster", (Cluster,), {"make_core": make_core})(SLOW_TIMEOUTS, faulty=down)
+    cluster.run(45)
+    assert heights_gained(cluster, 18) == 18
+
+
+def test_a_leader_that_comes_back_leads_again() -> None:
+    cluster = Cluster(SLOW_TIMEOUTS)
+    cluster.passes = lambda source, dest, message: "d" not in (source, dest)
+    cluster.run(50)
+    cluster.passes = lambda source, dest, message: True
+    cluster.run(30)
+    assert {value[:1] for value in cluster.decided()[0][-4:]} == {b"a", b"b", b"c", b"d"}
+
+
+@pytest.mark.parametrize("suspects", ["b--", "bca", "-a-", "bab", "cc-"])
+def test_replicas_that_are_wrong_about_who_is_down_still_decide(suspects: str) -> None:
+    """d is down, so every vote is needed. a, b and c each keep suspecting the replica at their place in `suspects`."""
+    cluster = Cluster(QUICK, faulty="d")
+    for core, suspect in zip(cluster.cores.values(), suspects, strict=True):
+        core._active[suspect], core._heard_from = -1, lambda replica, view: None
+    assert heights_gained(cluster, 150) >= 6
