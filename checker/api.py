@@ -1,7 +1,7 @@
 """The entry point for running a check, from a command or from Python.
 
-`check`, `simulate` and `Result` are stable, and `comitia` exports them (docs/python.md). The commands call `run_check`,
-which returns the engines' full result.
+`check`, `simulate`, `linearize`, `scenarios` and `Result` are stable, and `comitia` exports them (docs/python.md). The
+commands call `run_check`, which returns the engines' full result.
 
 Checks run one at a time, because the order of strings, which decides how sets are enumerated, is process-wide.
 """
@@ -24,7 +24,12 @@ from .plain_result import Result, plain_result
 from .result import CheckResult
 from .workers import AUTO, processors
 
-__all__ = ["Request", "Result", "check", "make_engine", "run_check", "simulate"]
+__all__ = ["Request", "Result", "check", "linearize", "make_engine", "run_check", "scenarios", "simulate"]
+
+TYPE_CHECKING = False  # replaces `typing.TYPE_CHECKING`, because importing `typing` would slow down start-up
+if TYPE_CHECKING:
+    from .histories.checking import HistoryResult
+    from .scenarios.source import Scenarios
 
 ENGINES = ("auto", "interpreted", "compiled")
 DEFAULT_BEHAVIOURS, DEFAULT_DEPTH = 1_000, 100
@@ -97,6 +102,50 @@ def simulate(
         _require_integer("seed", seed, least=0)
     request = replace(_request(engine, workers, deadlock), simulation=seeded_simulation(behaviours, depth, seed))
     return _run_plain(_target(target, config, constants, invariants, properties, library), request)
+
+
+def linearize(
+    history: AnyPath,
+    spec: AnyPath,
+    *,
+    mapping: AnyPath | None = None,
+    constants: Mapping[str, object] | None = None,
+    library: Iterable[AnyPath] = (),
+    independent: bool = False,
+    strict: bool = False,
+    max_steps: int | None = None,
+) -> HistoryResult:
+    """Check a history file for linearizability, as `comitia linearize` does. The result is truthy only if it is.
+
+    The values of `constants` are JSON data. Raise SpecError if the history, specification or mapping is invalid.
+    """
+    from .histories.checking import MAX_STEPS, HistoryChecker
+
+    limit = MAX_STEPS if max_steps is None else _require_integer("max_steps", max_steps)
+    file, folders = None if mapping is None else Path(mapping), _folders(library)
+    with _ONE_AT_A_TIME:
+        checker = HistoryChecker(os.fspath(spec), file, folders, dict(constants or {}), independent, strict, limit)
+        return checker.check(Path(history))
+
+
+def scenarios(
+    target: AnyPath,
+    *,
+    config: AnyPath | None = None,
+    constants: Mapping[str, int | bool | str] | None = None,
+    mapping: AnyPath | None = None,
+    library: Iterable[AnyPath] = (),
+    without: Iterable[str] = (),
+) -> Scenarios:
+    """Load a model as a source of test scenarios; see docs/scenarios.md. Raise SpecError if it cannot be loaded.
+
+    `without` names events that the scenarios must not contain.
+    """
+    from .scenarios.source import Scenarios
+
+    _require_list("without", without)
+    found = _target(target, config, constants, (), (), library)
+    return Scenarios(found, None if mapping is None else Path(mapping), tuple(without))
 
 
 def run_check(target: Target, request: Request, observer: Observer | None = None) -> CheckResult:
@@ -199,6 +248,20 @@ def _require_integer(name: str, value: object, least: int = 1) -> int:
     return value
 
 
+def _require_list(name: str, items: object) -> None:
+    if isinstance(items, str | os.PathLike):
+        raise TypeError(f"{name} must be a list; write {name}=[{items!r}]")
+
+
+def _folders(library: Iterable[AnyPath]) -> tuple[Path, ...]:
+    _require_list("library", library)
+    folders = tuple(map(Path, library))
+    for folder in folders:
+        if not is_folder(folder):
+            raise InputError(f"there is no folder {folder}")
+    return folders
+
+
 def _target(
     target: AnyPath,
     config: AnyPath | None,
@@ -207,15 +270,11 @@ def _target(
     properties: Iterable[str],
     library: Iterable[AnyPath],
 ) -> Target:
-    for name, items in (("invariants", invariants), ("properties", properties), ("library", library)):
-        if isinstance(items, str | os.PathLike):
-            raise TypeError(f"{name} must be a list; write {name}=[{items!r}]")
+    _require_list("invariants", invariants)
+    _require_list("properties", properties)
     if constants is not None and not isinstance(constants, Mapping):
         raise TypeError(f"constants must be a dict, not {constants!r}")
-    folders = tuple(map(Path, library))
-    for folder in folders:
-        if not is_folder(folder):
-            raise InputError(f"there is no folder {folder}")
+    folders = _folders(library)
     assignments = tuple(_assignment(name, value) for name, value in (constants or {}).items())
     settings = Settings(assignments, tuple(invariants), tuple(properties))
     return find_target(os.fspath(target), None if config is None else Path(config), folders, settings)

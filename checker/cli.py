@@ -33,6 +33,7 @@ SUBCOMMANDS = {
     "client": "..impl.service_commands:client",
     "merge": "..impl.service_commands:merge",
     "coverage": ".conformance.coverage_command:coverage",
+    "linearize": ".commands.linearize:linearize",
     "scenarios": ".commands.scenarios:scenarios",
     "validate": ".conformance.commands:validate",
 }

@@ -83,10 +83,10 @@ def plain_result(result: CheckResult) -> Result:
 
 
 def _plain_values(values: Mapping[str, Value]) -> dict[str, Any]:
-    return {name: _plain(value) for name, value in values.items()}
+    return {name: plain_value(value) for name, value in values.items()}
 
 
-def _plain(value: Value, suffix: str = "") -> Any:
+def plain_value(value: Value, suffix: str = "") -> Any:
     """Convert a TLA+ value to plain Python. A model value becomes its name plus `suffix`, to tell it from a string."""
     if isinstance(value, int | str):
         return value
@@ -95,9 +95,9 @@ def _plain(value: Value, suffix: str = "") -> Any:
     if isinstance(value, ModelValue):
         return value.name + suffix
     if isinstance(value, LazyFunction):
-        return _plain(value.expand(), suffix)
+        return plain_value(value.expand(), suffix)
     if isinstance(value, tuple):
-        domain, items = value[0], [_plain(item, suffix) for item in value[1:]]
+        domain, items = value[0], [plain_value(item, suffix) for item in value[1:]]
         if domain.is_sequence:
             return tuple(items)
         return _Function(zip(_distinct(domain.keys_in_order, suffix), items, strict=True))
@@ -108,5 +108,5 @@ def _plain(value: Value, suffix: str = "") -> Any:
 
 def _distinct(values: Sequence[Value], suffix: str) -> list[Any]:
     """Convert the elements of a set so that none is lost, even if a model value and a string have the same name."""
-    found = [_plain(value, suffix) for value in values]
-    return found if len(set(found)) == len(found) else [_plain(value, " (model value)") for value in values]
+    found = [plain_value(value, suffix) for value in values]
+    return found if len(set(found)) == len(found) else [plain_value(value, " (model value)") for value in values]

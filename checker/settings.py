@@ -103,10 +103,10 @@ def add_checks(problem: Problem, settings: Settings, config: ModelConfig) -> Non
     Raise SpecError if one is invalid.
     """
     for text in expressions(settings.invariants):
-        definition, name = _defined(problem, "--invariant", text, Level.STATE, config)
+        definition, name = defined_by_option(problem, "--invariant", text, Level.STATE, config)
         problem.invariants.append(NamedExpr(text, ir.Call(name.span, definition), name.span))
     for text in expressions(settings.properties):
-        definition, name = _defined(problem, "--property", text, Level.TEMPORAL, config)
+        definition, name = defined_by_option(problem, "--property", text, Level.TEMPORAL, config)
         add_property(problem, ir.Call(name.span, definition), name)
         if problem.levels.definition_level(definition) == Level.STATE:
             problem.warnings.append(
@@ -114,9 +114,10 @@ def add_checks(problem: Problem, settings: Settings, config: ModelConfig) -> Non
             )
 
 
-def _defined(
+def defined_by_option(
     problem: Problem, option: str, text: str, most: Level, config: ModelConfig
 ) -> tuple[ir.Definition, ConfigName]:
+    """Resolve the expression `text`, which the user gave with `option`. Its level may be at most `most`."""
     source = Source(option, text)
     tree = parse_expression(source)
     definition = define(problem, text, Expression(tree, tree.span), config)

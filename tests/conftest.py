@@ -34,6 +34,9 @@ def pytest_addoption(parser: pytest.Parser) -> None:
         metavar="DIR",
         help="a folder whose .tla files are parsed (may be given again), such as a checkout of tlaplus/Examples",
     )
+    parser.addoption("--porcupine", metavar="DIR", help="a copy of anishathalye/porcupine, for its histories")
+    parser.addoption("--etcd-raft", metavar="DIR", help="a copy of etcd-io/raft, for its trace")
+    parser.addoption("--histories", type=int, default=20, metavar="N", help="check N random histories (default 20)")
     parser.addoption("--examples", metavar="DIR", help="a copy of tlaplus/Examples, whose models are checked")
     parser.addoption(
         "--examples-seconds",

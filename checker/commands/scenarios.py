@@ -3,24 +3,29 @@
 from __future__ import annotations
 
 import json
+from collections.abc import Iterator
 from pathlib import Path
 
 import click
 
-from ..catalog import find_target
-from ..conformance.mapping import Mapping, mapping_beside, read_mapping
-from ..conformance.scenarios import Graph, Planner, scenario_lines
-from ..loading import load_problem
+from ..catalog import Settings, find_target
+from ..interpreted.failures import prepared_interpreter
+from ..scenarios.graph import EventForm, scenario_lines
+from ..scenarios.model import Model, Request, shortfalls
+from ..scenarios.planning import MAX_LENGTH, MAX_STATES, Planner
 from .output import STANDARD_OUTPUT, require_output, write_output
-from .target_options import target_options
+from .target_options import constant_option, target_options
 
-MAX_STATES = 100_000
+NO_SCENARIO = 1
+"""The exit code when `--goal` or `--count` was given, and the model has no such scenario."""
 LIMIT_REACHED = 3
-"""The exit code when `--max-states` ended the search, so that some scenarios may be missing."""
+"""The exit code when a limit ended the search, so that some scenarios may be missing."""
+POSITIVE = click.IntRange(min=1)
 
 
 @click.command(short_help="Generate tests for an implementation from a specification.")
 @target_options
+@constant_option
 @click.option(
     "--mapping",
     "mapping_file",
@@ -28,15 +33,20 @@ LIMIT_REACHED = 3
     metavar="FILE",
     help="How events map to actions.  [default: <Spec>.trace.toml beside the specification]",
 )
+@click.option("--goal", metavar="EXPR", help="End each scenario with this event, or in a state where EXPR holds.")
+@click.option("--count", type=POSITIVE, metavar="N", help="Write N different scenarios. Without --goal: random walks.")
+@click.option("--seed", default=0, show_default=True, metavar="N", help="The same seed gives the same scenarios.")
+@click.option("--length", type=POSITIVE, default=MAX_LENGTH, show_default=True, metavar="N", help="Steps per scenario.")
+@click.option("--without", multiple=True, metavar="EVENT", help="Leave this event out. May be repeated.")
 @click.option("--edges", is_flag=True, help="Cover every edge of the state graph, not just every event.")
 @click.option("--out", "file", default=STANDARD_OUTPUT, metavar="FILE", help="Write to FILE.  [default: the terminal]")
 @click.option(
     "--max-states",
-    type=click.IntRange(min=1),
+    type=POSITIVE,
     default=MAX_STATES,
     show_default=True,
     metavar="N",
-    help="Maximum number of states in which an event is looked for.",
+    help="Maximum number of states in which an event or the goal is looked for.",
 )
 @click.pass_context
 def scenarios(
@@ -44,28 +54,47 @@ def scenarios(
     target: str,
     config: Path | None,
     library: tuple[Path, ...],
+    constants: tuple[str, ...],
     mapping_file: Path | None,
+    goal: str | None,
+    count: int | None,
+    seed: int,
+    length: int,
+    without: tuple[str, ...],
     edges: bool,
     file: str,
     max_states: int,
 ) -> None:
     """Write scenarios for TARGET as JSON lines: events with arguments, to be played on an implementation.
 
-    Together the scenarios contain every event that can occur in the configured model.
+    Without --goal and --count, the scenarios together contain every event that can occur in the configured model.
     """
-    require_output(file)
-    found = find_target(target, config, library)
-    mapping_file = mapping_file or mapping_beside(found.module)
-    graph = Graph(load_problem(found), read_mapping(mapping_file) if mapping_file is not None else Mapping())
-    planner = Planner(graph, edges, max_states)
-    lines: list[str] = []
-    for number, (start, path) in enumerate(planner.paths(), 1):
-        scenario = scenario_lines(graph, number, start, path)
-        lines += [json.dumps(line, ensure_ascii=False) + "\n" for line in scenario]
-    write_output(file, lines)
-    found_in = f"was not found in {max_states:,} states" if planner.is_cut else "cannot occur in any state of the model"
-    for form in planner.missing:
-        click.echo(f"warning: {form.title} {found_in}", err=True)
+    is_sample = goal is not None or count is not None
+    if edges and is_sample:
+        raise click.UsageError("--edges cannot be combined with --goal or --count")
+    require_output(file, filter(None, [mapping_file]))
+    found = 0
+
+    def announce(missing: list[EventForm]) -> None:
+        names = ", ".join(dict.fromkeys(form.name for form in missing))
+        click.echo(f"looking for {names} in up to {max_states:,} states; --without EVENT skips one", err=True)
+
+    def lines() -> Iterator[str]:
+        nonlocal found
+        for found, path in enumerate(paths, 1):
+            yield from (json.dumps(one, ensure_ascii=False) + "\n" for one in scenario_lines(model.graph, found, path))
+            if file == STANDARD_OUTPUT:
+                write_output(file, [])  # flushes, because the next search may take long
+
+    with prepared_interpreter():
+        model = Model(find_target(target, config, library, Settings(constants)), mapping_file, without)
+        planner, request = Planner(model.graph, seed, length, max_states, announce), Request(goal, count, edges)
+        paths = model.paths(planner, request)
+        write_output(file, lines())
+    for message in shortfalls(planner, request, found):
+        click.echo(f"warning: {message}", err=True)
     if planner.is_cut:
-        click.echo("the search for further scenarios ended at --max-states", err=True)
+        click.echo(f"the search for further scenarios ended at --max-states{' or --length' if goal else ''}", err=True)
         ctx.exit(LIMIT_REACHED)
+    if is_sample and not found:
+        ctx.exit(NO_SCENARIO)

@@ -57,17 +57,22 @@ def _assignments(_context: click.Context, _option: click.Parameter, given: Seque
     return tuple(given)
 
 
+def constant_option(command: click.decorators.FC) -> click.decorators.FC:
+    """Add `--constant` to a command."""
+    return click.option(
+        "--constant",
+        "constants",
+        multiple=True,
+        callback=_assignments,
+        metavar="NAME=VALUE",
+        help="Give a constant another value than the configuration does. May be repeated.",
+    )(command)
+
+
 def settings_options(command: click.decorators.FC) -> click.decorators.FC:
     """Add `--constant`, `--invariant` and `--property` to a command."""
     options: tuple[Callable[[click.decorators.FC], click.decorators.FC], ...] = (
-        click.option(
-            "--constant",
-            "constants",
-            multiple=True,
-            callback=_assignments,
-            metavar="NAME=VALUE",
-            help="Give a constant another value than the configuration does. May be repeated.",
-        ),
+        constant_option,
         click.option(
             "--invariant",
             "invariants",

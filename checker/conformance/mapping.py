@@ -104,6 +104,9 @@ class Mapping:
     constants_from: str | None = None
     """Path of a `.cfg` file that supplies the constants missing from both the trace and the mapping."""
 
+    history: dict[str, Any] = field(default_factory=dict)
+    """The `[history]` table, which only `comitia linearize` reads."""
+
     @property
     def begins_anywhere(self) -> bool:
         """Return True if a trace may begin in the middle of a run."""
@@ -194,6 +197,7 @@ class _Reader:
             events={name: self._rule(name, form) for name, form in self._table(data, "events").items()},
             silent={name: self._budget(name, budget) for name, budget in self._table(data, "silent").items()},
             log=self.log,
+            history=self._table(data, "history"),
             constants_from=self._text(data["constants_from"], "constants_from") if "constants_from" in data else None,
         )
 

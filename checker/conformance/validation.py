@@ -219,13 +219,13 @@ class Validator:
         resets it. So the specification is compiled again if another model was loaded since the previous call.
         """
         constants = json.dumps([trace.header.spec, trace.header.constants], sort_keys=True)
-        if self._subject is None or constants != self._constants or self._token is not _token():
+        if self._subject is None or constants != self._constants or self._token is not string_order_token():
             self._subject = Subject(self.module, self.mapping, trace)
-            self._constants, self._token = constants, _token()
+            self._constants, self._token = constants, string_order_token()
         return self._subject
 
 
-def _token() -> Domain:
+def string_order_token() -> Domain:
     """Return a marker object that is replaced whenever the process-wide sort order of strings is reset.
 
     Comparing the results of two calls with `is` shows whether a reset happened between them.

@@ -10,7 +10,7 @@ import pytest
 from click.testing import CliRunner, Result
 from comitia.checker.cli import main
 
-from .harness import COURIER, event, header
+from ..conformance.harness import COURIER, event, header
 
 CONFIG = "INIT Init\nNEXT Next\nCONSTANTS Client = {ann, bob} Weight = {1} Room = 1\nCONSTRAINT Light\n"
 MAPPING = """
@@ -96,3 +96,33 @@ def test_an_unreachable_event_gives_a_warning(folder: Path) -> None:
     limited = run("scenarios", "Courier.tla", "--max-states", "2")
     assert limited.exit_code == 3 and "Deliver was not found in 2 states" in limited.stderr
     assert '"event": "Send"' in limited.stdout
+
+
+def test_the_seed_decides_the_random_walks(folder: Path) -> None:
+    first, again, other = (scenarios("--count", "3", "--length", "8", "--seed", seed) for seed in "112")
+    assert first == again != other and [len(scenario) for scenario in first] == [9, 9, 9]
+
+
+def test_goals(folder: Path) -> None:
+    assert [one[-1]["event"] for one in scenarios("--goal", "Deliver", "--count", "3")] == ["Deliver"] * 3
+    (scenario,) = scenarios("--goal", "stock[bob] = 1", "--without", "Lose")
+    assert dict(scenario[-1]["changes"]["stock"]["#map"])["bob"] == 1
+    for options, code, message in (
+        (["--goal", "Deliver", "--without", "Send"], 1, "the goal is unreachable"),
+        (["--goal", "Deliver", "--length", "2"], 3, "the goal was not reached"),
+        (["--goal", "Delivr"], 151, "did you mean `Deliver`?"),
+        (["--goal", "stock' = stock"], 151, "cannot be a goal"),
+        (["--goal", "stock[1] = 1"], 75, "evaluation error"),
+        (["--without", "lose"], 255, "did you mean `Lose`?"),
+        (["--edges", "--count", "2"], 2, "cannot be combined"),
+    ):
+        result = run("scenarios", "Courier.tla", *options)
+        assert result.exit_code == code and message in result.stderr, options
+
+
+@pytest.mark.slow
+def test_a_deep_goal_of_a_large_model() -> None:
+    result = run("scenarios", "raft", "--goal", "committed # <<>>", "--count", "2")
+    lines = [json.loads(line) for line in result.stdout.splitlines()]
+    assert result.exit_code == 0
+    assert [line["scenario"] for line in lines if "committed" in line.get("changes", ())] == [1, 2]

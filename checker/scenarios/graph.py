@@ -1,30 +1,27 @@
-"""Generates test scenarios from a specification: paths through its state graph, written with the mapping's names.
-
-A scenario is a list of events with arguments, for a test to replay on the real system. The paths together cover every
-event that the specification allows or, on request, every edge of the state graph.
-"""
+"""The state graph of a model, with trace events as its edges. Events and values have the names of the mapping."""
 
 from __future__ import annotations
 
-from collections import deque
-from collections.abc import Callable, Iterable, Iterator
+from collections.abc import Callable, Collection, Iterator
 from dataclasses import dataclass, field
 from typing import Any, NamedTuple
 
+from ...model.diagnostics import InputError, did_you_mean
 from ...model.problem import Problem
+from ...model.semantics import ir
 from ...model.values import Value, set_string_order, to_itf
+from ..conformance.binding.disjuncts import Occurrence
+from ..conformance.binding.subject import initial_states
+from ..conformance.binding.values import FIELD, renamed
+from ..conformance.mapping import NODE, OPEN, Alternative, Mapping, MappingError, Member
+from ..conformance.replay.choices import Choices
 from ..interpreted.failures import checked_program, reproduced
 from ..interpreted.predicates import compile_predicates
 from ..interpreted.program import Program, State
+from ..interpreted.runtime import EVALUATION_FAILURES
 from ..interpreted.startup import create_startup_strings
-from .binding.disjuncts import Occurrence
-from .binding.subject import initial_states
-from .binding.values import FIELD, renamed
-from .mapping import NODE, OPEN, Alternative, Mapping, Member
-from .replay.choices import Choices
 
-MAX_LENGTH = 100
-"""Maximum length of a scenario: a path through the state graph is not extended beyond this many steps."""
+MAX_CACHED_STATES = 200_000
 
 
 @dataclass(frozen=True, eq=False, slots=True)
@@ -36,6 +33,11 @@ class EventForm:
 
     event: str | None
     members: Alternative
+
+    @property
+    def name(self) -> str:
+        """Return the name of the event or, for a silent step, of its action."""
+        return self.event or self.members[0].action
 
     @property
     def title(self) -> str:
@@ -52,22 +54,32 @@ class Move(NamedTuple):
     after: State
 
 
+class Path(NamedTuple):
+    """An initial state, and the events that follow it."""
+
+    start: State
+    moves: list[Move]
+
+
 @dataclass(slots=True)
 class Graph:
-    """The state graph of a model, explored on demand."""
+    """The state graph of a model, explored on demand. The events named in `excluded` are left out."""
 
     problem: Problem
     mapping: Mapping
+    excluded: Collection[str] = ()
     program: Program = field(init=False)
     forms: list[EventForm] = field(init=False)
     _is_inside: Callable[[State, State], bool] = field(init=False)
+    _initial: list[State] = field(init=False)
     _choices: Choices = field(init=False)
     _moves: dict[State, list[Move]] = field(default_factory=dict)
     _names: dict[object, str] = field(init=False)
     """Specification value → its name in traces. This is the inverse of the `values` table of the trace mapping file."""
 
     def __post_init__(self) -> None:
-        assert self.problem.next is not None
+        if self.problem.next is None:
+            raise InputError("the model has no next-state action, so it has no scenarios")
         set_string_order(self.problem.strings)
         self.program = Program(self.problem)
         create_startup_strings(self.program)
@@ -78,7 +90,16 @@ class Graph:
             predicates.constraints(after) < 0 and predicates.step_constraints(before, after) < 0
         )
         self._names = {value: name for name, value in self.mapping.values.items() if isinstance(value, str)}
-        self.forms = list(self._forms())
+        self._initial = [state for state in initial_states(self.program) if predicates.constraints(state) < 0]
+        forms = list(self._forms())
+        names = [form.name for form in forms]
+        for name in (name for name in self.excluded if name not in names):
+            raise InputError(f"there is no event `{name}`", expected=", ".join(names), hint=did_you_mean(name, names))
+        definitions = self.problem.module.definitions
+        for name in (one.action for form in forms for one in form.members if one.action not in definitions):
+            message = f"module {self.problem.module.name} has no action `{name}`"
+            raise MappingError(message, self.mapping.place(name), hint=did_you_mean(name, definitions))
+        self.forms = [form for form in forms if form.name not in self.excluded]
 
     def _forms(self) -> Iterator[EventForm]:
         named: set[str] = set(self.mapping.silent)
@@ -92,25 +113,47 @@ class Graph:
         for index in self.program.action_labels:
             name = self.program.labels[index].name
             if name not in named and name in self.problem.module.definitions:
+                named.add(name)
                 yield EventForm(name, (Member(name),))
 
     def initial(self) -> list[State]:
-        return initial_states(self.program)
+        return self._initial
 
     def moves(self, state: State) -> list[Move]:
-        """Return every event, with its arguments, that the specification allows in `state`."""
+        """Return every event, with its arguments, that the model allows in `state`."""
         found = self._moves.get(state)
         if found is None:
+            if len(self._moves) >= MAX_CACHED_STATES:
+                self._moves.clear()
             found = self._moves[state] = [
-                move for form in self.forms for move in self._expanded(Move(form, (), {}, state), 0)
+                move for form in self.forms for move in self._expanded(Move(form, (), {}, state), 0, is_bounded=True)
             ]
         return found
 
-    def _expanded(self, move: Move, index: int) -> Iterator[Move]:
+    def outcomes(self, state: State, event: str, fields: dict[str, Any]) -> list[Move]:
+        """Return every way in which the specification allows an event with these fields, ignoring constraints."""
+        starts = (Move(form, (), {}, state) for form in self.forms if form.name == event)
+        return [move for one in starts for move in self._expanded(one, 0, is_bounded=False) if move.fields == fields]
+
+    def test(self, predicate: ir.Expr) -> Callable[[State], bool]:
+        """Compile a state predicate. The result raises a located SpecError if the predicate cannot be evaluated."""
+        compiled = self.program.compile_test(predicate)
+
+        def test(state: State) -> bool:
+            try:
+                return compiled(state)
+            except EVALUATION_FAILURES as failure:
+                checked = checked_program(self.program)
+                again = lambda: checked.compile_test(predicate)(state)  # noqa: E731
+                raise reproduced(failure, self.program, checked, again) from failure
+
+        return test
+
+    def _expanded(self, move: Move, index: int, *, is_bounded: bool) -> Iterator[Move]:
         """Yield every way to take the remaining steps of `move`.
 
         A move is a trace event, which may stand for a sequence of specification steps. The steps before position
-        `index` in that sequence have already been taken.
+        `index` in that sequence have already been taken. With `is_bounded`, steps obey the model's constraints.
         """
         members = move.form.members
         if index == len(members):
@@ -119,13 +162,16 @@ class Graph:
             return
         member = members[index]
         for after, values in self._successors(member.action, move.after):
-            fields = _joined(move.fields, self._fields(member, values))
-            yield from self._expanded(Move(move.form, (*move.actions, member.action), fields, after), index + 1)
+            if not is_bounded or self._is_inside(move.after, after):
+                fields = _joined(move.fields, self._fields(member, values))
+                if fields is not None:
+                    longer = Move(move.form, (*move.actions, member.action), fields, after)
+                    yield from self._expanded(longer, index + 1, is_bounded=is_bounded)
         if member.is_optional:
-            yield from self._expanded(move, index + 1)
+            yield from self._expanded(move, index + 1, is_bounded=is_bounded)
 
     def _successors(self, action: str, state: State) -> list[tuple[State, tuple[Value, ...]]]:
-        """Return the successors under `action` that satisfy the model's constraints, each with its arguments."""
+        """Return the successors under `action`, each with its arguments."""
 
         def failed(failure: Exception, way: Occurrence) -> None:
             checked = checked_program(self.program)
@@ -133,14 +179,15 @@ class Graph:
             raise reproduced(failure, self.program, checked, again) from failure
 
         definition = self.problem.module.definitions[action]
-        return [found for found in self._choices.steps(definition, state, failed) if self._is_inside(state, found[0])]
+        return self._choices.steps(definition, state, failed)
 
-    def _fields(self, member: Member, values: tuple[Value, ...]) -> dict[str, Any]:
+    def _fields(self, member: Member, values: tuple[Value, ...]) -> dict[str, Any] | None:
         """Convert the argument values of a step to the fields of a trace event.
 
-        This inverts the trace mapping file, which says from which field each argument is read.
+        This inverts the trace mapping file, which says from which field each argument is read. Return None if two
+        arguments come from one field but differ.
         """
-        fields: dict[str, Any] = {}
+        fields: dict[str, Any] | None = {}
         for param, value in zip(self.problem.module.definitions[member.action].params, values, strict=True):
             origin = member.args.get(param.name, param.name)
             if origin != OPEN:
@@ -156,94 +203,30 @@ class Graph:
         return renamed(to_itf(value), lambda leaf: self._names.get(leaf, leaf) if isinstance(leaf, str) else leaf)
 
 
-def _joined(first: dict[str, Any], second: dict[str, Any]) -> dict[str, Any]:
-    """Merge two dictionaries recursively."""
+def _joined(first: dict[str, Any] | None, second: dict[str, Any] | None) -> dict[str, Any] | None:
+    """Merge two dictionaries recursively. Return None if either is None, or if they disagree on a value."""
+    if first is None or second is None:
+        return None
     joined = dict(first)
     for key, value in second.items():
-        known = joined.get(key)
-        joined[key] = _joined(known, value) if isinstance(known, dict) and isinstance(value, dict) else value
+        known = joined.setdefault(key, value)
+        if known != value:
+            joined[key] = _joined(known, value) if isinstance(known, dict) and isinstance(value, dict) else None
+            if joined[key] is None:
+                return None
     return joined
 
 
-# --- paths -----------------------------------------------------------------------------------------------------------
-
-
-@dataclass(slots=True)
-class Planner:
-    """Chooses paths through a graph until every event is covered or, with `each_edge`, every edge."""
-
-    graph: Graph
-    each_edge: bool = False
-    max_states: int = 100_000
-    covered: set[object] = field(default_factory=set)
-    is_cut: bool = False
-    """True if the search for an event or edge that is not yet covered gave up after `max_states` states."""
-
-    @property
-    def missing(self) -> list[EventForm]:
-        """Return the events that no path covers yet."""
-        return [form for form in self.graph.forms if form not in self.covered]
-
-    def paths(self) -> Iterator[tuple[State, list[Move]]]:
-        """Yield each path together with its initial state."""
-        while self.each_edge or self.missing:
-            found = self._nearest(self.graph.initial())
-            if found is None:
-                return
-            start, path = found
-            while len(path) < MAX_LENGTH and (self.each_edge or self.missing):
-                more = self._nearest([path[-1].after])
-                if more is None:
-                    break
-                path += more[1]
-            yield start, path
-
-    def _nearest(self, states: Iterable[State]) -> tuple[State, list[Move]] | None:
-        """Find the shortest path from one of `states` to an event or edge that is not yet covered, and mark it as
-        covered.
-        """
-        parents: dict[State, tuple[State, int] | None] = dict.fromkeys(states)
-        queue = deque(parents)
-        while queue:
-            state = queue.popleft()
-            for index, move in enumerate(self.graph.moves(state)):
-                if self._key(state, index) not in self.covered:
-                    return self._cover(parents, state, index)
-                if move.after not in parents:
-                    if len(parents) >= self.max_states:
-                        self.is_cut = True
-                        return None
-                    parents[move.after] = state, index
-                    queue.append(move.after)
-        return None
-
-    def _key(self, state: State, index: int) -> object:
-        return (state, index) if self.each_edge else self.graph.moves(state)[index].form
-
-    def _cover(
-        self, parents: dict[State, tuple[State, int] | None], state: State, index: int
-    ) -> tuple[State, list[Move]]:
-        path: list[Move] = []
-        step: tuple[State, int] | None = state, index
-        while step is not None:
-            state, index = step
-            move = self.graph.moves(state)[index]
-            path.append(move)
-            self.covered |= {self._key(state, index), move.form}
-            step = parents[state]
-        return state, path[::-1]
-
-
-def scenario_lines(graph: Graph, number: int, start: State, path: list[Move]) -> Iterator[dict[str, Any]]:
+def scenario_lines(graph: Graph, number: int, path: Path) -> Iterator[dict[str, Any]]:
     """Yield a scenario as JSON objects: the initial state, then each event with the variables that it changes."""
     names = [variable.name for variable in graph.problem.module.variables]
     yield {
         "scenario": number,
         "step": 0,
-        "state": {name: graph.data(value) for name, value in zip(names, start, strict=True)},
+        "state": {name: graph.data(value) for name, value in zip(names, path.start, strict=True)},
     }
-    before = start
-    for step, move in enumerate(path, 1):
+    before = path.start
+    for step, move in enumerate(path.moves, 1):
         args = {name: value for name, value in move.fields.items() if name != NODE}
         node = {"node": move.fields[NODE]} if NODE in move.fields else {}
         values = zip(names, before, move.after, strict=True)

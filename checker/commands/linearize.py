@@ -1,0 +1,104 @@
+"""`comitia linearize`: checks histories of calls and returns for linearizability."""
+
+from __future__ import annotations
+
+import json
+import sys
+from collections import Counter
+from collections.abc import Sequence
+from dataclasses import asdict
+from pathlib import Path
+from typing import Any
+
+import click
+
+from ...model.diagnostics import SpecError, TraceError
+from ..conformance.commands import exit_code_of
+from ..histories.checking import MAX_STEPS, HistoryChecker
+from .output import STANDARD_OUTPUT, require_output, write_json
+from .target_options import library_option
+
+
+def _constants(_context: click.Context, _option: click.Parameter, given: Sequence[str]) -> dict[str, Any]:
+    constants: dict[str, Any] = {}
+    for text in given:
+        name, _, value = text.partition("=")
+        try:
+            constants[name.strip()] = json.loads(value.lower() if value in ("TRUE", "FALSE") else value)
+        except (ValueError, RecursionError):
+            raise click.BadParameter(f"`{text}` is not NAME=JSON, such as Initial=0 or 'Initial=\"\"'") from None
+    return constants
+
+
+@click.command(short_help="Check histories of calls and returns for linearizability.")
+@click.argument("histories", metavar="HISTORY…", nargs=-1, required=True, type=click.Path(path_type=Path))
+@click.option("--spec", "target", required=True, metavar="TARGET", help="register, kv, queue, lock, or a .tla file.")
+@click.option(
+    "--mapping",
+    type=click.Path(path_type=Path, dir_okay=False),
+    metavar="FILE",
+    help="How functions map to actions.  [default: <Spec>.history.toml beside the specification]",
+)
+@library_option
+@click.option(
+    "--constant", "constants", multiple=True, callback=_constants, metavar="NAME=JSON", help="Set a constant."
+)
+@click.option("--independent", is_flag=True, help="Each value is a pair [key value], and each key is its own object.")
+@click.option("--strict", is_flag=True, help="Refuse a history with warnings, such as calls that never complete.")
+@click.option(
+    "--json", "json_file", metavar="FILE|-", help="Write the results as JSON to FILE. With `-`, print only that."
+)
+@click.option(
+    "--max-steps",
+    type=click.IntRange(min=1),
+    default=MAX_STEPS,
+    show_default=True,
+    metavar="N",
+    help="Maximum number of search steps for a history. Beyond it the verdict is `inconclusive`.",
+)
+@click.pass_context
+def linearize(
+    ctx: click.Context,
+    histories: tuple[Path, ...],
+    target: str,
+    mapping: Path | None,
+    library: tuple[Path, ...],
+    constants: dict[str, Any],
+    independent: bool,
+    strict: bool,
+    json_file: str | None,
+    max_steps: int,
+) -> None:
+    """Check that each HISTORY is linearizable. A HISTORY is Jepsen's EDN, its text log, or JSON; `-` is standard input.
+
+    The exit code is 0 if all are linearizable, 1 if one is not, 2 if one is malformed or empty, and 3 if a limit
+    stopped the search. If several apply, 1 wins, then 2, then other errors, then 3.
+    """
+    require_output(json_file, [*histories, *filter(None, [mapping])])
+    checker = HistoryChecker(target, mapping, library, constants, independent, strict, max_steps)
+    is_quiet = json_file == STANDARD_OUTPUT
+    results = [_checked(checker, path, is_quiet) for path in histories]
+    if len(results) > 1 and not is_quiet:
+        verdicts = Counter(result["verdict"] for result in results)
+        click.echo(f"{len(results)} histories: {', '.join(f'{count} {name}' for name, count in verdicts.items())}")
+    code = exit_code_of([result["exit_code"] for result in results])
+    if json_file is not None:
+        write_json(json_file, {"exit_code": code, "histories": results})
+    ctx.exit(code)
+
+
+def _checked(checker: HistoryChecker, path: Path, is_quiet: bool) -> dict[str, Any]:
+    """Check one history, print its report, and return the result as JSON data. An error affects only this history."""
+    try:
+        result = checker.check(path)
+    except SpecError as error:
+        text = str(error) if error.span else f"{path}: {error}"
+        sys.stdout.flush()
+        click.echo(text, err=True)
+        verdict = "malformed" if isinstance(error, TraceError) else "error"
+        return {"history": str(path), "verdict": verdict, "exit_code": error.exit_code, "error": text}
+    if not is_quiet:
+        click.echo(str(result))
+    for warning in result.warnings:
+        click.echo(f"{result.history}: warning: {warning}", err=True)
+    return {**asdict(result), "exit_code": result.exit_code}

@@ -1,0 +1,1 @@
+"""Checks histories of concurrent calls and returns for linearizability against a TLA+ specification."""

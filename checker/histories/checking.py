@@ -1,0 +1,189 @@
+"""Decides whether a history is linearizable (Herlihy and Wing 1990), and reports the result."""
+
+from __future__ import annotations
+
+import json
+import time
+from collections import Counter
+from collections.abc import Iterator, Sequence
+from dataclasses import dataclass, replace
+from pathlib import Path
+from typing import Any
+
+from ...model.diagnostics import TraceError
+from ...model.modules.loader import load_module
+from ..interpreted.failures import prepared_interpreter
+from .effects import Effects
+from .history import History, Operation, read_history
+from .mapping import find_specification, read_history_mapping
+from .search import Call, Outcome, Search
+from .shrinking import minimal_part
+
+MAX_STEPS = 5_000_000
+TURN_STEPS = 10_000
+"""The searches of different keys take turns of this length, so that a hard key cannot hide an easy violation."""
+MAX_STATES_SHOWN = 5
+MAX_OPERATIONS_SHOWN = 20
+MAX_VALUE_CHARACTERS = 100
+
+LINEARIZABLE, NOT_LINEARIZABLE, INCONCLUSIVE = "linearizable", "not linearizable", "inconclusive"
+UNCHECKED = "checks too little"
+EXIT_CODES = {LINEARIZABLE: 0, NOT_LINEARIZABLE: 1, UNCHECKED: 2, INCONCLUSIVE: 3}
+
+
+@dataclass(frozen=True, slots=True)
+class HistoryResult:
+    """The verdict on one history. docs/histories.md describes the fields. `str` gives the report."""
+
+    history: str
+    verdict: str
+    operations: dict[str, int]
+    ignored: dict[str, int]
+    warnings: tuple[str, ...]
+    steps: int
+    seconds: float
+    operation: dict[str, Any] | None = None
+    states: tuple[str, ...] = ()
+    part: tuple[dict[str, Any], ...] = ()
+    is_minimal: bool = False
+
+    @property
+    def exit_code(self) -> int:
+        return EXIT_CODES[self.verdict]
+
+    def __bool__(self) -> bool:
+        return self.verdict == LINEARIZABLE
+
+    def __str__(self) -> str:
+        return "\n".join(_report(self))
+
+    __repr__ = __str__
+
+
+class HistoryChecker:
+    """Checks histories against one specification. The constructor and `check` raise SpecError for invalid input."""
+
+    def __init__(
+        self,
+        target: str,
+        mapping: Path | None = None,
+        library: Sequence[Path] = (),
+        constants: dict[str, Any] | None = None,
+        has_key_pairs: bool = False,
+        is_strict: bool = False,
+        max_steps: int = MAX_STEPS,
+    ) -> None:
+        module, mapping = find_specification(target, mapping)
+        self._module = load_module(module, library)
+        rules = read_history_mapping(mapping, self._module)
+        self._rules = replace(rules, is_independent=rules.is_independent or has_key_pairs)
+        self._constants = constants or {}
+        self._has_key_pairs, self._is_strict, self._max_steps = has_key_pairs, is_strict, max_steps
+
+    def check(self, path: Path) -> HistoryResult:
+        started = time.perf_counter()
+        history = read_history(path, has_key_pairs=self._has_key_pairs)
+        outcomes = Counter(operation.outcome for operation in history.operations)
+        if not outcomes["ok"]:
+            raise TraceError(
+                "the history has no successful operation" if outcomes else "the history has no operations",
+                expected="Jepsen's EDN, JSON or text log, with `invoke` and `ok` entries",
+                hint="such a history would be linearizable for any specification",
+            )
+        counts = {outcome: outcomes[outcome] for outcome in ("ok", "fail", "info")}
+        result = HistoryResult(
+            history.source.name, LINEARIZABLE, counts, dict(history.ignored), tuple(history.warnings), 0, 0.0
+        )
+        with prepared_interpreter():
+            result = self._searched(history, result)
+        if result and self._is_strict and result.warnings:
+            result = replace(result, verdict=UNCHECKED)
+        return replace(result, seconds=round(time.perf_counter() - started, 6))
+
+    def _searched(self, history: History, result: HistoryResult) -> HistoryResult:
+        effects = Effects(self._module, self._rules, history, self._constants)
+        objects: dict[str, list[tuple[Operation, Call]]] = {}
+        for operation, effect in zip(history.operations, effects.of, strict=True):
+            if effect is not None:
+                key = json.dumps(operation.key, sort_keys=True) if self._rules.is_independent else ""
+                objects.setdefault(key, []).append((operation, Call(effect, operation.called, operation.returned)))
+        searches = {
+            key: Search([call for _, call in pairs], effects.initial, effects.step) for key, pairs in objects.items()
+        }
+        spent = dict.fromkeys(searches, 0)
+        total = 0
+        while searches:
+            for key, search in list(searches.items()):
+                if total >= self._max_steps:
+                    return replace(result, verdict=INCONCLUSIVE, steps=total)
+                outcome = search.run(spent[key] + min(TURN_STEPS, self._max_steps - total))
+                total, spent[key] = total + outcome.steps - spent[key], outcome.steps
+                if outcome.is_linearizable is False:
+                    return _explained(replace(result, steps=total), objects[key], outcome, effects)
+                if outcome.is_linearizable:
+                    del searches[key]
+        return replace(result, steps=total)
+
+
+def _explained(
+    result: HistoryResult, pairs: list[tuple[Operation, Call]], outcome: Outcome, effects: Effects
+) -> HistoryResult:
+    assert outcome.stuck is not None
+    calls = [call for _, call in pairs]
+    part, is_minimal = minimal_part(calls, outcome.stuck, outcome.steps, effects.initial, effects.step, effects.relaxed)
+    return replace(
+        result,
+        verdict=NOT_LINEARIZABLE,
+        operation=_data(pairs[outcome.stuck][0]),
+        states=tuple(map(effects.show_state, outcome.states[: MAX_STATES_SHOWN + 1])),
+        part=tuple(_data(pairs[index][0]) for index in part),
+        is_minimal=is_minimal,
+    )
+
+
+def _data(operation: Operation) -> dict[str, Any]:
+    names = ("line", "end_line", "process", "function", "key", "input", "outcome", "output")
+    return {name: getattr(operation, name) for name in names}
+
+
+# --- the report -------------------------------------------------------------------------------------------------------
+
+
+def _report(result: HistoryResult) -> Iterator[str]:
+    outcomes = ", ".join(f"{count:,} {outcome}" for outcome, count in result.operations.items() if count)
+    counts = f"operations: {outcomes}"
+    if result.ignored:
+        counts += "; ignored lines: " + ", ".join(f"{count:,} {reason}" for reason, count in result.ignored.items())
+    if result.operation is None:
+        limit = f" after {result.steps:,} steps; raise --max-steps" if result.verdict == INCONCLUSIVE else ""
+        yield f"{result.history}: {result.verdict}{limit} ({counts})"
+        return
+    yield f"{result.history}:{result.operation['end_line']}: {result.verdict}: {_title(result.operation)}"
+    yield f"  No order of the calls explains this return ({counts})."
+    yield "\n  These operations cannot all be right, whether or not the others took effect:"
+    if len(result.part) > MAX_OPERATIONS_SHOWN:
+        yield f"    … {len(result.part) - MAX_OPERATIONS_SHOWN:,} earlier operations; --json lists them"
+    for operation in result.part[-MAX_OPERATIONS_SHOWN:]:
+        yield f"    lines {operation['line']}-{operation['end_line']}: {_title(operation)}"
+    if not result.is_minimal:
+        yield "  A smaller part may exist: the search for it reached its limit."
+    yield "\n  Possible states just before that return:"
+    yield from (f"    {_shortened(state, 2 * MAX_VALUE_CHARACTERS)}" for state in result.states[:MAX_STATES_SHOWN])
+    if len(result.states) > MAX_STATES_SHOWN:
+        yield "    and others"
+
+
+def _title(operation: dict[str, Any]) -> str:
+    """Format an operation as `process 3: cas [1, 2] -> ok`."""
+    arguments = [_value(operation[name]) for name in ("key", "input") if operation[name] is not None]
+    is_echo = operation["input"] is not None and operation["output"] in (None, operation["input"])
+    returned = operation["outcome"] if is_echo or operation["outcome"] != "ok" else _value(operation["output"])
+    return f"process {_value(operation['process'])}: {' '.join([operation['function'], *arguments])} -> {returned}"
+
+
+def _value(data: Any) -> str:
+    return "nil" if data is None else _shortened(json.dumps(data), MAX_VALUE_CHARACTERS)
+
+
+def _shortened(text: str, limit: int) -> str:
+    return text if len(text) <= limit else f"{text[: limit // 2]}…{text[-limit // 2 :]}"

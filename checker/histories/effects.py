@@ -1,0 +1,215 @@
+"""Turns the operations of a history into effects: relations between the states of the specification.
+
+Equal operations share one effect. Effects and states are numbered, and each pair of them is evaluated once.
+"""
+
+from __future__ import annotations
+
+import json
+from collections.abc import Sequence
+from dataclasses import replace
+from typing import Any
+
+from ...model.diagnostics import InputError, TraceError, did_you_mean
+from ...model.semantics.resolved import ResolvedModule
+from ...model.values import model_value, show
+from ..conformance.binding.events import Binder, BoundEvent, Step
+from ..conformance.binding.subject import Subject
+from ..conformance.binding.values import renamed
+from ..conformance.logs.formats import field_at
+from ..conformance.logs.mapped import mapped
+from ..conformance.mapping import OPEN
+from ..conformance.trace import Event, Header, Trace
+from ..interpreted.failures import checked_program, reproduced
+from ..interpreted.program import State
+from ..interpreted.runtime import EVALUATION_FAILURES
+from .history import History, Operation
+from .mapping import RELAXED, HistoryMapping, fields_read, members, reads_output
+
+NO_VALUE = "NoValue"
+"""The model value that nil stands for in an opaque mapping."""
+PAIRS_HINT = "if values are [key value] pairs, pass --independent"
+
+
+class Effects:
+    """The effects of one history. `of` has the effect of each operation, or None if it failed and had none."""
+
+    def __init__(
+        self, module: ResolvedModule, rules: HistoryMapping, history: History, constants: dict[str, Any]
+    ) -> None:
+        """Raise TraceError or MappingError if the history or the mapping does not fit the module."""
+        self._rules, self._history = rules, history
+        self._reads = {name: fields_read(rule) for name, rule in rules.mapping.events.items()}
+        self._events: list[Event] = []
+        self._numbers: dict[str, int] = {}
+        self._relaxed: dict[int, int] = {}
+        self.of = [self._effect_of(operation) for operation in history.operations]
+        for name in constants.keys() - module.constants.keys():
+            hint = did_you_mean(name, module.constants)
+            raise InputError(f"module {module.name} has no constant `{name}`", hint=hint)
+        given = {name: self._converted(value, 1) for name, value in constants.items()}
+        mapping = replace(rules.mapping, constants={k: v for k, v in rules.mapping.constants.items() if k not in given})
+        trace = Trace(history.source, Header(0, module.name, self._collected() | given, None, None), self._events)
+        self._subject = Subject(module, mapping, trace)
+        binder = Binder(self._subject, mapped(trace, mapping, module))
+        self._bound = binder.events()
+        self._silent = binder.silent()
+        self._states: list[State] = []
+        self._state_numbers: dict[State, int] = {}
+        self._successors: list[dict[int, list[int]]] = [{} for _ in self._bound]
+        self.initial = [self._number(state) for state in self._subject.initial_states()]
+        if not self.initial:
+            raise TraceError(f"module {module.name} has no initial state with these constants")
+
+    # --- operations ---------------------------------------------------------------------------------------------------
+
+    def _effect_of(self, operation: Operation) -> int | None:
+        events, function = self._rules.events, operation.function
+        place = self._history.place(operation.line)
+        if function not in events:
+            raise TraceError(
+                f"the mapping has no function {json.dumps(function)}",
+                place,
+                expected=", ".join(events),
+                hint=did_you_mean(function, events),
+            )
+        name = function if operation.outcome == "ok" else f"{function} {operation.outcome}"
+        if name not in events:
+            if operation.outcome == "fail":
+                return None
+            if any(reads_output(member.condition) for member in members(events[function])):
+                hint = f'add an event "{name}" to the mapping'
+                raise TraceError("`where` reads the output, but this operation has none", place, hint=hint)
+            name = function + RELAXED
+        self._require_checked(operation, name)
+        effect = self._effect(name, operation)
+        if operation.returned is not None:
+            self._relaxed[effect] = self._effect(name + RELAXED, operation)
+        return effect
+
+    def _require_checked(self, operation: Operation, name: str) -> None:
+        """Raise TraceError if the operation carries data that the mapping would silently leave unchecked."""
+        reads, ignored = self._reads[name], self._rules.mapping.events[name].ignored
+        if "key" in reads and operation.key is None:
+            raise TraceError("this operation has no key", self._history.place(operation.line), hint=PAIRS_HINT)
+        if operation.outcome != "ok":
+            reads = reads | self._reads[operation.function]
+        is_echo = json.dumps(operation.input) == json.dumps(operation.output) and bool(reads & {"input", "output"})
+        is_needless = {
+            "key": self._rules.is_independent,
+            "input": is_echo,
+            "output": is_echo or operation.outcome != "ok",
+        }
+        for field, needless in is_needless.items():
+            value = getattr(operation, field)
+            if not (needless or value is None or field in reads or field in ignored):
+                raise TraceError(
+                    f"the mapping does not check the {field} of `{operation.function}`",
+                    self._history.place(operation.end_line or 0 if field == "output" else operation.line),
+                    got=json.dumps(value),
+                    hint=PAIRS_HINT if isinstance(value, list) else f'use it, or add ignore = ["{field}"] to the event',
+                )
+
+    def _effect(self, name: str, operation: Operation) -> int:
+        """Return the number of the effect that the event `name` has with the fields of `operation`."""
+        fields = {field: getattr(operation, field) for field in sorted(self._reads[name])}
+        number = self._numbers.setdefault(json.dumps([name, fields]), len(self._events))
+        if number == len(self._events):
+            line = operation.end_line if "output" in fields and operation.end_line else operation.line
+            fields = self._converted(fields, line)
+            source = self._history.source
+            self._events.append(Event(source, line, number + 1, None, (name,), {}, {}, {}, None, fields, None, None))
+        return number
+
+    def _converted(self, data: Any, line: int) -> Any:
+        """Replace nil and, for an opaque mapping, numbers and booleans. Raises TraceError if TLA+ lacks a value."""
+
+        def replaced(leaf: Any) -> Any:
+            if self._rules.is_opaque and not isinstance(leaf, str) and (leaf is not None or self._rules.nil is None):
+                return model_value(NO_VALUE if leaf is None else json.dumps(leaf))
+            if leaf is None and self._rules.nil is None:
+                hint = 'say what it stands for in the mapping: [history] nil = "…"'
+                raise TraceError("nil is not a TLA+ value", self._history.place(line), hint=hint)
+            if isinstance(leaf, float):
+                raise TraceError(f"{leaf} is not an integer, and TLA+ has no other numbers", self._history.place(line))
+            return self._rules.nil if leaf is None else leaf
+
+        return renamed(data, replaced)
+
+    def _collected(self) -> dict[str, Any]:
+        """Return the constants that are sets of the values in the history. Raises TraceError if a value is missing."""
+        values: dict[str, dict[str, Any]] = {}
+        for event in self._events:
+            assert event.actions is not None
+            for member in members(self._rules.mapping.events[event.actions[0]]):
+                for parameter, origin in member.args.items():
+                    if origin != OPEN:
+                        value = field_at(event.fields, origin)
+                        if value is None:
+                            message = f"this operation has no `{origin}`, which is `{parameter}` of {member.action}"
+                            raise TraceError(message, event.place())
+                        values.setdefault(parameter, {})[json.dumps(value, default=lambda one: {"#": one.name})] = value
+        return {
+            name: {"#set": [value for parameter in parameters for value in values.get(parameter, {}).values()]}
+            for name, parameters in self._rules.collected.items()
+        }
+
+    # --- states -------------------------------------------------------------------------------------------------------
+
+    def relaxed(self, effect: int) -> int:
+        """Return the effect of the same call with any output."""
+        return self._relaxed[effect]
+
+    def step(self, effect: int, state: int) -> list[int]:
+        """Return the states that an effect can lead to. Raises SpecError if the specification cannot be evaluated."""
+        known = self._successors[effect]
+        found = known.get(state)
+        if found is None:
+            successors = self._after(self._bound[effect], self._states[state])
+            found = known[state] = list(dict.fromkeys(map(self._number, successors)))
+        return found
+
+    def show_state(self, state: int) -> str:
+        pairs = zip(self._subject.variables, self._states[state], strict=True)
+        return " /\\ ".join(f"{name} = {show(value)}" for name, value in pairs)
+
+    def _number(self, state: State) -> int:
+        number = self._state_numbers.setdefault(state, len(self._states))
+        if number == len(self._states):
+            self._states.append(state)
+        return number
+
+    def _after(self, event: BoundEvent, state: State) -> list[State]:
+        found: list[State] = []
+        for start in self._after_silent_steps(state):
+            if all(observation.holds(start) for observation in event.before):
+                for steps in event.alternatives:
+                    states = [start]
+                    for step in steps:
+                        states = [*self._take(step, states, event), *(states if step.is_optional else ())]
+                    found += (after for after in states if event.fits(after, start))
+        return found
+
+    def _after_silent_steps(self, state: State) -> list[State]:
+        """Return `state` and the states that silent actions reach from it within their budgets."""
+        queue = [(state, tuple(budget.gap for _, budget in self._silent))]
+        seen = set(queue)
+        for start, left in queue:
+            for index, (step, _) in enumerate(self._silent):
+                fewer = (*left[:index], left[index] - 1, *left[index + 1 :])
+                for after in self._take(step, [start], None) if left[index] else ():
+                    if (after, fewer) not in seen:
+                        seen.add((after, fewer))
+                        queue.append((after, fewer))
+        return list(dict.fromkeys(start for start, _ in queue))
+
+    def _take(self, step: Step, states: Sequence[State], event: BoundEvent | None) -> list[State]:
+        try:
+            return [after for state in states for after in step.steps(state, step.values)]
+        except EVALUATION_FAILURES as failure:
+            program = self._subject.program
+            checked = checked_program(program)
+            steps = self._subject.compiled(checked, step.action, step.given)
+            error = reproduced(failure, program, checked, lambda: [steps(state, step.values) for state in states])
+            error.notes.append((f"in the step {step.title}", None if event is None else event.event.place()))
+            raise error from failure

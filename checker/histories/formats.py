@@ -1,0 +1,126 @@
+"""Reads the entries of a Jepsen history from EDN, JSON or Jepsen's text log. The content decides the format."""
+
+from __future__ import annotations
+
+import json
+import re
+from collections import Counter
+from collections.abc import Callable, Iterator
+from json import JSONDecodeError
+from typing import Any, NamedTuple
+
+from ...model.diagnostics import TraceError
+from ...model.source import Source, Span
+from . import edn
+
+TYPES = ("invoke", "ok", "fail", "info")
+NOT_AN_OPERATION = "not an operation"
+
+_TYPE = "|".join(TYPES)
+_GAP = r"(?:\s|;[^\n]*+)*+"
+JSON_START = re.compile(r'\s*(?:\[\s*)?\{\s*"')
+EDN_START = re.compile(rf"{_GAP}(?:[\[(]{_GAP})?(?:#[\w./-]+\s*)?\{{|{_GAP}[\[(]{_GAP}[\])]\s*$")
+COLOUR = re.compile(r"\x1b\[[0-9;]*m")
+TEXT_ENTRY = re.compile(rf"(?:^\s*|[-:\]]\s+)(\d+|:[\w-]+)\s+:({_TYPE})\s+(\S+)(?:\s+|$)")
+"""Matches the process, type and function of an entry, alone on a line or after the logger's prefix."""
+LIKE_AN_ENTRY = re.compile(
+    rf"""(?:^\s*|jepsen\.(?:util|print)\W+)\d+(?:\s+:|\s*$) | (?:^|[\s\d]):(?:{_TYPE})(?![\w?-]) | \binvoke\b
+    | "type"\s*:\s*"(?:{_TYPE})" | \d\s+(?:{_TYPE})\t""",
+    re.IGNORECASE | re.VERBOSE,
+)
+STACK_FRAME = re.compile(r"\s+at \S+\(")
+ANALYSIS = re.compile(r"jepsen\.core\W+Analyzing")
+"""Matches the log line after which Jepsen prints its own analysis, which quotes operations."""
+
+
+class Entry(NamedTuple):
+    """One invocation or completion, with the line on which it starts."""
+
+    line: int
+    fields: dict[str, Any]
+
+
+def line_place(source: Source, line: int) -> Span:
+    """Return the span of a whole line."""
+    return Span(source, line, 1, line, max(1, len(source.line(line))))
+
+
+def read_entries(source: Source, ignored: Counter[str]) -> Iterator[Entry]:
+    """Yield the entries of a history, and count other lines of a text log in `ignored`. Raises TraceError."""
+    if JSON_START.match(source.text):
+        return _documents(source, "JSON", json.JSONDecoder(object_pairs_hook=_unique_keys).raw_decode)
+    if EDN_START.match(source.text):
+        return _documents(source, "EDN", edn.parse)
+    return _text_log(source, ignored)
+
+
+def _unique_keys(pairs: list[tuple[str, Any]]) -> dict[str, Any]:
+    fields = dict(pairs)
+    if len(fields) < len(pairs):
+        raise ValueError("a key occurs twice in one object")
+    return fields
+
+
+def _documents(source: Source, notation: str, parse: Callable[[str, int], tuple[Any, int]]) -> Iterator[Entry]:
+    """Yield a series of maps, which may be wrapped in one vector or list. Nothing else may be in the file."""
+    text = source.text
+    at = counted = 0
+    line = 1
+    try:
+        at = edn.skip_space(text, 0)
+        closer = {"[": "]", "(": ")"}.get(text[at])
+        at += closer is not None
+        while (at := edn.skip_space(text, at)) < len(text):
+            if text[at] == closer:
+                closer, at = None, at + 1
+                continue
+            line, counted = line + text.count("\n", counted, at), at
+            fields, end = parse(text, at)
+            if not isinstance(fields, dict):
+                raise JSONDecodeError("this is not a map with `process`, `type`, `f` and `value`", text, at)
+            yield Entry(line, fields)
+            at = end
+        if closer is not None:
+            raise JSONDecodeError(f"the closing `{closer}` is missing", text, len(text.rstrip()) - 1)
+    except JSONDecodeError as error:
+        raise TraceError(f"invalid {notation}: {error.msg}", source.place(min(error.pos, len(text) - 1))) from None
+    except ValueError as error:
+        raise TraceError(f"invalid {notation}: {error}", source.place(at)) from None
+    except RecursionError:
+        raise TraceError("this is nested too deeply", source.place(at)) from None
+
+
+def _text_log(source: Source, ignored: Counter[str]) -> Iterator[Entry]:
+    is_analysis = False
+    for line, text in enumerate(source.lines, 1):
+        text = COLOUR.sub("", text)
+        match = TEXT_ENTRY.search(text)
+        before = text if match is None else text[: match.start(1)]
+        if not is_analysis and LIKE_AN_ENTRY.search(before) and not STACK_FRAME.match(text):
+            raise _damaged(source, line, "this line looks like an operation, but cannot be read")
+        if match is not None:
+            yield Entry(line, _text_fields(source, line, text, match))
+        elif text.strip():
+            ignored[NOT_AN_OPERATION] += 1
+            is_analysis = is_analysis or ANALYSIS.search(text) is not None
+
+
+def _text_fields(source: Source, line: int, text: str, match: re.Match[str]) -> dict[str, Any]:
+    process, kind, function = match.groups()
+    fields = {"process": edn.parse(process)[0], "type": kind, "f": function.removeprefix(":")}
+    rest = text[match.end() :]
+    if re.search(rf"\d\s+:(?:{_TYPE})\s+:", rest):
+        raise _damaged(source, line, "this line holds two operations")
+    if not process.isdecimal() or kind == "info":
+        return fields  # The rest is free text, such as `:timed-out`.
+    try:
+        value, end = edn.parse(rest)
+    except (JSONDecodeError, RecursionError):
+        raise _damaged(source, line, "the value of this operation is missing or is not EDN") from None
+    if kind != "fail" and rest[end:].strip():
+        raise _damaged(source, line, "there is text after the value of this operation")
+    return {**fields, "value": value}
+
+
+def _damaged(source: Source, line: int, message: str) -> TraceError:
+    return TraceError(message, line_place(source, line), expected="process, type, function and value: 3 :ok :read 1")

@@ -1,0 +1,135 @@
+"""Pairs the invocations of a history with their completions. Every entry is used, counted as ignored, or refused."""
+
+from __future__ import annotations
+
+import json
+from collections import Counter
+from dataclasses import dataclass, field
+from itertools import pairwise
+from pathlib import Path
+from typing import Any
+
+from ...model.diagnostics import TraceError, did_you_mean
+from ...model.source import Source, Span
+from ..conformance.logs.files import read_recording
+from .formats import TYPES, Entry, line_place, read_entries
+
+NEMESIS = "nemesis"
+"""The process that injects faults in Jepsen. Its entries are not operations on the object."""
+
+
+@dataclass(slots=True)
+class Operation:
+    """A call and its outcome: "ok", "fail" (it had no effect) or "info" (it may take effect at any later time).
+
+    `called` and `returned` are positions among the entries of the history. A call that never completes is "info".
+    """
+
+    process: int | str
+    function: str
+    key: Any
+    input: Any
+    called: int
+    line: int
+    outcome: str = "info"
+    output: Any = None
+    returned: int | None = None
+    end_line: int | None = None
+
+
+@dataclass(slots=True)
+class History:
+    """The operations of a history in the order of their calls. `ignored` counts the other lines by reason."""
+
+    source: Source
+    operations: list[Operation] = field(default_factory=list)
+    ignored: Counter[str] = field(default_factory=Counter)
+    warnings: list[str] = field(default_factory=list)
+
+    def place(self, line: int) -> Span:
+        return line_place(self.source, line)
+
+
+def read_history(path: Path, *, has_key_pairs: bool = False) -> History:
+    """Read the history at `path`. With `has_key_pairs`, each value is `[key value]`, as in `jepsen.independent`.
+
+    Raises InputError if the file cannot be read, and TraceError if it is malformed.
+    """
+    recording = read_recording(path)
+    history = History(recording.source, warnings=list(recording.warnings))
+    entries = list(read_entries(recording.source, history.ignored))
+    pending: dict[int | str, Operation] = {}
+    for position, entry in enumerate(entries):
+        if entry.fields.get("process") in (NEMESIS, f":{NEMESIS}"):
+            history.ignored[NEMESIS] += 1
+            continue
+        recording.check_encoding(entry.line)
+        _add(history, pending, position, entry, has_key_pairs)
+    if pending:
+        first = min(operation.line for operation in pending.values())
+        calls = "1 call has" if len(pending) == 1 else f"{len(pending)} calls have"
+        history.warnings.append(f"{calls} no completion, the first in line {first}: the outcome counts as unknown")
+    _check_order(history, entries)
+    return history
+
+
+def _add(history: History, pending: dict[int | str, Operation], position: int, entry: Entry, is_pair: bool) -> None:
+    """Start an operation, or complete the pending operation of the entry's process."""
+    place = history.place(entry.line)
+    process, kind, function = _required_fields(entry.fields, place)
+    key, value = entry.fields.get("key"), entry.fields.get("value")
+    if is_pair:
+        if isinstance(value, list) and len(value) == 2 and key is None:
+            key, value = value
+        elif kind in ("invoke", "ok"):
+            raise TraceError("with --independent, each value must be a pair", place, expected="[key value]")
+    operation = pending.pop(process, None)
+    if kind == "invoke":
+        if operation is not None:
+            raise TraceError(f"process {process} calls again, but its call in line {operation.line} is pending", place)
+        pending[process] = Operation(process, function, key, value, position, entry.line)
+        history.operations.append(pending[process])
+        return
+    if operation is None:
+        raise TraceError(f"process {process} has no pending call to complete", place)
+    if function != operation.function or (key is not None and json.dumps(key) != json.dumps(operation.key)):
+        raise TraceError(f"the function or key differs from that of the call in line {operation.line}", place)
+    operation.outcome, operation.end_line = kind, entry.line
+    if kind != "info":
+        operation.output, operation.returned = value, position
+
+
+def _required_fields(fields: dict[str, Any], place: Span) -> tuple[int | str, str, str]:
+    for name in ("process", "type", "f"):
+        if not (isinstance(fields.get(name), str) or (name == "process" and type(fields.get(name)) is int)):
+            expected = "`process`, `type`, `f` and `value`"
+            raise TraceError(f"this entry has no valid `{name}`", place, expected=expected, got=", ".join(fields))
+    if "value" not in fields:
+        misspelt = next((name for name in fields if did_you_mean(name.lower(), ["value"])), None)
+        if misspelt is not None:
+            raise TraceError(f"this entry has `{misspelt}`, but no `value`", place)
+    kind = fields["type"].removeprefix(":")
+    if kind not in TYPES:
+        raise TraceError("unknown type of entry", place, expected=", ".join(TYPES), got=json.dumps(kind))
+    return fields["process"], kind, fields["f"].removeprefix(":")
+
+
+def _check_order(history: History, entries: list[Entry]) -> None:
+    """Compare the order of the entries with their `index` and `time` fields, if they have any."""
+    gaps = []
+    for (_, before), (line, index) in pairwise(_numbers(entries, "index")):
+        if index <= before:
+            raise TraceError("the entries are out of order", history.place(line), expected=f"an index above {before}")
+        if index > before + 1:
+            gaps.append(line)
+    if gaps:
+        history.warnings.append(f"`index` shows that entries are missing, first before line {gaps[0]}")
+    early = [line for (_, before), (line, time) in pairwise(_numbers(entries, "time")) if time < before]
+    if early:
+        history.warnings.append(f"`time` goes back in line {early[0]}: the order of the lines is used, not the times")
+
+
+def _numbers(entries: list[Entry], name: str) -> list[tuple[int, float]]:
+    """Return (line, value) for the entries that have a number in the field `name`. Jepsen writes -1 for none."""
+    values = ((entry.line, entry.fields.get(name)) for entry in entries)
+    return [(line, value) for line, value in values if isinstance(value, int | float) and value >= 0]

@@ -1,0 +1,139 @@
+"""Reads the mapping of a history: an ordinary trace mapping whose events are functions, plus a `[history]` table."""
+
+from __future__ import annotations
+
+import re
+from collections.abc import Iterator
+from dataclasses import dataclass, replace
+from pathlib import Path
+from typing import Any
+
+from ...model.diagnostics import InputError, did_you_mean
+from ...model.files import is_file
+from ...model.semantics.resolved import ResolvedModule
+from ..catalog import specs_folder
+from ..conformance.logs.table import Log
+from ..conformance.mapping import OPEN, Mapping, MappingError, Member, Rule, read_mapping
+
+SUFFIX = ".history.toml"
+OBJECTS = {"register": "Register", "kv": "KeyValue", "queue": "Queue", "lock": "Lock"}
+"""The specifications in specs/objects, by their names on the command line."""
+FIELDS = ("process", "key", "input", "output")
+FIELD = re.compile(rf"(?<![\w.])({'|'.join(FIELDS)})\b")
+RELAXED = " (any output)"
+"""Appended to an event's name for the rule that leaves the output open."""
+
+
+@dataclass(frozen=True, slots=True)
+class HistoryMapping:
+    """A mapping for histories. `events` has the user's rules, and `mapping.events` also has their relaxed forms."""
+
+    mapping: Mapping
+    events: dict[str, Rule]
+    nil: Any
+    """The JSON value that stands for nil, or None if the history may not contain nil where it matters."""
+    is_opaque: bool
+    """True if numbers, booleans and nil become model values, which can be compared with a value of any type."""
+    is_independent: bool
+    """True if operations with different keys act on separate objects."""
+    collected: dict[str, list[str]]
+    """Constant → parameter names. The constant is the set of all values that the history gives to these parameters."""
+
+
+def find_specification(target: str, mapping: Path | None) -> tuple[Path, Path]:
+    """Return the module that `target` names and its mapping file. Raises InputError."""
+    module = specs_folder() / "objects" / f"{OBJECTS[target]}.tla" if target in OBJECTS else Path(target)
+    if not is_file(module):
+        raise InputError(
+            f"unknown specification: {target}",
+            expected=f"the path of a .tla file, or one of: {', '.join(OBJECTS)}",
+            hint=did_you_mean(target, OBJECTS),
+        )
+    beside = module.with_name(module.stem + SUFFIX)
+    if mapping is None and not is_file(beside):
+        raise InputError(
+            f"{module} has no mapping for histories",
+            expected=f"a file {beside}, or --mapping FILE",
+            hint='it names the action of each function: [events] read = { action = "Read", args = { v = "output" } }',
+        )
+    return module, mapping or beside
+
+
+def read_history_mapping(path: Path, module: ResolvedModule) -> HistoryMapping:
+    """Read a mapping for histories. Raises InputError or MappingError."""
+    mapping = read_mapping(path)
+    unsupported = {
+        "log": mapping.log is not None,
+        "invariants": bool(mapping.invariants),
+        "node_is": mapping.node_is is not None,
+        "total": any(budget.total is not None for budget in mapping.silent.values()),
+    }
+    for key in (key for key, is_used in unsupported.items() if is_used):
+        raise MappingError(f"`{key}` does not apply to histories", mapping.place(key))
+    table: dict[str, Any] = {"nil": None, "opaque": False, "independent": False, "constants": {}}
+    for key in mapping.history.keys() - table.keys():
+        raise MappingError(f"[history] has an unknown key `{key}`", mapping.place(key), expected=", ".join(table))
+    nil, is_opaque, is_independent, collected = (table | mapping.history).values()
+    for key in (key for key in ("opaque", "independent") if not isinstance(mapping.history.get(key, False), bool)):
+        raise MappingError(f"`{key}` is malformed", mapping.place(key), expected="true or false")
+    events = {name: _explicit(mapping, rule, module) for name, rule in mapping.events.items()}
+    parameters = sorted({name for rule in events.values() for member in members(rule) for name in member.args})
+    if not isinstance(collected, dict):
+        raise MappingError("[history.constants] is not a table", mapping.place("history"))
+    for name, listed in collected.items():
+        if name not in module.constants or not isinstance(listed, list) or any(x not in parameters for x in listed):
+            expected = f"a constant of {module.name} = a list of parameters among {', '.join(parameters)}"
+            raise MappingError(f"`{name}` in [history.constants] is malformed", mapping.place(name), expected=expected)
+    relaxed = {name + RELAXED: _relaxed(rule) for name, rule in events.items()}
+    mapping = replace(mapping, events=events | relaxed, log=Log())
+    return HistoryMapping(mapping, events, nil, is_opaque, is_independent, collected)
+
+
+def members(rule: Rule) -> Iterator[Member]:
+    """Yield all steps of all alternatives of a rule."""
+    return (member for alternative in rule.alternatives for member in alternative)
+
+
+def fields_read(rule: Rule) -> set[str]:
+    """Return the fields of an operation that the rule reads, in whole or in part."""
+    texts = [text for member in members(rule) for text in (*member.args.values(), member.condition or "")]
+    texts += [text for table in (rule.observe, rule.before) for pair in table.items() for text in pair]
+    return {name for text in texts for name in FIELD.findall(text)}
+
+
+def reads_output(text: str | None) -> bool:
+    return "output" in FIELD.findall(text or "")
+
+
+def _explicit(mapping: Mapping, rule: Rule, module: ResolvedModule) -> Rule:
+    """Return the rule with a source for every parameter. Raises MappingError if a parameter has none."""
+
+    def explicit(member: Member) -> Member:
+        action = module.definitions.get(member.action)
+        names = [param.name for param in action.params] if action else []
+        args = {name: OPEN if member.condition and name not in FIELDS else name for name in names} | dict(member.args)
+        for name, origin in args.items():
+            if origin != OPEN and origin.partition(".")[0] not in FIELDS:
+                raise MappingError(
+                    f"the parameter `{name}` of {member.action} has no value",
+                    mapping.place(member.action),
+                    expected=f'args = {{ {name} = "…" }} with {", ".join(FIELDS)}, a part such as input.0, or *',
+                )
+        return replace(member, args=args)
+
+    return replace(rule, alternatives=tuple(tuple(map(explicit, steps)) for steps in rule.alternatives))
+
+
+def _relaxed(rule: Rule) -> Rule:
+    """Return the rule without anything that depends on the output."""
+
+    def relaxed(member: Member) -> Member:
+        args = {name: OPEN if reads_output(origin) else origin for name, origin in member.args.items()}
+        return replace(member, args=args, condition=None if reads_output(member.condition) else member.condition)
+
+    observe, before = (
+        {path: origin for path, origin in table.items() if not reads_output(f"{path} {origin}")}
+        for table in (rule.observe, rule.before)
+    )
+    alternatives = tuple(tuple(map(relaxed, steps)) for steps in rule.alternatives)
+    return replace(rule, alternatives=alternatives, observe=observe, before=before)

@@ -1,0 +1,162 @@
+"""Searches for a linearization: an order of the calls that respects real time and that the specification allows.
+
+The search is depth first and just in time (Lowe, "Testing for linearizability", 2017): it goes through the returns in
+order, and lets pending calls take effect only when the next return needs it. Three rules keep it small:
+
+- A pending call that could take effect without changing the state is marked as satisfied, with no branching. It may
+  still take effect later instead. Concurrent reads therefore cost nothing.
+- Calls with an unknown outcome that are equal take effect in the order in which they were made.
+- A configuration is skipped if an earlier one differed only by fewer unsatisfied calls and fewer unknown calls used.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Callable, Iterator, Sequence
+from dataclasses import dataclass
+from typing import NamedTuple
+
+Step = Callable[[int, int], Sequence[int]]
+"""Takes the numbers of an effect and of a state, and returns the numbers of the successor states."""
+
+
+class Call(NamedTuple):
+    """A call that takes effect at one moment between `called` and `returned`. None means that it never returns.
+
+    An optional call need not take effect. A call that never returns is always optional.
+    """
+
+    effect: int
+    called: int
+    returned: int | None
+    is_optional: bool = False
+
+
+class Configuration(NamedTuple):
+    """A point of the search. The last three fields are bit sets of calls."""
+
+    position: int
+    """The number of returns that are explained."""
+    state: int
+    done: int
+    """The pending calls that have changed the state."""
+    owed: int
+    """The pending calls that must still take effect before they return."""
+    used: int
+    """The calls without a return that have taken effect."""
+
+
+@dataclass(frozen=True, slots=True)
+class Outcome:
+    """The result of a search. `is_linearizable` is None if the search ran out of steps.
+
+    `stuck` is the index of the first call whose return no order explains, and `states` are the states just before.
+    """
+
+    is_linearizable: bool | None
+    steps: int
+    stuck: int | None = None
+    states: tuple[int, ...] = ()
+
+
+class Search:
+    """A search over one list of calls. `run` can be called again with a higher limit to continue it."""
+
+    def __init__(self, calls: Sequence[Call], initial: Sequence[int], step: Step) -> None:
+        self._step = step
+        self._returns: list[tuple[int, int]] = []
+        """For each return in order: the index of its call, and the call's bit. Bits are reused after a return."""
+        self._pending: list[list[tuple[int, int]]] = []
+        """For each return: the (bit, effect) of each pending call, earliest return first."""
+        self._arriving: list[int] = [0]
+        """For each return: the bits of the required calls that were made since the previous return."""
+        self._unknown: dict[int, list[tuple[int, int]]] = {}
+        """Effect → (bit, position from which it is available) of each call that never returns."""
+        self._index(calls)
+        self._seen: dict[tuple[int, int, int], list[tuple[int, int]]] = {}
+        self._stack = [(self._settled(0, state, 0, self._arriving[0], 0) for state in initial)]
+        self._steps = 0
+        self._deepest = 0
+        self._states: dict[int, None] = {}
+
+    def _index(self, calls: Sequence[Call]) -> None:
+        moments = [(call.called, False, index) for index, call in enumerate(calls)]
+        moments += [(call.returned, True, index) for index, call in enumerate(calls) if call.returned is not None]
+        bits: dict[int, int] = {}
+        taken = unknown = 0
+        for _, is_return, index in sorted(moments):
+            call = calls[index]
+            if call.returned is None:
+                self._unknown.setdefault(call.effect, []).append((1 << unknown, len(self._returns)))
+                unknown += 1
+            elif is_return:
+                order = sorted(bits, key=lambda one: calls[one].returned or 0)
+                self._pending.append([(bits[one], calls[one].effect) for one in order])
+                self._returns.append((index, bits[index]))
+                self._arriving.append(0)
+                taken ^= bits.pop(index)
+            else:
+                bits[index] = ~taken & (taken + 1)
+                taken |= bits[index]
+                self._arriving[-1] |= 0 if call.is_optional else bits[index]
+
+    def run(self, max_steps: int) -> Outcome:
+        """Search until there is a verdict, or until `max_steps` configurations have been generated in total."""
+        stack = self._stack
+        while stack:
+            if self._steps >= max_steps:
+                return Outcome(None, self._steps)
+            configuration = next(stack[-1], None)
+            if configuration is None:
+                stack.pop()
+                continue
+            self._steps += 1
+            if configuration.position == len(self._returns):
+                return Outcome(True, self._steps)
+            if self._is_new(configuration):
+                stack.append(self._successors(configuration))
+        return Outcome(False, self._steps, self._returns[self._deepest][0], tuple(self._states))
+
+    def _is_new(self, configuration: Configuration) -> bool:
+        position, state, done, owed, used = configuration
+        earlier = self._seen.setdefault((position, state, done), [])
+        for other_owed, other_used in earlier:
+            if not (other_owed & ~owed or other_used & ~used):
+                return False
+        earlier[:] = [pair for pair in earlier if owed & ~pair[0] or used & ~pair[1]]
+        earlier.append((owed, used))
+        if position > self._deepest:
+            self._deepest, self._states = position, {}
+        if position == self._deepest:
+            self._states[state] = None
+        return True
+
+    def _settled(self, position: int, state: int, done: int, owed: int, used: int) -> Configuration:
+        """Build a configuration: pass the returns of calls that are done, and satisfy calls that change nothing."""
+        while position < len(self._returns):
+            bit = self._returns[position][1]
+            if not done & bit:
+                for bit, effect in self._pending[position]:
+                    if owed & bit and state in self._step(effect, state):
+                        owed ^= bit
+                break
+            position += 1
+            done, owed = done ^ bit, owed | self._arriving[position]
+        return Configuration(position, state, done, owed, used)
+
+    def _successors(self, configuration: Configuration) -> Iterator[Configuration]:
+        position, state, done, owed, used = configuration
+        if not owed & self._returns[position][1]:
+            yield self._settled(position + 1, state, done, owed | self._arriving[position + 1], used)
+        for bit, effect in self._pending[position]:
+            if not done & bit:
+                for after in self._step(effect, state):
+                    if after != state:
+                        yield self._settled(position, after, done | bit, owed & ~bit, used)
+        for effect, calls in self._unknown.items():
+            if calls[0][1] > position:
+                break
+            bit, since = next((call for call in calls if not used & call[0]), (0, 0))
+            if bit and since <= position:
+                for after in self._step(effect, state):
+                    if after != state:
+                        yield self._settled(position, after, done, owed, used | bit)

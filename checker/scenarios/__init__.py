@@ -1,0 +1,1 @@
+"""Generates test scenarios from a specification, and plays them on an implementation."""

@@ -1,0 +1,79 @@
+"""Loads a model with its mapping and goal, and generates its scenarios for the command and for Python."""
+
+from __future__ import annotations
+
+from collections.abc import Callable, Collection, Iterator
+from dataclasses import dataclass
+from pathlib import Path as FilePath
+
+from ...model.config import read_config
+from ...model.diagnostics import ConfigError
+from ...model.semantics.ir import Call, Level
+from ...model.values import model_value
+from ..catalog import Target
+from ..conformance.binding.values import Reading
+from ..conformance.mapping import Mapping, mapping_beside, read_mapping
+from ..conformance.validation import string_order_token
+from ..loading import configuration, load_problem
+from ..settings import defined_by_option
+from .graph import Graph, Move, Path
+from .planning import Planner
+
+
+@dataclass(frozen=True, slots=True)
+class Request:
+    """Selects scenarios. Without `goal` and `count`, they cover every event or, with `each_edge`, every edge."""
+
+    goal: str | None
+    count: int | None
+    each_edge: bool = False
+
+
+class Model:
+    """A loaded model. Its values are valid until another model is loaded, which resets the order of strings."""
+
+    def __init__(self, target: Target, mapping_file: FilePath | None, excluded: Collection[str]) -> None:
+        """Raise SpecError if the model or the mapping is invalid."""
+        mapping_file = mapping_file or mapping_beside(target.module)
+        mapping = Mapping() if mapping_file is None else read_mapping(mapping_file)
+        problem = load_problem(target)
+        self._config = read_config(configuration(target, problem.module))
+        self.graph = Graph(problem, mapping, excluded)
+        self.reading = Reading(mapping, {name: model_value(name) for name in self._config.model_values})
+        self._token = string_order_token()
+
+    @property
+    def is_valid(self) -> bool:
+        return self._token is string_order_token()
+
+    def paths(self, planner: Planner, request: Request) -> Iterator[Path]:
+        if request.goal is not None:
+            return planner.sample(request.count or 1, self._goal(request.goal))
+        if request.count is not None:
+            return planner.sample(request.count)
+        return planner.covering(each_edge=request.each_edge)
+
+    def _goal(self, text: str) -> Callable[[Move], bool]:
+        """Compile a goal: the name of an event, or a state predicate that holds after the last event."""
+        if any(form.name == text for form in self.graph.forms):
+            return lambda move: move.form.name == text
+        problem = self.graph.problem
+        definition, name = defined_by_option(problem, "--goal", text, Level.TEMPORAL, self._config)
+        if problem.levels.definition_level(definition) > Level.STATE:
+            raise ConfigError(f"`{text}` cannot be a goal", name.span, expected="an event's name or a state predicate")
+        holds = self.graph.test(Call(name.span, definition))
+        return lambda move: holds(move.after)
+
+
+def shortfalls(planner: Planner, request: Request, found: int) -> Iterator[str]:
+    """Yield a message for each thing that was asked for but not found, given that `found` paths were generated."""
+    limits = f"{planner.max_states:,} states"
+    if request.goal is not None and not found:
+        why = f"was not reached in {limits} and {planner.max_length:,} steps" if planner.is_cut else "is unreachable"
+        yield f"the goal {why}"
+    elif request.count is not None:
+        if found < request.count:
+            yield f"only {found} of {request.count} different scenarios were found"
+    elif request.goal is None:
+        why = f"was not found in {limits}" if planner.is_cut else "cannot occur in any state of the model"
+        yield from (f"{form.title} {why}" for form in planner.missing)

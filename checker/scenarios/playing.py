@@ -1,0 +1,228 @@
+"""Plays a scenario on a driver: the user's object, with a method for each event and a method `state`.
+
+An event with given arguments may have several outcomes in the specification. The player therefore tracks all states
+that agree with what the driver has reported, and fails only if none is left.
+"""
+
+from __future__ import annotations
+
+import inspect
+import keyword
+import re
+import warnings
+from collections import deque
+from collections.abc import Callable, Iterator, Mapping, Set
+from dataclasses import dataclass, field
+from enum import Enum
+from typing import Any
+
+from ...model.diagnostics import TraceError, did_you_mean
+from ...model.values import Value, from_itf, show
+from ..conformance.binding.values import MISSING, Keys, look_up
+from ..conformance.mapping import NODE
+from ..interpreted.failures import prepared_interpreter
+from ..interpreted.program import State
+from ..plain_result import plain_value
+from .model import Model
+
+RESERVED = ("start", "state", "close")
+"""The driver's methods that are not events. The method of an event with such a name gets a trailing underscore."""
+WORD_START = re.compile(r"(?<=[a-z0-9])(?=[A-Z])|(?<=[A-Z])(?=[A-Z][a-z])")
+
+
+class Mismatch(AssertionError):
+    """The driver's state differs from the specification's. The message lists the steps and the difference."""
+
+
+def method_name(event: str) -> str:
+    """Return the method of an event: `lease granted` and `LeaseGranted` give `lease_granted`."""
+    name = re.sub(r"\W+", "_", WORD_START.sub("_", event)).lower()
+    return f"{name}_" if name in RESERVED or keyword.iskeyword(name) else name
+
+
+@dataclass(frozen=True, slots=True)
+class ScenarioStep:
+    """One event of a scenario. `arguments` are the keyword arguments of its method, as plain Python values."""
+
+    event: str
+    arguments: dict[str, Any]
+    fields: dict[str, Any] = field(repr=False)
+    """The arguments as they are in a trace."""
+
+    @classmethod
+    def of(cls, event: str, fields: dict[str, Any]) -> ScenarioStep:
+        names = {name: "node" if name == NODE else f"{name}_" if keyword.iskeyword(name) else name for name in fields}
+        return cls(event, {names[name]: plain_value(from_itf(data)) for name, data in fields.items()}, fields)
+
+    def __str__(self) -> str:
+        return f"{method_name(self.event)}({', '.join(f'{name}={value!r}' for name, value in self.arguments.items())})"
+
+
+@dataclass(frozen=True, eq=False)
+class Scenario:
+    """A behaviour of the specification, to be played on an implementation."""
+
+    name: str
+    start: dict[str, Any]
+    """The initial state, as plain Python values."""
+    steps: tuple[ScenarioStep, ...]
+    _initial: int
+    """The index of the initial state."""
+    _model: Callable[[], Model]
+
+    def __str__(self) -> str:
+        return self.name
+
+    def __repr__(self) -> str:
+        return f"<{self.name}: {'; '.join(map(str, self.steps))}>"
+
+    def play(self, make_driver: Callable[[], Any]) -> int:
+        """Play the scenario on a new driver, and compare states at the start and after each step.
+
+        Return the number of steps played. That is fewer than the scenario has if the implementation makes another
+        valid choice, after which the next event is impossible. Raise Mismatch if the states differ, and TypeError if
+        the driver lacks a method or reports an invalid state.
+        """
+        __tracebackhide__ = True
+        driver = make_driver()
+        try:
+            return _Player(self, self._model, driver).play(self._initial)
+        finally:
+            if hasattr(driver, "close"):
+                driver.close()
+
+
+@dataclass(slots=True)
+class _Player:
+    scenario: Scenario
+    load: Callable[[], Model]
+    driver: Any
+    played: list[ScenarioStep] = field(default_factory=list)
+    model: Model = field(init=False)
+
+    def play(self, initial: int) -> int:
+        __tracebackhide__ = True
+        self.model = self.load()
+        graph = self.model.graph
+        methods = self._methods()
+        states = graph.initial()
+        if hasattr(self.driver, "start"):
+            self._call(self.driver.start, self.scenario.start)
+            states = [states[initial]]
+        states = self._matching(states)
+        for step in self.scenario.steps:
+            with prepared_interpreter():
+                after = {move.after: None for one in states for move in graph.outcomes(one, step.event, step.fields)}
+            if not after:
+                self._diverged(step)
+                break
+            self.played.append(step)
+            self._call(methods[step.event], **step.arguments)
+            states = self._matching(list(after))
+        return len(self.played)
+
+    def _methods(self) -> dict[str, Callable[..., Any]]:
+        """Return the driver's method for each event of the scenario. Raises TypeError if one is missing."""
+        methods: dict[str, Any] = {}
+        missing = {} if callable(getattr(self.driver, "state", None)) else {"state": "state(self)"}
+        for step in self.scenario.steps:
+            name = method_name(step.event)
+            own = None if step.event in RESERVED else getattr(self.driver, step.event, None)
+            methods[step.event] = getattr(self.driver, name, own)
+            if not callable(methods[step.event]):
+                missing[name] = f"{name}({', '.join(['self', *step.arguments])})"
+        if missing:
+            raise TypeError(f"{type(self.driver).__name__} needs these methods: {', '.join(missing.values())}")
+        return methods
+
+    def _call(self, method: Callable[..., Any], /, *args: Any, **kwargs: Any) -> Any:
+        __tracebackhide__ = True
+        try:
+            result = method(*args, **kwargs)
+        except Exception as error:
+            error.add_note("\n".join(["Steps played:", *self._listing()]))
+            raise
+        if inspect.iscoroutine(result):
+            result.close()
+            raise TypeError(f"{method.__name__} is async; run the event loop inside an ordinary method")
+        if not self.model.is_valid:
+            raise RuntimeError("the driver loaded another model while a scenario was playing")
+        return result
+
+    def _listing(self) -> Iterator[str]:
+        return (f"  {number}. {step}" for number, step in enumerate(self.played, 1))
+
+    def _diverged(self, step: ScenarioStep) -> None:
+        if not self.played:
+            raise TypeError(
+                f"the driver begins in another initial state than {self.scenario.name}, and {step} is impossible "
+                "there; give it a method start(self, state)"
+            )
+        message = f"{self.scenario.name} ends before {step}: the implementation made another valid choice"
+        warnings.warn(message, stacklevel=4)
+
+    # --- comparing states ---------------------------------------------------------------------------------------------
+
+    def _matching(self, states: list[State]) -> list[State]:
+        """Return those of `states` that agree with the driver's state. Raises Mismatch if there is none."""
+        __tracebackhide__ = True
+        reported = self._call(self.driver.state)
+        if not isinstance(reported, Mapping) or not reported:
+            raise TypeError(f"state() must return a dict with at least one variable, not {reported!r}")
+        observed = [(text, *self._observation(text, value)) for text, value in reported.items()]
+        differences = [
+            [
+                (text, expected, value)
+                for text, index, keys, value in observed
+                if (expected := look_up(state[index], keys)) != value
+            ]
+            for state in states
+        ]
+        if all(differences):
+            raise Mismatch("\n".join(self._report(min(differences, key=len), len(states))))
+        return [state for state, different in zip(states, differences, strict=True) if not different]
+
+    def _observation(self, text: str, value: Any) -> tuple[int, Keys, Value]:
+        """Convert one item of the driver's state to (index of the variable, keys into it, TLA+ value)."""
+        variables = {variable.name: variable.index for variable in self.model.graph.problem.module.variables}
+        reading = self.model.reading
+        try:
+            path = reading.path(str(text))
+            if path.variable not in variables:
+                hint = did_you_mean(path.variable, variables) or f"the variables are {', '.join(variables)}"
+                raise TraceError(f"there is no such variable; {hint}")
+            place = self.model.graph.problem.module.variables[0].span
+            return (
+                variables[path.variable],
+                path.keys,
+                reading.observed(path.variable, self._data(value), lambda _: place),
+            )
+        except TraceError as error:
+            raise TypeError(f"state() has an invalid item {text!r}: {error.message}") from None
+
+    def _data(self, value: Any) -> Any:
+        """Convert a Python value to the JSON data that a trace would hold."""
+        if isinstance(value, Enum):
+            return self._data(value.value)
+        if isinstance(value, Mapping):
+            if all(type(key) is str and self.model.reading.meaning(key) == key for key in value):
+                return {key: self._data(item) for key, item in value.items()}
+            return {"#map": [[self._data(key), self._data(item)] for key, item in value.items()]}
+        if isinstance(value, Set):
+            return {"#set": [self._data(item) for item in value]}
+        if isinstance(value, list | tuple | deque):
+            return [self._data(item) for item in value]
+        return value
+
+    def _report(self, differences: list[tuple[str, Value, Value]], choices: int) -> Iterator[str]:
+        when = f"after step {len(self.played)}, {self.played[-1]}" if self.played else "at the start"
+        yield f"the state differs from the specification {when}"
+        for text, expected, got in differences:
+            yield f"  {text}"
+            yield f"    expected: {'nothing' if expected is MISSING else show(expected)}"
+            yield f"    got:      {show(got)}"
+        if choices > 1:
+            yield f"  This is the closest of {choices} states that the specification allows."
+        if self.played:
+            yield "Steps played:"
+            yield from self._listing()

@@ -1,0 +1,117 @@
+"""Provides `Scenarios`, the source of a model's scenarios for pytest and Hypothesis."""
+
+from __future__ import annotations
+
+import warnings
+from collections.abc import Collection
+from pathlib import Path as FilePath
+from typing import TYPE_CHECKING
+
+from ...model.diagnostics import InputError
+from ...model.values import from_itf
+from ..catalog import Target
+from ..interpreted.failures import prepared_interpreter
+from ..plain_result import plain_value
+from .graph import Path
+from .model import Model, Request, shortfalls
+from .planning import MAX_LENGTH, MAX_STATES, Planner
+from .playing import Scenario, ScenarioStep
+
+if TYPE_CHECKING:
+    from hypothesis.strategies import DrawFn, SearchStrategy
+
+STRATEGY_LENGTH = 50
+
+
+class Scenarios:
+    """The scenarios of one model. `comitia.scenarios` creates it, and docs/scenarios.md describes it."""
+
+    def __init__(self, target: Target, mapping: FilePath | None, excluded: Collection[str]) -> None:
+        self._arguments = target, mapping, excluded
+        self._model: Model | None = None
+        self._loaded()
+
+    def _loaded(self) -> Model:
+        """Return the model. Load it again if another model has been loaded since, for example by another test."""
+        if self._model is None or not self._model.is_valid:
+            with prepared_interpreter():
+                self._model = Model(*self._arguments)
+        return self._model
+
+    def generate(
+        self,
+        *,
+        goal: str | None = None,
+        count: int | None = None,
+        seed: int = 0,
+        length: int = MAX_LENGTH,
+        edges: bool = False,
+        max_states: int = MAX_STATES,
+    ) -> list[Scenario]:
+        """Return the scenarios that `comitia scenarios` writes with these options.
+
+        Raise SpecError if there is none, because pytest would skip a test without parameters.
+        """
+        if min(length, max_states, 1 if count is None else count) < 1:
+            raise ValueError("count, length and max_states must be at least 1")
+        if edges and (goal is not None or count is not None):
+            raise ValueError("edges cannot be combined with goal or count")
+        model = self._loaded()
+        planner, request = Planner(model.graph, seed, length, max_states), Request(goal, count, edges)
+        with prepared_interpreter():
+            paths = list(model.paths(planner, request))
+        messages = list(shortfalls(planner, request, len(paths)))
+        if not paths:
+            raise InputError("; ".join(["there is no scenario", *messages]))
+        if planner.is_cut:
+            messages.append("the search for further scenarios ended at max_states or length")
+        for message in messages:
+            warnings.warn(message, stacklevel=2)
+        return [self._scenario(f"scenario-{number}", path) for number, path in enumerate(paths, 1)]
+
+    def strategy(self, *, length: int = STRATEGY_LENGTH) -> SearchStrategy[Scenario]:
+        """Return a Hypothesis strategy for scenarios of at most `length` steps.
+
+        Each step is drawn as two bytes: an event, and a choice among its arguments. When Hypothesis removes a step, the
+        later ones keep their meaning as far as they remain possible.
+        """
+        from hypothesis import strategies
+
+        if length < 1:
+            raise ValueError("length must be at least 1")
+        graph = self._loaded().graph
+        if not any(map(graph.moves, graph.initial())):
+            raise InputError("there is no scenario: no event is possible in an initial state")
+        starts = strategies.integers(0, len(graph.initial()) - 1)
+        # Hypothesis prefers short lists. Drawing the number of steps first gives long scenarios too.
+        steps = strategies.integers(1, length).flatmap(
+            lambda count: strategies.lists(strategies.binary(min_size=2, max_size=2), min_size=count, max_size=count)
+        )
+
+        @strategies.composite
+        def scenario(draw: DrawFn) -> Scenario:
+            return self._scenario("scenario", self._decoded(draw(starts), draw(steps)))
+
+        return scenario()
+
+    def _decoded(self, start: int, drawn: list[bytes]) -> Path:
+        graph = self._loaded().graph
+        state = graph.initial()[start]
+        path = Path(state, [])
+        with prepared_interpreter():
+            for event, choice in drawn:
+                if moves := graph.moves(state):
+                    # An impossible event is replaced by the next possible one, so that scenarios stay long.
+                    first = event % len(graph.forms)
+                    order = graph.forms[first:] + graph.forms[:first]
+                    ways = next(filter(None, ([move for move in moves if move.form is form] for form in order)))
+                    path.moves.append(ways[choice % len(ways)])
+                    state = path.moves[-1].after
+        return path
+
+    def _scenario(self, name: str, path: Path) -> Scenario:
+        graph = self._loaded().graph
+        pairs = zip(graph.problem.module.variables, path.start, strict=True)
+        start = {variable.name: plain_value(from_itf(graph.data(value))) for variable, value in pairs}
+        steps = tuple(ScenarioStep.of(move.form.name, move.fields) for move in path.moves)
+        return Scenario(name, start, steps, graph.initial().index(path.start), self._loaded)

@@ -1,0 +1,228 @@
+"""Tests `comitia linearize` and `comitia.linearize`: formats, malformed histories, mappings and reports."""
+
+from __future__ import annotations
+
+import gzip
+import json
+import re
+from pathlib import Path
+
+import comitia
+import pytest
+from click.testing import CliRunner
+from comitia.checker.cli import main
+
+MANUAL = (Path(__file__).parents[3] / "docs" / "histories.md").read_text(encoding="utf-8")
+
+
+@pytest.fixture(autouse=True)
+def folder(tmp_path, monkeypatch):
+    monkeypatch.chdir(tmp_path)
+
+
+def run(history, *options, spec="register"):
+    Path("h").write_bytes(history if isinstance(history, bytes) else history.encode())
+    return CliRunner().invoke(main, ["linearize", "h", "--spec", spec, *options], catch_exceptions=False)
+
+
+def text(*lines):
+    """Build a text log from lines such as `0 ok read 1`."""
+    return "".join("{}\t:{}\t:{}\t{}\n".format(*line.split(" ", 3)) for line in lines)
+
+
+def block(language, index=0):
+    return re.findall(rf"^```{language}\n(.*?)^```$", MANUAL, re.DOTALL | re.MULTILINE)[index]
+
+
+WRITE = text("0 invoke write 1", "0 ok write 1")
+STALE = WRITE + text("1 invoke read nil", "1 ok read nil")
+MAPS = [
+    f"{{:process {p}, :type :{t}, :f :{f}, :value {v}}}" for p, t, f, v in re.findall(r"(.)\t:(.*)\t:(.*)\t(.*)", STALE)
+]
+OBJECTS = [
+    json.dumps({"process": int(p), "type": t, "f": f, "value": 1 if v == "1" else None})
+    for p, t, f, v in re.findall(r"(.)\t:(.*)\t:(.*)\t(.*)", STALE)
+]
+
+
+def test_the_example_of_the_manual():
+    Path("history.edn").write_text(block("edn"))
+    result = CliRunner().invoke(main, ["linearize", "history.edn", "--spec", "register"])
+    assert (result.exit_code, result.stdout) == (1, block("text"))
+
+
+def test_the_specification_of_the_manual():
+    Path("Counter.tla").write_text(block("tla"))
+    Path("Counter.history.toml").write_text(block("toml"))
+    calls = ["0 invoke add 2", "1 invoke add 3", "1 info add :timeout", "0 ok add 2", "2 invoke read nil"]
+    codes = [run(text(*calls, f"2 ok read {total}"), spec="Counter.tla").exit_code for total in (0, 2, 3, 5)]
+    assert codes == [1, 0, 1, 0]
+    for value, message in (("1.5", "1.5 is not an integer"), ("nil", "nil is not a TLA+ value")):
+        assert message in run(text(*calls, f"2 ok read {value}"), spec="Counter.tla").stderr
+
+
+@pytest.mark.parametrize(
+    "history",
+    [
+        "\n".join(MAPS),
+        "; a comment\n[" + "\n ".join(MAPS).replace(",", "\n") + "]",
+        "(" + " #_{:discarded 1} #jepsen.history.Op".join(MAPS) + ")",
+        "\n".join(['{:process :nemesis, :type :info, :f :start, :value [:isolated {"n1" #{"n2"}, 2 1.5}]}', *MAPS]),
+        "\r\n".join(OBJECTS).encode("utf-16"),
+        json.dumps([json.loads(one) for one in OBJECTS], indent=2),
+        gzip.compress(STALE.encode(), mtime=0),
+        "started\n" + re.sub(r"(?m)^(?=\d)", "\x1b[32m12:00:01\x1b[0m INFO [jepsen worker 1] jepsen.util: ", STALE),
+        STALE + ":nemesis\t:info\t:start\tCut off {n1\nINFO jepsen.core - Analyzing...\n {:op {:type :ok, :f :read}}\n",
+    ],
+    ids=range(9),
+)
+def test_a_stale_read_is_found_in_every_format(history):
+    result = run(history, "--json", "-")
+    (found,) = json.loads(result.stdout)["histories"]
+    assert result.exit_code == 1 and found["operations"] == {"ok": 2, "fail": 0, "info": 0}
+    assert [one["function"] for one in found["part"]] == ["write", "read"] and found["states"] == ["register = 1"]
+
+
+@pytest.mark.parametrize(
+    ("history", "message"),
+    [
+        ("", "has no operations"),
+        ("[]", "has no operations"),
+        (text("0 invoke write 1", "0 fail write 1"), "no successful operation"),
+        (WRITE + text("1 ok read nil"), "3:1: trace error: process 1 has no pending call"),
+        (WRITE + text("1 invoke read nil", "1 invoke read nil"), "its call in line 3 is pending"),
+        (WRITE + text("1 invoke read nil", "1 ok write 1"), "differs from that of the call"),
+        (WRITE + text("1 invoke Read nil", "1 fail Read nil"), "did you mean `read`?"),
+        (STALE.replace("1\t:ok", "1\t:OK"), "4:1: trace error: this line looks like an operation"),
+        (STALE.replace("1\t:ok", "one\t:ok"), "looks like an operation"),
+        (STALE[:-14], "looks like an operation"),
+        (STALE[:-4], "value of this operation is missing"),
+        (STALE.replace("nil\n1", "nil 1"), "two operations"),
+        (WRITE + MAPS[2], "looks like an operation"),
+        (WRITE + OBJECTS[2], "looks like an operation"),
+        ("\n".join(MAPS)[:-1], "4:1: trace error: invalid EDN: this `{` is not closed"),
+        ("[" + "\n".join(MAPS), "the closing `]` is missing"),
+        ("\n".join(MAPS).replace(":ok, :f :read", ":ok, :type :info, :f :read"), "a key occurs twice"),
+        ("\n".join(MAPS).replace(":ok, :f :read", ":done, :f :read"), "unknown type"),
+        ("\n".join(MAPS).replace(":value 1", ":val 1"), "has `val`, but no `value`"),
+        ("\n".join(MAPS).replace("}", " :index 1}"), "out of order"),
+        ("\n".join([*OBJECTS[:2], "INFO " + OBJECTS[2]]), "3:1: trace error: invalid JSON"),
+        ("\n".join(OBJECTS).replace('"f"', '"type": "info", "f"'), "a key occurs twice"),
+        ("{:value " + "[" * 5000, "nested too deeply"),
+        (text("0 invoke cas 1", "0 ok cas 1"), "has no `input.0`"),
+        (text("0 invoke write 1", "0 ok write 2"), "does not check the output of `write`"),
+        (text("0 invoke read [1 nil]", "0 ok read [1 2]"), "pass --independent"),
+    ],
+    ids=lambda value: value[:30],
+)
+def test_a_malformed_history_is_refused(history, message):
+    result = run(history)
+    assert result.exit_code == 2 and message in result.stderr
+
+
+@pytest.mark.parametrize(
+    ("history", "warning"),
+    [
+        (WRITE + text("1 invoke read nil"), "1 call has no completion, the first in line 3"),
+        (MAPS[0][:-1] + " :index 0}\n" + MAPS[1][:-1] + " :index 3}", "entries are missing, first before line 2"),
+        (MAPS[0][:-1] + " :time 7}\n" + MAPS[1][:-1] + " :time 3}", "`time` goes back in line 2"),
+    ],
+)
+def test_strict_refuses_warnings(history, warning):
+    result = run(history)
+    assert result.exit_code == 0 and warning in result.stderr
+    assert run(history, "--strict").exit_code == 2
+
+
+def test_constants():
+    zero = text("0 invoke read nil", "0 ok read 0")
+    assert [run(zero, *more).exit_code for more in ([], ["--constant", "Initial=0"])] == [1, 0]
+    assert "did you mean `Initial`?" in run(zero, "--constant", "initial=0").stderr
+    theft = text("0 invoke acquire nil", "0 ok acquire nil", "1 invoke release nil", "1 ok release nil")
+    assert [run(theft, "--constant", f"AnyoneMayRelease={x}", spec="lock").exit_code for x in ("false", "TRUE")] == [
+        1,
+        0,
+    ]
+
+
+def test_a_value_of_another_type_is_not_linearizable():
+    for value in ('"1"', "true", "[1]", "1.5"):
+        assert run(WRITE + text("1 invoke read nil", f"1 ok read {value}")).exit_code == 1
+
+
+def test_a_limit_gives_no_verdict():
+    result = run(STALE, "--max-steps", "1")
+    assert result.exit_code == 3 and "inconclusive" in result.stdout
+
+
+def test_concurrent_reads_do_not_multiply_the_steps():
+    reads = [[f"{process} {kind} read 1" for process in range(2, 60)] for kind in ("invoke", "ok")]
+    assert run(WRITE + text(*reads[0], *reads[1]) + STALE, "--max-steps", "200").exit_code == 1
+
+
+BUFFER = r"""---- MODULE Buffer ----
+VARIABLES cache, disk, result
+Init == cache = 0 /\ disk = 0 /\ result = 0
+Write(v) == cache' = v /\ UNCHANGED <<disk, result>>
+Flush == disk' = cache /\ UNCHANGED <<cache, result>>
+Read == result' = disk /\ UNCHANGED <<cache, disk>>
+Refuse(v) == cache = v /\ UNCHANGED <<cache, disk, result>>
+Next == Flush \/ Read \/ \E v \in {1, 2} : Write(v) \/ Refuse(v)
+====
+"""
+MAPPING = """[events]
+write = { action = "Write", args = { v = "input" } }
+"write fail" = { action = "Refuse", where = "v = input" }
+read = { action = "Read", observe = { result = "output" } }
+"""
+
+
+def test_silent_steps_observed_results_and_meaningful_failures():
+    Path("Buffer.tla").write_text(BUFFER)
+    Path("Buffer.history.toml").write_text(MAPPING)
+    Path("silent.toml").write_text(MAPPING + "[silent]\nFlush = 1\n")
+    flushed = WRITE + text("1 invoke read nil", "1 ok read 1")
+    assert run(flushed, spec="Buffer.tla").exit_code == 1
+    assert run(flushed, "--mapping", "silent.toml", spec="Buffer.tla").exit_code == 0
+    failures = [WRITE + text(f"0 invoke write {value}", f"0 fail write {value}") for value in (1, 2)]
+    assert [run(history, spec="Buffer.tla").exit_code for history in failures] == [0, 1]
+
+
+@pytest.mark.parametrize(
+    ("mapping", "message"),
+    [
+        (MAPPING.replace('"input" }', '"value" }'), "the parameter `v` of Write has no value"),
+        (MAPPING.replace('"Read"', '"Raed"'), "no action `Raed`"),
+        ('invariants = ["Init"]\n' + MAPPING, "does not apply to histories"),
+        (MAPPING + "[history]\nindependant = true", "unknown key `independant`"),
+        (MAPPING + '[history.constants]\nValue = ["v"]', "`Value` in [history.constants] is malformed"),
+    ],
+    ids=range(5),
+)
+def test_an_invalid_mapping_is_refused(mapping, message):
+    Path("Buffer.tla").write_text(BUFFER)
+    Path("Buffer.history.toml").write_text(mapping)
+    result = run(WRITE, spec="Buffer.tla")
+    assert result.exit_code == 2 and message in result.stderr
+
+
+def test_each_of_several_histories_gets_a_verdict():
+    Path("stale").write_text(STALE)
+    result = run(WRITE, "absent", "stale")
+    assert result.exit_code == 1 and "3 histories: 1 linearizable, 1 error, 1 not linearizable" in result.stdout
+
+
+def test_from_python():
+    Path("good").write_text(WRITE)
+    Path("stale").write_text(STALE)
+    assert comitia.linearize("good", "register")
+    result = comitia.linearize(Path("stale"), "register", constants={"Initial": None})
+    assert not result and result.operation["end_line"] == 4 and "not linearizable" in repr(result)
+    with pytest.raises(comitia.SpecError, match="did you mean `register`"):
+        comitia.linearize("good", "registers")
+
+
+@pytest.mark.parametrize("name", ["Register", "KeyValue", "Queue", "Lock"])
+def test_the_shipped_specifications_can_be_model_checked(name):
+    result = comitia.check(Path(comitia.specs.__path__[0]) / "objects" / f"{name}.tla", engine="interpreted")
+    assert result.passed and result.distinct > 2

@@ -1,0 +1,176 @@
+"""Compares the linearizability checker with a brute-force one, on random state machines and on the shipped objects.
+
+`--histories N` sets the number of random cases.
+"""
+
+from __future__ import annotations
+
+import json
+from itertools import combinations, permutations
+from random import Random
+
+import pytest
+from comitia.checker.histories.checking import HistoryChecker
+from comitia.checker.histories.search import Call, Search
+from comitia.checker.histories.shrinking import minimal_part
+
+STATES, EFFECTS = 4, 4
+
+
+def brute_force(calls, initial, step):
+    """Try every order of the required calls with every subset of the others."""
+    required = [call for call in calls if call.returned is not None and not call.is_optional]
+    others = [call for call in calls if call not in required]
+    for size in range(len(others) + 1):
+        for chosen in combinations(others, size):
+            for order in permutations([*required, *chosen]):
+                if all(b.returned is None or a.called < b.returned for a, b in combinations(order, 2)):
+                    states = set(initial)
+                    for call in order:
+                        states = {after for state in states for after in step(call.effect, state)}
+                    if states:
+                        return True
+    return False
+
+
+def random_machine(random):
+    """Return a nondeterministic step function. Effect `e + EFFECTS` allows all that effect `e` does, and more."""
+    table = [
+        [random.choice([[], [state], random.sample(range(STATES), random.randint(1, 2))]) for state in range(STATES)]
+        for _ in range(EFFECTS)
+    ]
+    table += [[list({*after, random.randrange(STATES)}) for after in row] for row in table]
+    return lambda effect, state: table[effect][state]
+
+
+def random_calls(random):
+    count = random.randint(1, 6)
+    moments = sorted(range(2 * count), key=lambda moment: moment + random.uniform(0, random.choice([2, 12])))
+    spans = sorted(sorted(moments[at : at + 2]) for at in range(0, 2 * count, 2))
+    return [Call(random.randrange(EFFECTS), start, None if random.random() < 0.25 else end) for start, end in spans]
+
+
+def only(calls, required):
+    """Relax all calls that return, except the `required` ones."""
+    return [
+        call if at in required or call.returned is None else Call(call.effect + EFFECTS, *call[1:3], is_optional=True)
+        for at, call in enumerate(calls)
+    ]
+
+
+def test_verdicts_and_minimal_parts_on_random_machines(request):
+    cases = 10 * request.config.getoption("--histories")
+    refused = 0
+    for seed in range(cases):
+        random = Random(seed)
+        step, calls, initial = random_machine(random), random_calls(random), random.sample(range(STATES), 2)
+        search = Search(calls, initial, step)
+        outcome = next(one for one in map(search.run, range(0, 10**6, 3)) if one.is_linearizable is not None)
+        assert outcome.is_linearizable == brute_force(calls, initial, step), seed
+        if not outcome.is_linearizable:
+            refused += 1
+            part, is_minimal = minimal_part(calls, outcome.stuck, outcome.steps, initial, step, EFFECTS.__add__)
+            assert is_minimal and not brute_force(only(calls, part), initial, step), seed
+            end = calls[outcome.stuck].returned
+            cut = [call._replace(is_optional=(call.returned or 0) > end) for call in calls if call.called < end]
+            assert all(brute_force(only(cut, set(part) - {at}), initial, step) for at in part), seed
+    assert cases / 10 < refused < cases / 2
+
+
+# Each of these applies a call to a state, and returns (state, output), or None if the call is impossible.
+
+
+def register(state, process, function, value):
+    if function == "cas":
+        return (value[1], value) if state == value[0] else None
+    return (state, state) if function in ("read", "get") else (value, value)
+
+
+def key_value(state, process, function, value):
+    if function == "append":
+        return (state or "") + value, value
+    return (None, None) if function == "delete" else register(state, process, function, value)
+
+
+def queue(state, process, function, value):
+    if function == "enqueue":
+        return (*state, value), value
+    return ((), list(state)) if function == "drain" else (state[1:], state[0] if state else None)
+
+
+def lock(state, process, function, value):
+    if function == "acquire":
+        return (process, None) if state is None else None
+    return (None, None) if state == process else None
+
+
+OBJECTS = {
+    "register": (register, None, [("read", None), ("read", None), ("write", 1), ("write", 2), ("cas", (1, 2))]),
+    "kv": (key_value, None, [("get", None), ("put", "a"), ("append", "b"), ("delete", None), ("cas", ("a", "b"))]),
+    "queue": (queue, (), [("enqueue", 1), ("enqueue", 2), ("dequeue", None), ("dequeue", None), ("drain", None)]),
+    "lock": (lock, None, [("acquire", None), ("release", None)]),
+}
+
+
+def random_history(random, name):
+    """Run three clients on two keys of a faulty object, which sometimes goes back to an earlier state.
+
+    Return the entries, and the calls that may have taken effect.
+    """
+    apply, initial, menu = OBJECTS[name]
+    past = {key: [initial] for key in "xy"}
+    entries, calls, pending, left = [], [], {}, 6
+    while left or pending:
+        process = random.randrange(3)
+        if process in pending:
+            called, entry = pending.pop(process)
+            states = past[entry["key"]]
+            state = random.choice(states if random.random() < 0.6 else states[-1:])
+            result = apply(state, process, entry["f"], entry["value"])
+            outcome = "fail" if result is None else "info" if random.random() < 0.2 else "ok"
+            states += [result[0]] if outcome == "ok" or (result and random.random() < 0.5) else []
+            output = result[1] if outcome == "ok" else entry["value"]
+            if outcome != "fail":
+                effect = (entry["key"], process, entry["f"], entry["value"], [output] if outcome == "ok" else None)
+                calls.append(Call(effect, called, len(entries) if outcome == "ok" else None))
+            entries.append({**entry, "type": outcome, "value": output})
+        elif left:
+            function, value = random.choice(menu)
+            entry = {"process": process, "type": "invoke", "f": function, "key": random.choice("xxxxy"), "value": value}
+            pending[process], left = (len(entries), entry), left - 1
+            entries.append(entry)
+    return entries, calls
+
+
+def written(entry, form):
+    """Format an entry as JSON, EDN or a line of the text log. Keys are written as `[key value]` pairs."""
+    value = [entry["key"], entry["value"]]
+    edn = json.dumps(value).replace("null", "nil")
+    process, kind, function = entry["process"], entry["type"], entry["f"]
+    return (
+        json.dumps({"process": process, "type": kind, "f": function, "value": value}),
+        f"{{:type :{kind}, :f :{function}, :value {edn}, :process {process}}}",
+        f"INFO  jepsen.util - {process}\t:{kind}\t:{function}\t{edn}",
+    )[form]
+
+
+@pytest.mark.parametrize("name", OBJECTS)
+def test_verdicts_on_the_shipped_objects(name, tmp_path, request):
+    apply, initial, _ = OBJECTS[name]
+
+    def step(effect, state):
+        key, *call, outputs = effect
+        result = apply(dict(state)[key], *call)
+        if result is not None and (outputs is None or [result[1]] == outputs):
+            yield tuple({**dict(state), key: result[0]}.items())
+
+    checker = HistoryChecker(name, has_key_pairs=True)
+    verdicts = set()
+    for seed in range(request.config.getoption("--histories")):
+        entries, calls = random_history(Random(seed), name)
+        if any(entry["type"] == "ok" for entry in entries):
+            (tmp_path / "history").write_text("".join(written(entry, seed % 3) + "\n" for entry in entries))
+            expected = brute_force(calls, [(("x", initial), ("y", initial))], step)
+            assert checker.check(tmp_path / "history").exit_code == (0 if expected else 1), seed
+            verdicts.add(expected)
+    assert verdicts == {True, False}

@@ -1,0 +1,132 @@
+"""Tests the runner for scenarios: a driver class played by pytest and by Hypothesis."""
+
+from __future__ import annotations
+
+import re
+from pathlib import Path
+
+import comitia
+import pytest
+from hypothesis import given, settings
+
+MANUAL = (Path(__file__).parents[3] / "docs" / "scenarios.md").read_text(encoding="utf-8")
+
+
+def blocks(language):
+    return re.findall(rf"^```{language}\n(.*?)^```$", MANUAL, re.DOTALL | re.MULTILINE)
+
+
+@pytest.fixture
+def manual(tmp_path, monkeypatch):
+    """Run the manual's first program, and return its names."""
+    monkeypatch.chdir(tmp_path)
+    Path("Leases.tla").write_text(blocks("tla")[0])
+    Path("Leases.cfg").write_text(blocks("cfg")[0])
+    names = {}
+    exec(blocks("python")[0], names)
+    return names
+
+
+def with_bug(driver):
+    class Forgetful(driver):
+        def expire(self):
+            super().expire()
+            self.leases.token = self.leases.token % 2
+
+    return Forgetful
+
+
+def test_the_manuals_tests_pass(manual):
+    (marker,) = manual["test_scenario"].pytestmark
+    assert len(marker.args[1]) == 20
+    for scenario in marker.args[1]:
+        assert scenario.play(manual["Driver"]) == len(scenario.steps) > 0
+    exec(blocks("python")[1], manual)
+    manual["test_random_scenarios"]()
+
+
+def test_hypothesis_shrinks_a_failure_to_the_shortest_scenario(manual):
+    @settings(deadline=None, derandomize=True, database=None)
+    @given(manual["MODEL"].strategy(length=25))
+    def test(scenario):
+        scenario.play(with_bug(manual["Driver"]))
+
+    with pytest.raises(AssertionError) as failure:
+        test()
+    assert f"{failure.value}\n" == blocks("text")[0]
+
+
+def test_a_scenario_outlives_the_loading_of_another_model(manual):
+    (scenario,) = manual["MODEL"].generate(goal='token = 2 /\\ owner = "nobody"')
+    comitia.scenarios("paxos")
+    assert scenario.play(manual["Driver"]) == len(scenario.steps)
+    with pytest.raises(AssertionError, match="expected: 2"):
+        scenario.play(with_bug(manual["Driver"]))
+
+
+@pytest.mark.parametrize(
+    ("members", "error", "message"),
+    [
+        ({"grant": None}, TypeError, r"needs these methods: grant\(self, c\)"),
+        ({"state": lambda _: {}}, TypeError, "at least one variable"),
+        ({"state": lambda _: {"tokn": 0}}, TypeError, "did you mean `token`"),
+        ({"state": lambda _: {"token": 0.5}}, TypeError, "invalid item 'token'"),
+        ({"state": lambda _: {"token": False}}, AssertionError, "at the start"),
+        ({"state": lambda _: {"token[1]": 0}}, AssertionError, "expected: nothing"),
+        ({"grant": lambda _, c: {}[c]}, KeyError, r"Steps played:\n  1. grant"),
+    ],
+)
+def test_a_faulty_driver_fails_and_is_closed(manual, members, error, message):
+    closed = []
+    driver = type("Faulty", (manual["Driver"],), {**members, "close": lambda _: closed.append(True)})
+    with pytest.raises(error, match=message):
+        manual["MODEL"].generate()[0].play(driver)
+    assert closed
+
+
+def test_no_scenario_is_an_error_and_not_an_empty_test(manual):
+    with pytest.raises(comitia.SpecError, match="the goal is unreachable"):
+        comitia.scenarios("Leases.tla", without=["Expire", "Release"]).generate(goal="token = 2")
+
+
+DICE = r"""---- MODULE Dice ----
+EXTENDS Naturals
+CONSTANT Player
+VARIABLES face, seen
+Init == face \in {0, 1} /\ seen = [p \in Player |-> {}]
+Roll == face # 2 /\ face' \in 1..3 /\ UNCHANGED seen
+LookAt(p) == face = 2 /\ face' = 0 /\ seen' = [seen EXCEPT ![p] = {<<face, p>>}]
+Next == Roll \/ \E p \in Player : LookAt(p)
+Low == face # 3
+====
+"""
+
+
+@pytest.mark.filterwarnings("ignore:.*another valid choice")
+@pytest.mark.parametrize("rolled", [1, 2, 3, 4])
+def test_the_implementation_may_choose_any_outcome_that_the_specification_allows(tmp_path, rolled):
+    (tmp_path / "Dice.tla").write_text(DICE)
+    (tmp_path / "Dice.cfg").write_text("INIT Init NEXT Next CONSTANT Player = {p1, p2} CONSTRAINT Low")
+    (tmp_path / "Dice.trace.toml").write_text('[variables]\nup = "face"\n[values]\nann = "p1"\n')
+
+    class Driver:
+        def start(self, state):
+            self.face, self.seen = state["face"], dict(state["seen"])
+
+        def roll(self):
+            self.face = rolled
+
+        def look_at(self, p):
+            self.face, self.seen[p] = 0, {(2, p)}
+
+        def state(self):
+            return {"up": self.face, "seen": self.seen, "seen[ann]": self.seen["ann"]}
+
+    scenarios = comitia.scenarios(tmp_path / "Dice.tla").generate(goal="LookAt", count=4)
+    for scenario in scenarios:
+        if rolled == 4:
+            with pytest.raises(AssertionError, match="closest of 3 states"):
+                scenario.play(Driver)
+        elif [step.event for step in scenario.steps] == ["Roll", "LookAt"]:
+            assert scenario.play(Driver) == (2 if rolled == 2 else 1)
+    assert any(len(scenario.steps) == 2 for scenario in scenarios)
